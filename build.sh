@@ -19,9 +19,10 @@ is_built() {
 build() {
   local log started=$SECONDS
   log=$(mktemp)
-  echo "Building $1; the first time takes about a minute." >&2
+  echo "Building $1; the first time takes about half a minute." >&2
   # Each project that is done is a line of its own.
-  if ! dotnet msbuild "$1" -restore -m -p:Configuration=Release -v:minimal -nologo 2>&1 | tee "$log" >&2; then
+  # The compiler runs too briefly to gain from profiling itself, and one compiler process for all projects warms up only once.
+  if ! DOTNET_TieredPGO=0 dotnet msbuild "$1" -restore -m -p:Configuration=Release -p:UseSharedCompilation=true -v:minimal -nologo 2>&1 | tee "$log" >&2; then
     # The last line is the first error. There is none when the SDK itself refuses, and says why above.
     local first
     first=$(grep -m 1 -E '(error [A-Z]+[0-9]+:|: error )' "$log" || true)
