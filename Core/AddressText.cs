@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Rules.Patterns;
 
 namespace Throttle.Core;
@@ -7,6 +8,7 @@ namespace Throttle.Core;
 /// it came as an IPv6 address (<c>::ffff:1.2.3.4</c>). IPv6 follows RFC 5952: lower case, with the longest run of zeros left out, and
 /// without a zone.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AddressText
 {
     // Rule files cannot declare attribute types. These names hold addresses by convention; Envoy's configuration uses the second.

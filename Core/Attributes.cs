@@ -10,7 +10,7 @@ namespace Throttle.Core;
 /// occurs twice, the first value counts. A single attribute needs no allocation.
 /// </summary>
 [CollectionBuilder(typeof(AttributesBuilder), nameof(AttributesBuilder.Create))]
-public readonly struct Attributes : IReadOnlyCollection<(string Name, string Value)>
+public readonly struct Attributes : IReadOnlyCollection<(string Name, string Value)>, IEquatable<Attributes>
 {
     private readonly (string Name, string Value) _first;
     private readonly (string Name, string Value)[]? _all;
@@ -58,6 +58,28 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
         (uint)index < (uint)Count
             ? _all is null ? _first : _all[index]
             : throw new ArgumentOutOfRangeException(nameof(index), index, $"index is {index}; use 0 to {Count - 1}.");
+
+    public static bool operator ==(Attributes left, Attributes right) => left.Equals(right);
+
+    public static bool operator !=(Attributes left, Attributes right) => !left.Equals(right);
+
+    /// <summary>Whether both have the same value for every name, in any order.</summary>
+    public bool Equals(Attributes other) => Count == other.Count && AgreesWith(other) && other.AgreesWith(this);
+
+    /// <inheritdoc/>
+    public override bool Equals(object? obj) => obj is Attributes other && Equals(other);
+
+    /// <inheritdoc/>
+    public override int GetHashCode()
+    {
+        var hash = 0;
+        for (var i = 0; i < Count; i++)
+        {
+            hash ^= IsOverruled(i) ? 0 : this[i].GetHashCode();
+        }
+
+        return hash;
+    }
 
     /// <summary><c>user '42', path '/api/x'</c>.</summary>
     public override string ToString()
@@ -129,4 +151,31 @@ public readonly struct Attributes : IReadOnlyCollection<(string Name, string Val
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    private bool AgreesWith(in Attributes other)
+    {
+        for (var i = 0; i < Count; i++)
+        {
+            if (!string.Equals(this[i].Value, other.Find(this[i].Name), StringComparison.Ordinal) && !IsOverruled(i))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Whether an earlier attribute has the same name.</summary>
+    private bool IsOverruled(int index)
+    {
+        for (var i = 0; i < index; i++)
+        {
+            if (string.Equals(this[i].Name, this[index].Name, StringComparison.Ordinal))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 }

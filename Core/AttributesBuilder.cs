@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core;
 
 /// <summary>Lets collection expressions create <see cref="Attributes"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AttributesBuilder
 {
     /// <summary>Creates attributes from names and values.</summary>

@@ -11,12 +11,13 @@ namespace Throttle.Core;
 /// <see cref="Rule"/>, <see cref="Limit"/> and similar properties describe the decisive rule. Among the enforced rules, that is the one
 /// that refused (if several did, the one with the longest wait), or else the one with the fewest permits remaining.
 /// </remarks>
-public sealed class Decision
+public sealed partial class Decision
 {
     private readonly LimiterDecision _limiter;
     private readonly RuleDecision[]? _all;
     private readonly long _at;
     private readonly long _delayTicks;
+    private AnswerOfId? _ofId;
 
     /// <summary>Creates the answer for a request that matched no rule.</summary>
     internal Decision(long at, bool isAllowed = true)
@@ -48,7 +49,7 @@ public sealed class Decision
     /// <summary>Creates the answer of several rules, or of a shadow rule.</summary>
     internal Decision(RuleDecision[] all, int decisive, bool isAllowed, long delayTicks, long at, RequestNote? request = null)
     {
-        Request = request;
+        _ofId = request is null ? null : new(request, null, IsRepeated: false);
         IsAllowed = isAllowed;
         Key = "";
         _all = all;
@@ -137,21 +138,39 @@ public sealed class Decision
     /// One text for the permits of all rules, with which the request can be settled; see <see cref="IThrottle.SettleAsync"/>. Null when refused,
     /// and when the request had no id.
     /// </summary>
-    public string? Hold => IsAllowed && Request is { } request
-        ? LeaseText.Join(Rules, rule => rule.Limiter.IsAllowed ? LeaseText.Format(rule.Rule.Id, rule.Key, request.Id) : null)
-        : null;
+    public string? Hold => !IsAllowed ? null : _ofId?.Hold ?? (Request is { } request ? HoldWith(_ => request.Id) : null);
+
+    /// <summary>Whether an earlier call with the same id was granted, so that this one was not charged again.</summary>
+    public bool IsRepeated => _ofId is { IsRepeated: true };
+
+    /// <summary>Returns the text of the hold, with the number by which each bucket knows it.</summary>
+    internal string? HoldWith(Func<RuleDecision, Guid> numberOf) =>
+        LeaseText.Join(Rules, rule => rule.Limiter.IsAllowed ? LeaseText.Format(rule.Rule.BucketsId, rule.Key, numberOf(rule)) : null);
 
     /// <summary>The request, if it had an id.</summary>
-    internal RequestNote? Request { get; }
+    internal RequestNote? Request => _ofId?.Request;
 
-    /// <summary><c>allowed by 'per-user', 9 of 10 left</c>, <c>refused by 'per-user', retry after 1.5s</c>.</summary>
+    /// <summary>Adds what the buckets said about the request's id. Call it before anybody else has the decision.</summary>
+    /// <param name="hold">See <see cref="Hold"/>; null if it follows from the id.</param>
+    /// <param name="isRepeated">See <see cref="IsRepeated"/>.</param>
+    internal Decision WithAnswerOfId(string? hold, bool isRepeated)
+    {
+        _ofId = new(Request, hold, isRepeated);
+        return this;
+    }
+
+    /// <summary>Returns this decision if it allows the request.</summary>
+    /// <exception cref="ThrottleRefusedException">The request was refused.</exception>
+    public Decision ThrowIfRefused() => IsAllowed ? this : throw new ThrottleRefusedException(this);
+
+    /// <summary><c>allowed by 'per-user', 9 of 10 left</c>, <c>refused by 'per-user', retry after 1500ms</c>. Waits are rounded up.</summary>
     public override string ToString() =>
         Rule is null ? IsAllowed ? "allowed, no rule matches" : Rules.Count > 0 ? "refused" : "refused, no rule matches"
         : Error is { } error ? $"{(IsAllowed ? "allowed" : "refused")} by the on-error of '{Rule.Id}': {error}"
         : Rule.Limit is BlockSpec && !IsAllowed ? $"blocked by '{Rule.Id}'{(Reason is null ? "" : $": {Reason}")}"
         : Rule.Limit is UnlimitedSpec ? $"allowed by '{Rule.Id}', which has no limit"
-        : !IsAllowed ? $"refused by '{Rule.Id}', {(NeverFits ? NoWaitHelps : $"retry after {Durations.Format(RetryAfter.Ticks)}")}"
-        : $"allowed by '{Rule.Id}'{(_delayTicks > 0 ? $" after {Durations.Format(_delayTicks)}" : "")}, {Remaining} of {Limit} left";
+        : !IsAllowed ? $"refused by '{Rule.Id}', {(NeverFits ? NoWaitHelps : $"retry after {Durations.FormatWait(RetryAfter.Ticks)}")}"
+        : $"allowed by '{Rule.Id}'{(_delayTicks > 0 ? $" after {Durations.FormatWait(_delayTicks)}" : "")}, {Remaining} of {Limit} left";
 
     /// <summary>The answer of the only rule, for decisions of one enforced rule.</summary>
     internal RuleDecision Single => Error is null ? new(Rule!, Key, _limiter) : new(Rule!, Key, Error);
@@ -179,4 +198,7 @@ public sealed class Decision
 
     private static long EndOf(in RuleDecision rule) =>
         rule.Limiter.Grant is { Permits: > 0 } grant && rule.Rule.Mode == RuleMode.Enforce ? grant.ExpiresAt : Ticks.Never;
+
+    // One field for all three, because most requests have no id.
+    private sealed record AnswerOfId(RequestNote? Request, string? Hold, bool IsRepeated);
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Throttle.Core.Buckets;
+using Throttle.Core.Failures;
 
 namespace Throttle.Core;
 
@@ -68,4 +69,7 @@ public abstract class DelegatingThrottle : IThrottle
     public virtual ValueTask<Answer<TResult>?> RunAsync<TResult>(
         string ruleId, string key, IBucketOp<TResult> op, CancellationToken cancellationToken = default) =>
         Inner.RunAsync(ruleId, key, op, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual ValueTask<Failure?> CheckHealthAsync(CancellationToken cancellationToken = default) => Inner.CheckHealthAsync(cancellationToken);
 }

@@ -9,7 +9,10 @@ public sealed class Hold : IAsyncDisposable
     private readonly IThrottle _throttle;
     private bool _isSettled;
 
-    internal Hold(IThrottle throttle, Decision decision) => (_throttle, Decision, _isSettled) = (throttle, decision, decision.Hold is null);
+    internal Hold(IThrottle throttle, RequestId id, Decision decision) => (_throttle, Id, Decision, _isSettled) = (throttle, id, decision, decision.Hold is null);
+
+    /// <summary>The id of the request. If the outcome is unknown, repeat the request with it; see <see cref="Failures.Failure.IsOutcomeUnknown"/>.</summary>
+    public RequestId Id { get; }
 
     /// <summary>The throttle's answer to the estimated cost. If it is refused, there is nothing to settle.</summary>
     public Decision Decision { get; }

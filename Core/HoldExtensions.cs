@@ -8,7 +8,7 @@ public static class HoldExtensions
     /// its decision says so. Dispose it in every case.
     /// </summary>
     /// <param name="throttle">The throttle.</param>
-    /// <param name="request">The request with the estimated cost, 1 or more. If it has no <see cref="ThrottleRequest.Id"/>, it gets one.</param>
+    /// <param name="request">The request with the estimated cost. If it has no <see cref="ThrottleRequest.Id"/>, it gets one.</param>
     /// <param name="cancellationToken">Ends the wait. No permits are taken then.</param>
     /// <example>
     /// <code>
@@ -22,7 +22,7 @@ public static class HoldExtensions
     public static async ValueTask<Hold> HoldAsync(this IThrottle throttle, ThrottleRequest request, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(throttle);
-        return new(throttle, await throttle.AcquireAsync(
-            request.Id is null ? request with { Id = new($"{Guid.NewGuid()}") } : request, cancellationToken).ConfigureAwait(false));
+        var id = (request.Id ?? new($"{Guid.NewGuid()}")) with { IsHold = true };
+        return new(throttle, id, await throttle.AcquireAsync(request with { Id = id }, cancellationToken).ConfigureAwait(false));
     }
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Throttle.Core;
 /// at which they were granted. <see cref="PermitExtensions"/> does all of this for you.
 /// </summary>
 /// <remarks>Other rules do not limit when a granted call starts. Safe from any number of threads.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICallSpacing
 {
     /// <summary>Asks, just before a granted call is made, whether it may start now. Asking again is safe until the call is made.</summary>

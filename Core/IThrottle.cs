@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Failures;
 
 namespace Throttle.Core;
 
@@ -113,4 +114,8 @@ public interface IThrottle
     /// <returns>The result, or the reason why there is none; null when there is no such rule.</returns>
     ValueTask<Answer<TResult>?> RunAsync<TResult>(
         string ruleId, string key, IBucketOp<TResult> op, CancellationToken cancellationToken = default);
+
+    /// <summary>Checks that the server or the cluster answers, and takes no permits. Buckets in this process always answer.</summary>
+    /// <returns>The reason why <c>on-error</c> decides requests now; null if the throttle is healthy.</returns>
+    ValueTask<Failure?> CheckHealthAsync(CancellationToken cancellationToken = default) => default;
 }

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core;
 
 /// <summary>Finds the known word that is most similar to a misspelled one.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Nearest
 {
     private const int MaxLength = 30;

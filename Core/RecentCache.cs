@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 
 namespace Throttle.Core;
 
@@ -7,6 +8,7 @@ namespace Throttle.Core;
 /// The cache has two generations. A value that is used moves to the young generation. When that holds half of the maximum, it becomes the
 /// old generation, and the previous old one is dropped. So frequently used values stay without a list that has to be kept in order.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RecentCache<TKey, TValue>(int maxCount)
     where TKey : notnull
     where TValue : class

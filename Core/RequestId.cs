@@ -6,9 +6,9 @@ namespace Throttle.Core;
 /// </summary>
 /// <remarks>
 /// <para>An id stands for one request. If a bucket gets the same id with another cost or other attributes, that is an error.</para>
-/// <para>A bucket remembers its latest <see cref="MaxPerBucket"/> ids, and a process <see cref="MaxPerProcess"/>. Beyond the first number, the
-/// id that would end first is forgotten, and its request would be charged again. Beyond the second, a request with a new id is answered as
-/// the rule's <see cref="Rules.OnError"/> says.</para>
+/// <para>A bucket remembers at least its latest <see cref="MaxPerBucket"/> ids, and every open hold. Beyond that, the id that would end first may
+/// be forgotten, and its request would be charged again. A process remembers <see cref="MaxPerProcess"/> ids. Beyond that, a request with a new id
+/// is answered as the rule's <see cref="Rules.OnError"/> says.</para>
 /// </remarks>
 /// <param name="Text">The id: 1 to <see cref="MaxLength"/> characters, different for each request, such as a UUID.</param>
 public sealed record RequestId(string Text)
@@ -16,7 +16,7 @@ public sealed record RequestId(string Text)
     /// <summary>The maximum length of an id, in characters.</summary>
     public const int MaxLength = 200;
 
-    /// <summary>The number of ids that one bucket remembers. Each needs about 200 bytes.</summary>
+    /// <summary>The number of ids that one bucket remembers at least.</summary>
     public const int MaxPerBucket = 10_000;
 
     /// <summary>The number of ids that all buckets of a process remember.</summary>
@@ -33,6 +33,18 @@ public sealed record RequestId(string Text)
 
     /// <summary>What happens to the permits when this time ends, unless the request was settled.</summary>
     public OnExpiry OnExpiry { get; init; }
+
+    /// <summary>
+    /// Whether you will settle the request. Other ids then never push it out, and it can be settled for a day after its <see cref="Lifetime"/>. A
+    /// request with a lifetime of its own, or with <see cref="OnExpiry.Return"/>, is always a hold.
+    /// </summary>
+    public bool IsHold { get; init; }
+
+    /// <summary>Whether the caller computes the hold from the id, as the gRPC client of version 0.1.0 does.</summary>
+    internal bool HasDerivedHold { get; init; }
+
+    /// <summary>Whether the id identifies a refund, and not the request whose permits come back.</summary>
+    internal bool IsOfRefund { get; init; }
 
     /// <summary>Throws unless the text and the time are in range.</summary>
     internal void Check()

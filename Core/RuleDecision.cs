@@ -54,9 +54,33 @@ public readonly record struct RuleDecision
     /// <summary>How long until the bucket is fresh again, if nobody takes more.</summary>
     public TimeSpan ResetAfter => Ticks.ToTimeSpan(Limiter.ResetAfterTicks);
 
+    /// <summary>
+    /// How long until more permits remain, if nobody takes any. It is never too short, and may be rounded up to a second. It equals
+    /// <see cref="ResetAfter"/> if the answer does not tell an earlier time.
+    /// </summary>
+    /// <remarks>
+    /// A single steady rate always tells it. Sliding windows, sliding logs and several bandwidths tell it when they grant permits, and fair
+    /// shares and adaptive buckets when they grant the last one; but not over gRPC, for prefetched permits, or for an id in a cluster.
+    /// </remarks>
+    public TimeSpan NextPermitAfter => Ticks.ToTimeSpan(Math.Min(Limiter.ResetAfterTicks, Rule?.Limit switch
+    {
+        _ when Limiter.NextPermitSeconds > 0 => Limiter.NextPermitSeconds * Ticks.PerSecond,
+        TokenBucketSpec { Bandwidths: [var only] } => NextPermitTicksAt(only.Refill),
+        GcraSpec gcra => NextPermitTicksAt(gcra.Rate),
+        LeakyBucketSpec { Adaptive: null } leaky => NextPermitTicksAt(leaky.Leak),
+        _ => Ticks.Never,
+    }));
+
     /// <summary><c>per-user/42: allowed, 9 of 10 left</c>.</summary>
     public override string ToString() => Rule is null ? "no rule" : $"{Rule.Id}/{Key}: {(Error is { } error ? $"{(IsAllowed ? "allowed" : "refused")} by on-error: {error}" : Limiter.ToString())}";
 
     /// <summary>The lease that holds the permits, or null when the limiter grants no leases.</summary>
-    public string? Lease => Limiter.Grant.LeaseId == default ? null : LeaseText.Format(Rule.Id, Key, Limiter.Grant.LeaseId);
+    public string? Lease => Limiter.Grant.LeaseId == default ? null : LeaseText.Format(Rule.BucketsId, Key, Limiter.Grant.LeaseId);
+
+    /// <summary>At a steady rate, the next permit comes as long before the reset as the other missing ones take.</summary>
+    private long NextPermitTicksAt(Rate rate)
+    {
+        var others = (Int128)Math.Max(0, Limiter.Limit - Limiter.Remaining - 1) * rate.PeriodTicks / rate.Permits;
+        return Limiter.ResetAfterTicks < Ticks.Never && others < Limiter.ResetAfterTicks ? Limiter.ResetAfterTicks - (long)others : Ticks.Never;
+    }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
@@ -12,4 +13,9 @@ namespace Throttle.Core;
 /// </param>
 /// <param name="Remaining">The permits that are left in the bucket.</param>
 /// <param name="Error">The reason why the bucket could not be asked, or null.</param>
-public readonly record struct SettledRule(Rule Rule, string Key, Settlement? Settlement, long Remaining, Failure? Error);
+[EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct SettledRule(Rule Rule, string Key, Settlement? Settlement, long Remaining, Failure? Error)
+{
+    /// <summary>Whether the hold was settled before. The settlement is then the first one, and nothing has changed.</summary>
+    public bool IsRepeated { get; init; }
+}

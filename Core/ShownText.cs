@@ -1,6 +1,10 @@
+using System.ComponentModel;
+using System.Globalization;
+
 namespace Throttle.Core;
 
 /// <summary>Prepares untrusted text for messages.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ShownText
 {
     private const int MaxLength = 60;
@@ -9,7 +13,7 @@ public static class ShownText
     public static string Of(string? text)
     {
         var shown = Cut(text ?? "", MaxLength);
-        return shown.Any(char.IsControl) ? string.Concat(shown.Select(c => char.IsControl(c) ? '\uFFFD' : c)) : shown;
+        return shown.Any(c => IsHidden(c)) ? string.Concat(shown.Select(c => IsHidden(c) ? '\uFFFD' : c)) : shown;
     }
 
     /// <summary>Cuts the text after a number of UTF-16 units and adds an ellipsis. It never splits a surrogate pair.</summary>
@@ -22,4 +26,8 @@ public static class ShownText
             ? text
             : string.Concat(text.AsSpan(0, char.IsHighSurrogate(text[maxLength - 1]) ? maxLength - 1 : maxLength), "…");
     }
+
+    /// <summary>Whether a character is invisible, or moves the text around it. The two joiners are not, because some scripts and emoji need them.</summary>
+    internal static bool IsHidden(int codePoint) => codePoint is not (0x200C or 0x200D) && CharUnicodeInfo.GetUnicodeCategory(codePoint)
+        is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 }

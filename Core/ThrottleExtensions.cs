@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
@@ -17,6 +18,34 @@ public static class ThrottleExtensions
         TimeSpan maxWait = default,
         CancellationToken cancellationToken = default) =>
         throttle.AcquireAsync(new ThrottleRequest(attributes, cost, maxWait), cancellationToken);
+
+    /// <summary>Takes permits, and keeps those of <c>concurrency</c> rules until the result is disposed. A refusal is a result, too.</summary>
+    /// <param name="throttle">The throttle.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="timeProvider">The clock for renewals; see <see cref="PermitLease(IThrottle, Decision, TimeProvider)"/>.</param>
+    /// <param name="cancellationToken">Ends the wait. No permits are taken then.</param>
+    [OverloadResolutionPriority(1)]
+    public static async ValueTask<PermitLease> LeaseAsync(
+        this IThrottle throttle, ThrottleRequest request, TimeProvider? timeProvider = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(throttle);
+        return new(throttle, await throttle.AcquireAsync(request, cancellationToken).ConfigureAwait(false), timeProvider);
+    }
+
+    /// <summary>Takes a <see cref="PermitLease"/> without building a request.</summary>
+    /// <example><c>await using var lease = await throttle.LeaseAsync([("user", "42")]);</c></example>
+    public static ValueTask<PermitLease> LeaseAsync(
+        this IThrottle throttle, Attributes attributes, long cost = 1, TimeSpan maxWait = default, CancellationToken cancellationToken = default) =>
+        throttle.LeaseAsync(new ThrottleRequest(attributes, cost, maxWait), timeProvider: null, cancellationToken);
+
+    /// <summary>Extends the lease of a decision to one full lease time from now.</summary>
+    /// <returns>The instant at which the lease now ends; null if the decision has no lease, or it is no longer held.</returns>
+    public static ValueTask<DateTimeOffset?> RenewLeaseAsync(this IThrottle throttle, Decision decision, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(throttle);
+        ArgumentNullException.ThrowIfNull(decision);
+        return decision.Lease is { } lease ? throttle.RenewLeaseAsync(lease, cancellationToken) : default;
+    }
 
     /// <summary>Makes one bucket fresh.</summary>
     /// <returns>Whether the bucket held anything to forget, or null when there is no such rule.</returns>

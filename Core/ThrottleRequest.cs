@@ -8,6 +8,15 @@ namespace Throttle.Core;
 /// <param name="MaxWait">The longest acceptable wait, zero or more. Zero means now or never.</param>
 public readonly record struct ThrottleRequest(Attributes Attributes, long Cost = 1, TimeSpan MaxWait = default)
 {
+    // The lowest bit is flipped, so that a struct that no constructor has initialized costs 1.
+    private readonly long _flippedCost = Cost ^ 1;
+
+    /// <summary>The units asked for, 0 to <see cref="Limiters.Limits.MaxPermits"/>. It is 1 unless it was set, even in the default value.</summary>
+    public long Cost { get => _flippedCost ^ 1; init => _flippedCost = value ^ 1; }
+
+    /// <summary>The longest acceptable wait, zero or more. Zero means now or never.</summary>
+    public TimeSpan MaxWait { get; init; } = MaxWait;
+
     /// <summary>
     /// The only rule to ask, whether or not its conditions match; null for all matching rules. If the rule's mode is off, the request
     /// passes. A key attribute that the request lacks counts as empty, so all such requests share one bucket.

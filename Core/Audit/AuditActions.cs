@@ -1,10 +1,16 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Audit;
 
 /// <summary>The kinds of change in an audit log, with the meaning of the values before and after.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AuditActions
 {
     /// <summary>Another version of the rules came into force. The values are versions.</summary>
     public const string EditRules = "edit-rules";
+
+    /// <summary>All buckets of a rule were ended. The values are versions of the rules.</summary>
+    public const string Purge = "purge";
 
     /// <summary>A key or a pattern of keys got another limit. The values are limits with their ends.</summary>
     public const string SetOverride = "set-override";
@@ -15,12 +21,18 @@ public static class AuditActions
     /// <summary>A bucket was made new. The values are remaining permits.</summary>
     public const string Reset = "reset";
 
-    /// <summary>Permits were added to a prepaid bucket. The values are remaining permits.</summary>
+    /// <summary>Permits were added to a prepaid bucket. The values are balances.</summary>
     public const string Credit = "credit";
+
+    /// <summary>Permits were taken out of a prepaid bucket. The values are balances, which can be negative.</summary>
+    public const string Debit = "debit";
 
     /// <summary>The factor of an adaptive bucket was set. The values are factors.</summary>
     public const string SetFactor = "set-factor";
 
     /// <summary>Permits were given back without a proof that the caller had taken them. The values are remaining permits.</summary>
     public const string Return = "return";
+
+    /// <summary>A customer was erased. The entry does not name it. The values are the numbers of its buckets and overrides.</summary>
+    public const string Erase = "erase";
 }

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Audit;
 
 /// <summary>The last changes by administrators, up to <see cref="MaxEntries"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IAuditLog
 {
     /// <summary>The most entries that are kept.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Failures;
 
 namespace Throttle.Core.Buckets;
@@ -6,6 +7,7 @@ namespace Throttle.Core.Buckets;
 /// <typeparam name="TResult">
 /// The answer's type: <see cref="Limiters.LimiterDecision"/>, or the result of an <see cref="IBucketOp{TResult}"/>.
 /// </typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Answer<TResult>
 {
     /// <summary>Creates an answer.</summary>
@@ -34,6 +36,6 @@ public readonly record struct Answer<TResult>
     /// <summary>Returns the same reason for a call that should have had another type of answer. There must be no answer.</summary>
     internal Answer<TOther> Without<TOther>() => IsStale ? Answer<TOther>.Stale : Answer<TOther>.Failed(Error!);
 
-    /// <summary>Creates the result of a call that got no answer and did nothing.</summary>
+    /// <summary>Creates the result of a call that got no answer; see <see cref="Failure.IsOutcomeUnknown"/>.</summary>
     public static Answer<TResult> Failed(Failure error) => new(error, isStale: false);
 }

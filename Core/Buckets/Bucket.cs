@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
@@ -9,11 +10,12 @@ namespace Throttle.Core.Buckets;
 /// <see cref="NextDueAt"/>. If <c>now</c> is earlier than an instant that the bucket has already seen, the later one counts.</para>
 /// <para><b>Writing ahead.</b> If the bucket must survive its owner, the owner checks <see cref="IsDurable"/> after each grant and each
 /// renewal, before it answers the caller. This includes a lease that is granted after waiting in line. If the result is false, the owner
-/// stores the bytes of <see cref="SaveAhead"/>, calls <see cref="ReportStored"/>, and only then answers. So the permits granted before a
+/// stores the bytes of <see cref="SaveAhead(long, long)"/>, calls <see cref="ReportStored"/>, and only then answers. So the permits granted before a
 /// crash and those granted by the restored bucket are together no more than a bucket that never crashed could grant. Each write spends some
 /// permits ahead, so that it lasts for many grants. Those permits are all that a crash can cost.</para>
 /// </remarks>
-public abstract class Bucket
+[EditorBrowsable(EditorBrowsableState.Never)]
+public abstract partial class Bucket
 {
     private protected Bucket()
     {
@@ -52,7 +54,7 @@ public abstract class Bucket
     public static Bucket CreateWith(LimiterSpec spec, long remaining, long now) => SharedLimiter.Of(spec).CreateWith(remaining, now);
 
     /// <summary>
-    /// Restores a bucket from the bytes of <see cref="Save"/> or <see cref="SaveAhead"/>, with no waiting callers. The bucket assumes that
+    /// Restores a bucket from the bytes of <see cref="Save"/> or <see cref="SaveAhead(long, long)"/>, with no waiting callers. The bucket assumes that
     /// storage holds these bytes or a stricter state, so <see cref="IsDurable"/> is true at first.
     /// </summary>
     /// <exception cref="FormatException">The bytes are not a state of this algorithm.</exception>
@@ -79,6 +81,9 @@ public abstract class Bucket
     /// <returns>Whether the bucket answered. If not, it has not changed.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The permits are negative.</exception>
     public abstract bool TryAcquireDurable(long permits, long now, out LimiterDecision decision);
+
+    /// <summary>Returns the answer of <see cref="Peek"/>, unless storage would have to be told before <see cref="Acquire"/> may give it.</summary>
+    internal abstract bool TryPeek(long permits, long now, bool mustBeDurable, out LimiterDecision decision);
 
     /// <summary>
     /// Returns the answer that <see cref="Acquire"/> would give, without taking permits. Returned reservations, which <see cref="Acquire"/>
@@ -178,7 +183,7 @@ public abstract class Bucket
 
     /// <summary>Reports what storage now holds. A state that was made under other numbers does not count.</summary>
     /// <param name="saved">
-    /// The result of <see cref="SaveAhead"/>, or null when storage holds no state of this bucket. Report null before storage is cleared.
+    /// The result of <see cref="SaveAhead(long, long)"/>, or null when storage holds no state of this bucket. Report null before storage is cleared.
     /// </param>
     public abstract void ReportStored(SavedBucket? saved);
 

@@ -32,7 +32,7 @@ public ref partial struct BucketRef<TState>
         var free = Math.Min(Limiter.Peek(_state, 0, Now).Remaining, (Limiter.Limit / 2) - prefetched.Total - kept);
         var isPossible = !isWaitedFor && !prefetched.IsFull && life >= Limits.MinPrefetchTicks;
         var wanted = isPossible ? Math.Min(op.Wanted, (kept + free + 1) / 2) : 0;
-        var decision = Limiter.Acquire(ref _state, Math.Max(0, wanted - kept), Now);
+        var decision = CountInResting(Limiter.Acquire(ref _state, Math.Max(0, wanted - kept), Now));
         if (kept + decision.Grant.Permits is > 0 and var held)
         {
             prefetched.Add(op.Client, held, expiresAt);

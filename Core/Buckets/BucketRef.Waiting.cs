@@ -48,6 +48,7 @@ public ref partial struct BucketRef<TState>
         if (hasLeft)
         {
             waiter.TryCancel(cancellationToken);
+            _ = CountsUse && ReturnToResting(waiter.Decision.Grant);
             if (!waiter.IsInLine && _waiting?.Detached?.Remove(waiter) != true)
             {
                 _waiting?.Reservations?.Leave(waiter, ref _state, Limiter, Now);

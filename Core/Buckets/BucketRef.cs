@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
@@ -9,6 +10,7 @@ namespace Throttle.Core.Buckets;
 /// type. So it behaves the same in a map of many buckets, in a grain that owns one bucket, and for inline limits.
 /// </summary>
 /// <typeparam name="TState">The limiter's state.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref partial struct BucketRef<TState>
     where TState : struct
 {
@@ -20,6 +22,7 @@ public ref partial struct BucketRef<TState>
         _state = ref state;
         (Limiter, _waiting, Now) = (limiter, waiting, now);
         waiting?.Prefetched?.Settle(ref state, limiter, now);
+        waiting?.Resting?.ForgetQuotas(now);
         if (waiting?.Noted is not null)
         {
             ForgetNoted();
@@ -39,11 +42,20 @@ public ref partial struct BucketRef<TState>
     /// <summary>Whether the bucket grants leases. Nobody can tell in advance when a lease will be free.</summary>
     public readonly bool IsLeased => Limiter is ILeaseLimiter<TState>;
 
-    /// <summary>Whether the bucket will always answer like an unused one, has no waiting callers, no reservations, no prefetched permits and
-    /// no ids to remember.</summary>
+    /// <summary>Whether the bucket will always answer like an unused one, has no waiting callers, no reservations, no prefetched permits,
+    /// no ids to remember, and no state of another limit.</summary>
     public readonly bool IsFresh =>
         Limiter.IsFresh(_state, Now)
-        && (_waiting is null || (_waiting is { Detached: null, Line: null, Prefetched: null, Noted: null } && _waiting.Reservations?.HasAny(Now) != true));
+        && (_waiting is null || (_waiting is { Detached: null, Line: null, Prefetched: null, Noted: null, Resting: null } && _waiting.Reservations?.HasAny(Now) != true));
+
+    /// <inheritdoc cref="Bucket.IsUnused"/>
+    internal readonly bool IsUnused => Limiter.IsFresh(_state, Now) && _waiting?.Prefetched is null && _waiting?.Reservations?.HasAny(Now) != true;
+
+    /// <summary>The limit of a bucket that has its own; null in a table whose buckets share one.</summary>
+    internal LimiterSpec? Spec { get; set; }
+
+    /// <summary>The operation that takes the change of this call back if it cannot be stored; null if the change stays.</summary>
+    internal IBucketOp<bool>? Undo { get; private set; }
 
     /// <summary>Takes all of the permits or none; see <see cref="Bucket.Acquire"/>.</summary>
     public LimiterDecision Acquire(long permits, long maxWaitTicks = 0) => Acquire(permits, maxWaitTicks, waiter: null);
@@ -61,7 +73,48 @@ public ref partial struct BucketRef<TState>
 
     /// <summary>Returns a grant; see <see cref="ILimiter{TState}.Return"/>. Waiting callers move up.</summary>
     /// <returns>Whether the permits could be returned.</returns>
-    public bool Return(in Grant grant)
+    public bool Return(in Grant grant) => IsBalance || CountsUse ? Return(grant, IsBalance) : ReturnToLimiter(grant);
+
+    /// <summary>Returns a grant to the balance, or to the other limits of the key, whether they rest or not.</summary>
+    internal bool Return(in Grant grant, bool isOfBalance) =>
+        grant.LeaseId != default ? ReturnToLimiter(grant)
+        : isOfBalance ? ReturnToBalance(grant, isProven: false)
+        : ReturnToResting(grant) | (!IsBalance && ReturnToLimiter(grant));
+
+    /// <summary>Takes a grant back whose caller never received it; see <see cref="Bucket.Undo(in Grant, long)"/>.</summary>
+    internal void TakeBack(in Grant grant, bool isOfBalance)
+    {
+        if (isOfBalance)
+        {
+            ReturnToBalance(grant, isProven: true);
+        }
+        else if (Limiter is ILevelLimiter<TState> level && grant.LeaseId == default && grant.ValidAt <= Now)
+        {
+            ReturnToResting(grant);
+            level.ReturnUnrefilled(ref _state, grant, Now);
+        }
+        else
+        {
+            Return(grant, isOfBalance: false);
+        }
+    }
+
+    private readonly bool ReturnToResting(in Grant grant) => _waiting?.Resting?.Return(grant, Now) == true;
+
+    /// <summary>Counts granted permits in the quotas that rest; see <see cref="KeyLimit.CountsUse"/>.</summary>
+    private readonly LimiterDecision CountInResting(in LimiterDecision decision)
+    {
+        if (_waiting?.Resting is { } resting && CountsUse)
+        {
+            resting.Count(decision.Grant.Permits);
+        }
+
+        return decision;
+    }
+
+    private readonly bool CountsUse => Limiter is not (Credits or ConstantLimiter or LeakyQueue or ILeaseLimiter<TState>);
+
+    private bool ReturnToLimiter(in Grant grant)
     {
         if (grant.LeaseId != default != IsLeased)
         {
@@ -105,7 +158,7 @@ public ref partial struct BucketRef<TState>
     /// <returns>Whether there was anything to forget.</returns>
     public bool Reset()
     {
-        var wasUsed = !Limiter.IsFresh(_state, Now);
+        var wasUsed = !Limiter.IsFresh(_state, Now) || _waiting?.Resting is not null;
 
         // The limiter creates the state, because it keeps the latest instant that it has seen.
         _state = Limiter.CarryOver(_state, Limiter, OnChange.Reset, Now);
@@ -136,7 +189,7 @@ public ref partial struct BucketRef<TState>
 
         if (maxWaitTicks == 0)
         {
-            return Limiter.Acquire(ref _state, permits, Now);
+            return CountInResting(Limiter.Acquire(ref _state, permits, Now));
         }
 
         _waiting?.Prefetched?.PrepareWait(permits, ref _state, Limiter, Now);
@@ -148,6 +201,6 @@ public ref partial struct BucketRef<TState>
             _waiting.Reservations = list;
         }
 
-        return decision;
+        return CountInResting(decision);
     }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets;
@@ -6,6 +7,7 @@ namespace Throttle.Core.Buckets;
 /// A caller of <see cref="Bucket.Wait"/>. It is answered, waits for the instant it was granted, or waits in line for a lease.
 /// </summary>
 /// <remarks>Only the bucket's owner may use this object. Anybody may await the task.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BucketWaiter : GrantWaiter
 {
     private readonly TaskCompletionSource<Answer<LimiterDecision>> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -24,10 +24,14 @@ internal sealed class Bucket<TState> : Bucket
     public override LimiterSpec Spec => _shared.Spec;
 
     /// <summary>The limiter's state.</summary>
-    public TState State => _state;
+    public ref TState State => ref _state;
 
-    /// <summary>The requests that the bucket remembers by their ids; null if there are none.</summary>
-    public NotedGrants? Noted => _waiting?.Noted;
+    /// <summary>Everything beside the limiter's state; null if there is nothing.</summary>
+    public Waiting<TState>? Waiting => _waiting is { IsEmpty: false } ? _waiting : null;
+
+    internal override NotedGrants? Noted => _waiting?.Noted;
+
+    internal override RestingLimits? Resting => _waiting?.Resting;
 
     public override bool IsLeased => Limiter is ILeaseLimiter<TState>;
 
@@ -35,7 +39,7 @@ internal sealed class Bucket<TState> : Bucket
 
     public override long NextDueAt => _waiting?.NextDueAt ?? Time.Ticks.Never;
 
-    private ILimiter<TState> Limiter => _shared.Limiter;
+    public ILimiter<TState> Limiter => _shared.Limiter;
 
     public override LimiterDecision Acquire(long permits, long now, long maxWaitTicks = 0)
     {
@@ -71,6 +75,20 @@ internal sealed class Bucket<TState> : Bucket
         return false;
     }
 
+    internal override bool TryPeek(long permits, long now, bool mustBeDurable, out LimiterDecision decision)
+    {
+        var before = _state;
+        if (mustBeDurable && TryAcquireDurable(permits, now, out decision))
+        {
+            _state = before;
+            return true;
+        }
+
+        // Holds that have ended give permits back, which the owner must store. So may returned reservations.
+        decision = _waiting is null ? Limiter.Peek(_state, permits, now) : NextDueAt > now ? Peek(permits, now) : default;
+        return NextDueAt > now && (decision.IsAllowed ? !mustBeDurable || permits == 0 : _waiting?.Reservations is null);
+    }
+
     public override LimiterDecision Peek(long permits, long now, long maxWaitTicks = 0) => At(now).Peek(permits, maxWaitTicks);
 
     public override bool Return(in Grant grant, long now)
@@ -81,7 +99,14 @@ internal sealed class Bucket<TState> : Bucket
         return isReturned;
     }
 
-    public override void Undo(in Grant grant, long now) => Return(grant with { Permits = Limiter.UnrefilledOf(grant, now) }, now);
+    public override void Undo(in Grant grant, long now) => Undo(grant, IsBalance, now);
+
+    internal override void Undo(in Grant grant, bool isOfBalance, long now)
+    {
+        var bucket = At(now);
+        bucket.TakeBack(grant, isOfBalance);
+        _waiting = bucket.Waiting;
+    }
 
     public override BucketWaiter Wait(long permits, long now, long maxWaitTicks)
     {
@@ -107,19 +132,49 @@ internal sealed class Bucket<TState> : Bucket
         _waiting = bucket.Waiting;
     }
 
-    public override TResult Run<TResult>(IBucketOp<TResult> op, long now)
+    public override TResult Run<TResult>(IBucketOp<TResult> op, long now) => Run(op, now, out _);
+
+    internal override TResult Run<TResult>(IBucketOp<TResult> op, long now, out IBucketOp<bool>? undo)
     {
         ArgumentNullException.ThrowIfNull(op);
         var bucket = At(now);
+        bucket.Spec = Spec;
         var result = op.Run(ref bucket);
-        _waiting = bucket.Waiting;
+        (_waiting, undo) = (bucket.Waiting, bucket.Undo);
         return result;
     }
 
     public override bool IsFresh(long now) => At(now).IsFresh;
 
     public override long FreshAfter(long now) =>
-        Math.Max(Peek(0, now).ResetAfterTicks, (_waiting?.Noted?.LastEndAt ?? 0) - now);
+        Math.Max(Peek(0, now).ResetAfterTicks, Math.Max(Noted?.LastEndAt ?? 0, Resting?.All.Max(limit => limit.Until) ?? 0) switch
+        {
+            Time.Ticks.Never => Time.Ticks.Never,
+            var until => until - now,
+        });
+
+    internal override bool IsUnused(long now) => At(now).IsUnused;
+
+    internal override void Keep(NotedGrants? noted, RestingLimits? resting)
+    {
+        if (_waiting is not null || noted is not null || resting is not null)
+        {
+            _waiting ??= new();
+            (_waiting.Noted, _waiting.Resting) = (noted, resting);
+            _waiting = Waiting;
+        }
+    }
+
+    internal override Bucket CopyState() =>
+        new Bucket<TState>(_shared, RuntimeHelpers.IsReferenceOrContainsReferences<TState>() && !IsBalance ? Limiter.Restore(Limiter.Save(_state)) : _state);
+
+    internal override void ContinueFrom(Bucket other)
+    {
+        var state = ((Bucket<TState>)other)._state;
+        _state = Spec.HasLockout ? Limiter.Restore(LockoutChange.KeepLater(Limiter.Save(_state), Limiter.Save(state))) : state;
+        (_stored, _pending) = (null, null);
+        _waiting?.Reservations?.ForgetBefore();
+    }
 
     public override Bucket ChangeTo(LimiterSpec spec, OnChange onChange, long now)
     {
@@ -127,6 +182,11 @@ internal sealed class Bucket<TState> : Bucket
         if (shared is not SharedLimiter.With<TState> same)
         {
             var next = shared.Adopt(Limiter.Peek(_state, 0, now), _waiting?.DetachWaiters(now), _waiting?.Noted, onChange, now);
+            if (Spec.HasLockout || spec.HasLockout)
+            {
+                next.ContinueFrom(LockoutChange.Convert(Limiter.Save(StateToSave()), Spec, spec, onChange, now));
+            }
+
             _waiting?.Line?.End();
             return next;
         }
@@ -145,23 +205,26 @@ internal sealed class Bucket<TState> : Bucket
         return this;
     }
 
-    public override byte[] Save()
+    public override byte[] Save() => BucketFormat.Write(Limiter.Save(StateToSave()), Noted, Resting);
+
+    internal override byte[] SaveInFirstFormat(SavedBucket? ahead = null)
     {
-        var state = Limiter.Copy(_state);
-        _waiting?.Prefetched?.LeaveRoom(ref state, Limiter);
-        return WithNoted(Limiter.Save(state));
+        var state = ahead?.State ?? StateToSave();
+        return BucketFormat.WriteFirst(Limiter.Save((TState)(state is CreditsState balance ? Credits.InFirstFormat(balance) : state)), Noted);
     }
 
-    public override SavedBucket SaveAhead(long permits, long now)
+    public override SavedBucket SaveAhead(long permits, long now) => SaveAhead(permits, now, isPaged: false);
+
+    internal override SavedBucket SaveAhead(long permits, long now, bool isPaged)
     {
         Limits.CheckCost(permits);
-        var state = Limiter.Copy(_state);
-        _waiting?.Prefetched?.LeaveRoom(ref state, Limiter);
-        Limiter.TrySpendAhead(ref state, permits, now);
+        var state = StateToSave();
+        var ahead = Limiter.TrySpendAhead(ref state, permits, now) ? permits : 0;
+        var saved = Limiter.Save(state);
 
         // Without a report, nobody knows whether the previous write reached storage.
         _stored = _pending is null ? _stored : null;
-        _pending = Snapshot(Limiter.Save(state));
+        _pending = Snapshot(BucketFormat.Write(saved, Noted, Resting, ahead, isPaged), saved, ahead);
         return _pending;
     }
 
@@ -174,23 +237,44 @@ internal sealed class Bucket<TState> : Bucket
 
     public override bool IsDurable(long now) => IsAtLeastAsStrict(_stored, now) && (_pending is null || IsAtLeastAsStrict(_pending, now));
 
-    /// <summary>Treats the bytes from which the bucket was restored as stored.</summary>
-    internal Bucket<TState> RestoredFrom(ReadOnlySpan<byte> saved, NotedGrants? noted)
+    internal override bool IsStoredClosely(long now)
     {
-        _waiting = noted is null ? null : new() { Noted = noted };
-        _stored = Snapshot(saved.ToArray());
+        if (!IsDurable(now))
+        {
+            return false;
+        }
+
+        // A window does not show use beyond its limit, so an exhausted record must be exact.
+        var stored = (TState)_stored!.State;
+        var missing = Limiter.MissingOf(stored, now);
+        return missing == Limiter.Limit
+            ? Limiter.IsAtLeastAsStrict(_state, stored, now)
+            : (Int128)missing - Limiter.MissingOf(_state, now) <= 2 * (Int128)_stored.Ahead;
+    }
+
+    /// <summary>Treats the bytes from which the limiter's state was restored as stored.</summary>
+    internal Bucket<TState> RestoredFrom(ReadOnlySpan<byte> state)
+    {
+        _stored = Snapshot([], state, ahead: 0);
         return this;
     }
 
     private BucketRef<TState> At(long now) => new(ref _state, Limiter, _waiting, now);
 
-    // The copy is made from the bytes. So it shares nothing with the bucket, and equals what storage will return.
-    private SavedBucket Snapshot(byte[] state) => new(WithNoted(state), Limiter.Restore(state), Limiter, _waiting?.Noted?.Version);
+    private TState StateToSave()
+    {
+        var state = Limiter.Copy(_state);
+        _waiting?.Prefetched?.LeaveRoom(ref state, Limiter);
+        return state;
+    }
 
-    private byte[] WithNoted(byte[] state) => _waiting?.Noted is { } noted ? noted.SaveWith(state) : state;
+    // The copy is made from the bytes. So it shares nothing with the bucket, and equals what storage will return.
+    private SavedBucket Snapshot(byte[] bytes, ReadOnlySpan<byte> state, long ahead) =>
+        new(bytes, Limiter.Restore(state), Limiter, Noted?.Version) { Resting = Resting?.Version, Counted = (Resting?.Counted ?? 0) + Math.Min(ahead, Limits.MaxPermits), Ahead = ahead };
 
     private bool IsAtLeastAsStrict(SavedBucket? saved, long now) =>
         saved?.State is TState stored
-        && (_waiting?.Noted is null || ReferenceEquals(saved.Noted, _waiting.Noted.Version))
+        && ReferenceEquals(saved.Noted, Noted?.Version)
+        && (Resting is not { } resting || (ReferenceEquals(saved.Resting, resting.Version) && resting.Counted <= saved.Counted))
         && Limiter.IsAtLeastAsStrict(stored, _state, now);
 }

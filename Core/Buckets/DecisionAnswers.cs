@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets;
 
 /// <summary>Interprets the answers to requests for permits.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DecisionAnswers
 {
     /// <summary>Whether the bucket granted permits, so that there may be something to return.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
@@ -6,6 +7,7 @@ namespace Throttle.Core.Buckets;
 /// A caller that waits for the instant it was granted. The wait ends exactly once: when the instant comes, by the bucket, or when the
 /// caller leaves.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class GrantWaiter
 {
     private int _state;

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
 /// <summary>Waits for grants, on this process's clock, wherever their buckets are.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GrantedWait
 {
     /// <summary>Waits until an instant.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Buckets;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Throttle.Core.Buckets;
 /// simulator. Operations are immutable.
 /// </summary>
 /// <typeparam name="TResult">The operation's result.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBucketOp<TResult>
 {
     /// <summary>

@@ -1,109 +1,177 @@
 using System.Diagnostics.CodeAnalysis;
-using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
-/// <summary>The requests with an id that one bucket has granted and still remembers.</summary>
+/// <summary>The requests and receipts that one bucket remembers by their ids.</summary>
 internal sealed class NotedGrants
 {
-    /// <summary>The first byte of a saved bucket that remembers requests. No limiter uses this number.</summary>
-    private static readonly StateKind StateKind = new(200, "bucket with ids");
+    /// <summary>The most requests of a bucket that are neither settled nor declared as holds, while the process has plenty of room.</summary>
+    public const int MaxOpen = 10 * RequestId.MaxPerBucket;
 
-    // Counts what is in memory, also of buckets that were dropped, until the memory is free.
+    // Counts the requests in memory, also of buckets that were dropped, until the memory is free.
     private static long _inProcess;
 
     private readonly Dictionary<Guid, NotedGrant> _byId = [];
-    private readonly PriorityQueue<NotedGrant, long> _byEnd = new();
+    private readonly Dictionary<Guid, NotedGrant> _bySecret = [];
 
-    ~NotedGrants() => Interlocked.Add(ref _inProcess, -_byId.Count);
+    // Each kind has a bound of its own, so that a flood of one kind pushes out no other. Open holds and receipts have none.
+    private readonly Kind _kept = new();
+    private readonly Kind _open = new();
+    private readonly Kind _ended = new();
+    private int _requests;
+    private bool _isCounted = true;
 
-    /// <summary>Whether this process has no room for more ids.</summary>
+    ~NotedGrants() => LeaveProcessCount();
+
+    /// <summary>Whether this process has no room for more requests.</summary>
     public static bool IsProcessFull => Interlocked.Read(ref _inProcess) >= RequestId.MaxPerProcess;
 
     public bool IsEmpty => _byId.Count == 0;
 
+    public bool HasReceipts => _byId.Count > _requests;
+
+    public IReadOnlyCollection<NotedGrant> All => _byId.Values;
+
     /// <summary>Another object after each change, by which a stored state is recognized as the latest one.</summary>
     public object Version { get; private set; } = new();
 
-    /// <summary>The instant at which the first request ends, in ticks; there must be one.</summary>
-    public long NextEndAt => _byEnd.TryPeek(out _, out var at) ? at : Ticks.Never;
+    /// <summary>The instant at which the next request ends or is forgotten, in ticks.</summary>
+    public long NextEndAt => Math.Min(_kept.NextAt, Math.Min(_open.NextAt, _ended.NextAt));
 
-    /// <summary>The latest instant at which a request ends, in ticks.</summary>
+    /// <summary>An instant by which every note is forgotten, in ticks. Settled ones are forgotten sooner.</summary>
     public long LastEndAt { get; private set; }
+
+    /// <summary>The end of every request up to this instant was handled. Saving this one number keeps a hold from being refunded twice.</summary>
+    public long ExpiredUntil { get; set; }
+
+    /// <summary>
+    /// The latest form of each note that changed since the owner last moved it to a page in storage, even if it was forgotten since. Null if the
+    /// owner stores no pages.
+    /// </summary>
+    public Dictionary<Guid, NotedGrant>? Unpaged { get; set; }
+
+    private static bool IsProcessCrowded => Interlocked.Read(ref _inProcess) >= RequestId.MaxPerProcess / 4;
 
     public NotedGrant? Find(Guid id) => _byId.GetValueOrDefault(id);
 
-    /// <summary>Notes a grant, or replaces the one with the same id.</summary>
+    public NotedGrant? FindBySecret(Guid secret) => _bySecret.GetValueOrDefault(secret);
+
+    /// <summary>Whether this is the latest form of a note that is still remembered.</summary>
+    public bool IsPresent(NotedGrant noted) => ReferenceEquals(Find(noted.Request.Id), noted);
+
+    /// <summary>Adds a note, or replaces the one with the same id.</summary>
     public void Set(NotedGrant noted)
     {
-        var before = _byId.Count;
-        _byId[noted.Request.Id] = noted;
-        _byEnd.Enqueue(noted, noted.EndsAt);
-        LastEndAt = Math.Max(LastEndAt, noted.EndsAt);
-        Interlocked.Add(ref _inProcess, _byId.Count - before);
+        if (Find(noted.Request.Id) is { } before)
+        {
+            Remove(before);
+        }
+
+        noted = noted.IsExpired || noted.EndsAt > ExpiredUntil ? noted : noted with { EndsAt = ExpiredUntil + 1 };
+        Add(noted);
+        Unpaged?[noted.Request.Id] = noted;
         Version = new();
     }
 
-    /// <summary>Forgets the next request whose time has ended, or that is one too many.</summary>
-    public bool TryForgetNext(long now, [NotNullWhen(true)] out NotedGrant? forgotten)
+    /// <summary>Ends and forgets the notes that are due or too many, up to the next one whose permits must come back.</summary>
+    public bool TryExpireNext(long now, [NotNullWhen(true)] out NotedGrant? toRefund)
     {
-        while (_byEnd.TryPeek(out forgotten, out var endsAt) && (endsAt <= now || _byId.Count > RequestId.MaxPerBucket || !IsPresent(forgotten)))
+        while ((toRefund = NextDue(_kept, now, int.MaxValue)
+            ?? NextDue(_open, now, IsProcessCrowded ? RequestId.MaxPerBucket : MaxOpen)
+            ?? NextDue(_ended, now, RequestId.MaxPerBucket)) is { } due)
         {
-            _byEnd.Dequeue();
-            if (IsPresent(forgotten))
+            Remove(due);
+            if (due is { IsExpired: false, Settlement: null, Receipt: null } && due.EndsAt <= now)
             {
-                _byId.Remove(forgotten.Request.Id);
-                Interlocked.Decrement(ref _inProcess);
-                return true;
+                (due.IsExpired, ExpiredUntil) = (true, Math.Max(ExpiredUntil, due.EndsAt));
+                if (due.DueAt > now && !IsProcessCrowded)
+                {
+                    Add(due);
+                }
+
+                if (due.Request.ReturnsAtEnd)
+                {
+                    Version = new();
+                    return true;
+                }
             }
         }
 
         return false;
     }
 
-    /// <summary>Adds the requests to the saved state of a limiter.</summary>
-    public byte[] SaveWith(byte[] state)
+    /// <summary>Stops counting these requests, so that a copy that is only looked at takes no room from the buckets of the process.</summary>
+    public void LeaveProcessCount()
     {
-        var writer = new StateWriter(StateKind).Add((long)_byId.Count);
-        foreach (var noted in _byId.Values)
-        {
-            var (request, grant) = (noted.Request, noted.Grant);
-            writer.Add(request.Id).Add(request.Call).Add(request.Content).Add(request.Units).Add(request.ReturnsAtEnd ? 1L : 0)
-                .Add(grant.Permits).Add(grant.ValidAt).Add(grant.ExpiresAt).Add(grant.LeaseId).Add(noted.EndsAt).Add(noted.CountsUntil)
-                .Add(noted.Settlement?.Charged ?? -1).Add(noted.Settlement?.Uncharged ?? 0).Add(noted.Settlement?.IsLate == true ? 1L : 0);
-        }
-
-        return [.. writer.ToArray(), .. state];
+        Interlocked.Add(ref _inProcess, _isCounted ? -_requests : 0);
+        _isCounted = false;
     }
 
-    /// <summary>Separates the requests from the saved state of a limiter.</summary>
-    /// <returns>The requests; null when there are none.</returns>
-    /// <exception cref="FormatException">The bytes were not written by <see cref="SaveWith"/>.</exception>
-    public static NotedGrants? Split(ref ReadOnlySpan<byte> saved)
+    private Kind KindOf(NotedGrant noted) => noted switch
     {
-        if (saved.IsEmpty || saved[0] != StateKind.Number)
+        { Receipt: not null } or { Settlement: null, Request: { IsHold: true } or { ReturnsAtEnd: true } } => _kept,
+        { Settlement: null, IsExpired: false } => _open,
+        _ => _ended,
+    };
+
+    private NotedGrant? NextDue(Kind kind, long now, int most)
+    {
+        while (kind.ByTime.TryPeek(out var next, out var at) && (at <= now || kind.Count > most || !IsPresent(next)))
         {
-            return null;
+            kind.ByTime.Dequeue();
+            if (IsPresent(next))
+            {
+                return next;
+            }
         }
 
-        const int BytesEach = (2 * 16) + (12 * sizeof(long));
-        var reader = new StateReader(saved, StateKind);
-        var noted = new NotedGrants();
-        for (var left = reader.Count(BytesEach); left > 0; left--)
-        {
-            var (id, call) = (reader.Guid(), reader.Long(long.MinValue, long.MaxValue));
-            var request = new RequestNote(id, reader.Long(long.MinValue, long.MaxValue), reader.Long(0, Limits.MaxPermits), 0, reader.Long(0, 1) == 1) { Call = call };
-            var grant = new Grant(reader.Long(0, Limits.MaxPermits), reader.Instant(), reader.Long(0, Ticks.Never), reader.AnyGuid());
-            var (endsAt, countsUntil, charged) = (reader.Long(0, Ticks.Never), reader.Long(0, Ticks.Never), reader.Long(-1, Limits.MaxPermits));
-            var settlement = new Settlement(charged, reader.Long(0, Limits.MaxPermits), reader.Long(0, 1) == 1);
-            noted.Set(new(request, grant, endsAt, countsUntil) { Settlement = charged < 0 ? null : settlement });
-        }
-
-        saved = reader.Rest;
-        return noted.IsEmpty ? null : noted;
+        return null;
     }
 
-    // A request that was replaced is still in the queue.
-    private bool IsPresent(NotedGrant noted) => ReferenceEquals(Find(noted.Request.Id), noted);
+    private void Add(NotedGrant noted)
+    {
+        // A note that was replaced stays in its queue until its time, unless such notes become the majority.
+        var kind = KindOf(noted);
+        if (kind.ByTime.Count > (2 * kind.Count) + 64)
+        {
+            kind.ByTime = new(kind.ByTime.UnorderedItems.Where(item => IsPresent(item.Element)));
+        }
+
+        _byId.Add(noted.Request.Id, noted);
+        if (noted.Request.Secret != default)
+        {
+            _bySecret[noted.Request.Secret] = noted;
+        }
+
+        kind.ByTime.Enqueue(noted, noted.DueAt);
+        LastEndAt = Math.Max(LastEndAt, Ticks.Add(noted.EndsAt, noted.GraceTicks));
+        Count(noted, 1);
+    }
+
+    private void Remove(NotedGrant noted)
+    {
+        _byId.Remove(noted.Request.Id);
+        _bySecret.Remove(noted.Request.Secret);
+        Count(noted, -1);
+    }
+
+    private void Count(NotedGrant noted, int change)
+    {
+        KindOf(noted).Count += change;
+        if (noted.Receipt is null)
+        {
+            _requests += change;
+            Interlocked.Add(ref _inProcess, _isCounted ? change : 0);
+        }
+    }
+
+    private sealed class Kind
+    {
+        public PriorityQueue<NotedGrant, long> ByTime { get; set; } = new();
+
+        public int Count { get; set; }
+
+        public long NextAt => ByTime.TryPeek(out _, out var at) ? at : Ticks.Never;
+    }
 }

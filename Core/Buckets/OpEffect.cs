@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Buckets;
 
 /// <summary>What storage must hold before an operation's result is returned, for buckets that must survive their owner.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OpEffect
 {
     /// <summary>Nothing changed.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -10,6 +11,7 @@ namespace Throttle.Core.Buckets;
 /// <param name="Units">The request's cost, before each rule multiplies it.</param>
 /// <param name="LifeTicks">How long to remember the request, in ticks.</param>
 /// <param name="ReturnsAtEnd">Whether the permits come back at the end of this time; see <see cref="OnExpiry.Return"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RequestNote(Guid Id, long Content, long Units, long LifeTicks, bool ReturnsAtEnd)
 {
     // Two processes begin so far apart that their numbers practically never meet.
@@ -27,8 +29,17 @@ public sealed record RequestNote(Guid Id, long Content, long Units, long LifeTic
     /// </summary>
     public long Call { get; init; }
 
+    /// <summary>The random number with which the request can be settled; empty if its id is enough for that, as in version 0.1.0.</summary>
+    internal Guid Secret { get; init; }
+
+    /// <summary>Whether the caller means to settle the request; see <see cref="RequestId.IsHold"/>.</summary>
+    internal bool IsHold { get; init; }
+
+    /// <summary>Returns the number for a new call.</summary>
+    internal static long NextCall() => Interlocked.Increment(ref _lastCall);
+
     /// <summary>Returns the note for another call with the same request.</summary>
-    internal RequestNote Again() => this with { Call = Interlocked.Increment(ref _lastCall) };
+    internal RequestNote Again() => this with { Call = NextCall() };
 
     /// <summary>Whether a call was this one, or an earlier one of the same process.</summary>
     internal bool IsSameOrAfter(long call) => unchecked((ulong)(Call - call)) < MostCalls;
@@ -53,9 +64,14 @@ public sealed record RequestNote(Guid Id, long Content, long Units, long LifeTic
             id.Lifetime.Ticks,
             id.OnExpiry == OnExpiry.Return)
         {
-            Call = Interlocked.Increment(ref _lastCall),
+            Call = NextCall(),
+            Secret = id.HasDerivedHold ? default : Guid.NewGuid(),
+            IsHold = id.IsHold || id.OnExpiry == OnExpiry.Return || id.Lifetime != RequestId.DefaultLifetime,
         };
     }
+
+    /// <summary>Returns the id of a receipt. It is the other half of the hash, so that no request can occupy the id of a purchase.</summary>
+    internal static Guid ReceiptId(string kind, string id) => new(HashOf($"{kind}\n{id}").AsSpan(16));
 
     private static byte[] HashOf(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
 }

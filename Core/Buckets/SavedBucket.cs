@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Buckets;
 
-/// <summary>A bucket's state for storage, created by <see cref="Bucket.SaveAhead"/>.</summary>
+/// <summary>A bucket's state for storage, created by <see cref="Bucket.SaveAhead(long, long)"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SavedBucket
 {
     internal SavedBucket(byte[] bytes, object state, object limiter, object? noted) =>
@@ -17,4 +20,13 @@ public sealed class SavedBucket
 
     /// <summary>The <see cref="NotedGrants.Version"/> of the requests that the bytes hold; null when there are none.</summary>
     internal object? Noted { get; }
+
+    /// <summary>The <see cref="RestingLimits.Version"/> that the bytes hold; null when no limit rests.</summary>
+    internal object? Resting { get; init; }
+
+    /// <summary>The highest <see cref="RestingLimits.Counted"/> that the bytes cover.</summary>
+    internal long Counted { get; init; }
+
+    /// <summary>The permits that the state has spent ahead.</summary>
+    internal long Ahead { get; init; }
 }

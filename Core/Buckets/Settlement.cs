@@ -1,12 +1,14 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Buckets;
 
 /// <summary>The real cost of a request with an id, in one bucket.</summary>
 /// <param name="Charged">The permits that stay taken.</param>
 /// <param name="Uncharged">
-/// The permits that the request also used, but that could not be taken: the bucket did not have them and may not owe them, or it was too
-/// late.
+/// The permits that the request also used, but that could not be taken: the bucket did not have them and may not owe them.
 /// </param>
 /// <param name="IsLate">
-/// Whether it was too late to change anything: the window in which the permits count is over. The permits stay as they were taken.
+/// Whether the time of the hold, or the window in which its permits counted, was over. No permits come back then, but missing ones are taken.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Settlement(long Charged, long Uncharged, bool IsLate);

@@ -33,7 +33,7 @@ internal abstract class SharedLimiter
     public abstract Bucket Adopt(in LimiterDecision present, WaiterQueue? waiters, NotedGrants? noted, OnChange onChange, long now);
 
     /// <exception cref="FormatException">The bytes are not a state of this limiter.</exception>
-    public abstract Bucket Restore(ReadOnlySpan<byte> saved);
+    public abstract Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<NotedGrant>? paged = null);
 
     /// <summary>A spec and its limiter, with a typed state.</summary>
     internal sealed class With<TState>(LimiterSpec spec, ILimiter<TState> limiter) : SharedLimiter(spec)
@@ -51,10 +51,10 @@ internal abstract class SharedLimiter
                 onChange == OnChange.Reset ? Limiter.Create(now) : Limiter.CreateWith(present.CarriedTo(Limiter.Limit, onChange), now),
                 Waiting<TState>.Of(waiters, noted));
 
-        public override Bucket Restore(ReadOnlySpan<byte> saved)
+        public override Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<NotedGrant>? paged = null)
         {
-            var noted = NotedGrants.Split(ref saved);
-            return new Bucket<TState>(this, Limiter.Restore(saved)).RestoredFrom(saved, noted);
+            var (noted, resting) = BucketFormat.Split(ref saved, Spec, paged);
+            return new Bucket<TState>(this, Limiter.Restore(saved), Waiting<TState>.Of(null, noted, resting)).RestoredFrom(saved);
         }
     }
 

@@ -3,8 +3,8 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Buckets;
 
 /// <summary>
-/// The parts of a bucket that few buckets need: waiting callers, reservations, permits that clients have taken ahead, and requests to remember
-/// by their ids. The object exists only while it holds any of them.
+/// The parts of a bucket that few buckets need: waiting callers, reservations, permits that clients have taken ahead, requests to remember
+/// by their ids, and resting limits. The object exists only while it holds any of them.
 /// </summary>
 internal sealed class Waiting<TState>
     where TState : struct
@@ -14,6 +14,7 @@ internal sealed class Waiting<TState>
     private LeaseLine? _line;
     private PrefetchedPermits? _prefetched;
     private NotedGrants? _noted;
+    private RestingLimits? _resting;
 
     /// <summary>Callers that wait for instants which the bucket has forgotten.</summary>
     public WaiterQueue? Detached
@@ -50,7 +51,14 @@ internal sealed class Waiting<TState>
         set => _noted = value;
     }
 
-    public bool IsEmpty => Detached is null && Reservations is null && Line is null && Prefetched is null && Noted is null;
+    /// <summary>The limits that the key has left.</summary>
+    public RestingLimits? Resting
+    {
+        get => _resting is { All.Count: > 0 } ? _resting : null;
+        set => _resting = value;
+    }
+
+    public bool IsEmpty => Detached is null && Reservations is null && Line is null && Prefetched is null && Noted is null && Resting is null;
 
     /// <summary>The number of waiting callers.</summary>
     public int Count => (Detached?.Count ?? 0) + (Reservations?.WaiterCount ?? 0) + (Line?.Count ?? 0);
@@ -66,8 +74,8 @@ internal sealed class Waiting<TState>
             Math.Min(Line?.NextLeaseAt ?? Ticks.Never, Line?.NextDeadlineAt ?? Ticks.Never)));
 
     /// <summary>Creates what a bucket keeps that replaces one of another algorithm; null if that is nothing.</summary>
-    public static Waiting<TState>? Of(WaiterQueue? kept, NotedGrants? noted) =>
-        new Waiting<TState> { Detached = kept, Noted = noted } is { IsEmpty: false } waiting ? waiting : null;
+    public static Waiting<TState>? Of(WaiterQueue? kept, NotedGrants? noted, RestingLimits? resting = null) =>
+        new Waiting<TState> { Detached = kept, Noted = noted, Resting = resting } is { IsEmpty: false } waiting ? waiting : null;
 
     /// <summary>Serves the callers whose instants have come, in order.</summary>
     public void CompleteDue(long now)
@@ -77,9 +85,9 @@ internal sealed class Waiting<TState>
     }
 
     /// <summary>
-    /// Forgets all reservations and the ids of requests, because the bucket is reset or removed. Callers that wait for an instant keep it.
+    /// Forgets all reservations, ids and resting limits, because the bucket is reset or removed. Callers that wait for an instant keep it.
     /// </summary>
-    public void ForgetReservations(long now) => (Detached, Reservations, Noted) = (DetachWaiters(now), null, null);
+    public void ForgetReservations(long now) => (Detached, Reservations, Noted, Resting) = (DetachWaiters(now), null, null, null);
 
     /// <summary>Returns all callers that wait for an instant; null when there are none.</summary>
     public WaiterQueue? DetachWaiters(long now)

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -8,6 +9,7 @@ namespace Throttle.Core.Certificates;
 /// A certificate with its key, and the authorities whose certificates are accepted from others, in PEM files. The files are read again after
 /// they have changed, so a renewed certificate needs no restart. Open connections keep the old one. Safe for concurrent use.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CertificateFiles
 {
     private const long CheckIntervalMs = 1_000;
@@ -91,7 +93,26 @@ public sealed class CertificateFiles
         }
     }
 
-    private DateTime[] Stamps() => Array.ConvertAll(_files, File.GetLastWriteTimeUtc);
+    private DateTime[] Stamps() => Array.ConvertAll(_files, StampOf);
+
+    /// <summary>Asks the open file. A path gives the time of a symbolic link, which stays the same when Kubernetes renews a Secret.</summary>
+    private static DateTime StampOf(string path)
+    {
+        try
+        {
+            if (new FileInfo(path).LinkTarget is null)
+            {
+                return File.GetLastWriteTimeUtc(path);
+            }
+
+            using var target = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
+            return File.GetLastWriteTimeUtc(target);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return default;
+        }
+    }
 
     private LoadedCertificate Read()
     {

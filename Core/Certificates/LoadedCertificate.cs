@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography;
@@ -6,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Throttle.Core.Certificates;
 
 /// <summary>A certificate with its key, and the authorities whose certificates are accepted from others.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LoadedCertificate
 {
     /// <summary>The purpose of the certificate of a server (RFC 5280).</summary>

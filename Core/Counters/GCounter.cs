@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Text;
 
 namespace Throttle.Core.Counters;
@@ -14,6 +15,7 @@ namespace Throttle.Core.Counters;
 /// new slot. Source: M. Shapiro, N. Preguiça, C. Baquero, M. Zawirski, "A comprehensive study of Convergent and Commutative Replicated Data
 /// Types", INRIA RR-7506 (2011), specification 6.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GCounter : IEquatable<GCounter>
 {
     /// <summary>The maximum number of slots.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using Throttle.Core.Buckets;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -8,6 +10,7 @@ namespace Throttle.Core.Engine;
 /// <param name="Index">The index of the rule in the set.</param>
 /// <param name="Key">The key of the bucket within the rule; see <see cref="BucketKey"/>.</param>
 /// <param name="Permits">The permits asked for, 0 or more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BucketCall(RuleSet Set, int Index, string Key, long Permits)
 {
     // Null if the rule is the same for all callers.
@@ -15,7 +18,7 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
 
     /// <summary>
     /// The value that chooses the caller's limit, if the rule has several: the caller's plan, or its name in a group. Null if the caller does
-    /// not know it; see <see cref="RuleSet.RuleFor"/>.
+    /// not know it; see <see cref="RuleSet.RuleFor"/>. Under a rule with a billing day, the text also holds that day.
     /// </summary>
     public string? Caller { get; private init; }
 
@@ -30,7 +33,13 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
     public KeyOverride? Override => _own?.Override;
 
     /// <summary>Whether the caller does not know its limit. The bucket then keeps the limit that it has.</summary>
-    public bool KeepsLimit => Caller is null && Set.Rules[Index].Plans is not null;
+    public bool KeepsLimit => CallerText.PlanOf(Caller) is null && Set.Rules[Index].Plans is not null;
+
+    /// <summary>Whether the call goes to a balance or a quota that rests because its rule is removed, or has no such buckets at the moment.</summary>
+    internal bool IsToResting => Index < 0;
+
+    /// <summary>Returns a call that can only give back or settle earlier permits; see <see cref="IsToResting"/>.</summary>
+    internal static BucketCall ToResting(RuleSet set, Rule rule, string key) => new(set, -1, key, 0) { Rule = rule with { Limit = KeyLimit.None, Plans = null } };
 
     /// <summary>Returns the call as the rule holds for a caller.</summary>
     /// <param name="caller">See <see cref="Caller"/>.</param>

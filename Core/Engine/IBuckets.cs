@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 
@@ -8,6 +9,7 @@ namespace Throttle.Core.Engine;
 /// If a bucket cannot answer, the result is <see cref="Answer{TResult}.Failed"/>, not an exception. If the rules have changed since the
 /// caller read them, the result may be <see cref="Answer{TResult}.Stale"/>.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBuckets
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
@@ -13,6 +14,7 @@ namespace Throttle.Core.Engine;
 /// <param name="buckets">The buckets.</param>
 /// <param name="clock">Tells how much of the wait is left.</param>
 /// <param name="calls">The buckets and the permits.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseFirstAcquisition(IBuckets buckets, MonotonicClock clock, BucketCall[] calls)
 {
     private readonly Answer<LimiterDecision>[] _answers = new Answer<LimiterDecision>[calls.Length];

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
@@ -16,10 +17,27 @@ namespace Throttle.Core.Engine;
 /// <param name="request">The request.</param>
 internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestNote request) : IBuckets
 {
-    private readonly HashSet<(string RuleId, string Key)> _repeated = [];
+    /// <summary>The number of a hold under an unlimited rule. Its settlement need not look for a resting bucket.</summary>
+    public static readonly Guid NothingHeld = Guid.AllBitsSet;
+
+    // The buckets that have granted the request, with the number of the call that asked and the number of the hold. A shadow rule
+    // may answer while the decision is being made.
+    private readonly ConcurrentDictionary<(string RuleId, string Key), (long Call, Guid Hold, bool IsRepeated)> _granted = new(concurrencyLevel: 1, capacity: 3);
 
     /// <summary>Whether the bucket granted this request before, so that it must not be counted again.</summary>
-    public bool IsRepeated(in BucketCall call) => _repeated.Contains((call.Rule.Id, call.Key));
+    public bool IsRepeated(in BucketCall call) => _granted.GetValueOrDefault((call.Rule.BucketsId, call.Key)).IsRepeated;
+
+    /// <summary>Adds the hold to the decision, and tells whether it is a repeated one.</summary>
+    public void Complete(Decision decision)
+    {
+        if (decision.IsAllowed)
+        {
+            decision.WithAnswerOfId(
+                decision.HoldWith(rule => !rule.Rule.Limit.HasBuckets ? NothingHeld
+                    : _granted.TryGetValue((rule.Rule.BucketsId, rule.Key), out var granted) ? granted.Hold : request.Id),
+                _granted.Values.Any(granted => granted.IsRepeated));
+        }
+    }
 
     public async ValueTask<Answer<LimiterDecision>> AcquireAsync(
         BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
@@ -55,13 +73,13 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
             }
             catch
             {
-                await ReturnAsync(calls.AsMemory(0, i)).ConfigureAwait(false);
+                await ReturnAsync(calls.AsMemory(0, i), isRefused: false).ConfigureAwait(false);
                 throw;
             }
 
             if (answers[i].Stops(calls[i].Rule))
             {
-                await ReturnAsync(calls.AsMemory(0, i)).ConfigureAwait(false);
+                await ReturnAsync(calls.AsMemory(0, i), isRefused: answers[i].IsAnswered).ConfigureAwait(false);
                 return await Task.WhenAll(calls.Select((call, other) => other == i ? Task.FromResult(answers[i])
                     : inner.RunAsync(call, new PeekOp(0), cancellationToken).AsTask())).ConfigureAwait(false);
             }
@@ -92,12 +110,14 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
         }
         catch (OperationCanceledException)
         {
-            await ReturnAsync(new[] { call }).ConfigureAwait(false);
+            await WithdrawAsync(call, op.Request.Call, isOwn: true).ConfigureAwait(false);
             throw;
         }
 
         if (!answer.IsAnswered)
         {
+            // The caller has waited long enough, so it does not wait for this, too.
+            _ = answer.Error is { IsOutcomeUnknown: true } ? WithdrawAsync(call, op.Request.Call, isOwn: false) : null;
             return answer.Without<LimiterDecision>();
         }
 
@@ -106,14 +126,18 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
             case OnceOutcome.OtherRequest:
                 throw new ArgumentException(
                     "The id was used for another request: its cost or attributes differ. Use a new id for each request, and repeat a request unchanged.",
-                    nameof(call));
+                    nameof(RequestId));
             case OnceOutcome.NoRoom:
                 return Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.NoRoom));
             case OnceOutcome.Late:
                 return await AskAsync(call, op with { Request = op.Request.Again() }, cancellationToken).ConfigureAwait(false);
-            case OnceOutcome.Repeated:
-                _repeated.Add((call.Rule.Id, call.Key));
-                break;
+        }
+
+        if (answer.Value is { Decision.IsAllowed: true, Secret: var secret })
+        {
+            // A bucket that knows this call's secret has only seen its message twice.
+            var isRepeated = answer.Value.Outcome == OnceOutcome.Repeated && (secret == default || secret != request.Secret);
+            _granted[(call.Rule.BucketsId, call.Key)] = (op.Request.Call, secret == default ? request.Id : secret, isRepeated);
         }
 
         return new(answer.Value.Decision);
@@ -122,14 +146,36 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
     /// <summary>Waits until all permits may be used. Cancelling before that returns them.</summary>
     private ValueTask<Answer<LimiterDecision>[]> WaitAsync(
         BucketCall[] calls, Answer<LimiterDecision>[] answers, CancellationToken cancellationToken) => GrantedWait.WaitAsync(
-            answers, clock.Now, clock.Time, clock, (place, _) => new(ReturnAsync(calls.AsMemory(place, 1))), cancellationToken);
+            answers, clock.Now, clock.Time, clock, (place, _) => new(ReturnAsync(calls.AsMemory(place, 1), isRefused: false)), cancellationToken);
 
     /// <summary>Returns what these buckets have granted to the request, the newest first.</summary>
-    private async Task ReturnAsync(ReadOnlyMemory<BucketCall> calls)
+    /// <param name="calls">The buckets.</param>
+    /// <param name="isRefused">Whether a rule has refused the request. If only this call failed, an earlier one may have been allowed, and stays.</param>
+    private async Task ReturnAsync(ReadOnlyMemory<BucketCall> calls, bool isRefused)
     {
         for (var i = calls.Length - 1; i >= 0; i--)
         {
-            await inner.RunAsync(calls.Span[i], new SettleOp(request.Id, Units: 0), CancellationToken.None).ConfigureAwait(false);
+            var call = calls.Span[i];
+            if (isRefused && (await CancelAsync(call).ConfigureAwait(false)).Error is null)
+            {
+                continue;
+            }
+            else if (_granted.TryGetValue((call.Rule.BucketsId, call.Key), out var granted))
+            {
+                await WithdrawAsync(call, granted.Call, isOwn: !granted.IsRepeated).ConfigureAwait(false);
+            }
         }
     }
+
+    /// <summary>Takes back what one call took. Silos of version 0.1.0 can only cancel the request, which is right if it is the call's own.</summary>
+    private async Task WithdrawAsync(BucketCall call, long number, bool isOwn)
+    {
+        var answer = await inner.RunAsync(call, new WithdrawOp(request.Id, number), CancellationToken.None).ConfigureAwait(false);
+        if (isOwn && answer.Error?.Reason == FailureReason.Upgrading)
+        {
+            await CancelAsync(call).ConfigureAwait(false);
+        }
+    }
+
+    private ValueTask<Answer<SettleAnswer>> CancelAsync(BucketCall call) => inner.RunAsync(call, new SettleOp(request.Id, Units: 0), CancellationToken.None);
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
@@ -5,6 +6,7 @@ using Throttle.Core.Rules;
 namespace Throttle.Core.Engine;
 
 /// <summary>Interprets the answer of one bucket for a request that needs several.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RuleAnswers
 {
     /// <summary>Whether this answer refuses the whole request.</summary>

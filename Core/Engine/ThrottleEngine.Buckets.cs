@@ -1,122 +1,15 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
-using Throttle.Core.Usage;
 
 namespace Throttle.Core.Engine;
 
-/// <content>Returns permits, ends and renews leases, and runs operations on single buckets.</content>
+/// <content>Ends and renews leases, and runs operations on single buckets.</content>
 public sealed partial class ThrottleEngine
 {
-    /// <inheritdoc/>
-    public async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
-    {
-        if (!decision.IsAllowed)
-        {
-            return true;
-        }
-
-        var isReturned = true;
-        var buckets = BucketsOf(decision.Request);
-        var rules = decision.Rules;
-        for (var i = rules.Count - 1; i >= 0; i--)
-        {
-            var answered = rules[i];
-
-            // If the key attributes changed, the same key means another bucket.
-            if (answered.Limiter.Grant.Permits > 0 && CallFor(answered.Rule.Id, answered.Key) is { } call && call.Rule.Key == answered.Rule.Key)
-            {
-                // Permits of an unlimited plan did not come from the bucket.
-                call = answered.Rule.Limit.HasBuckets ? call : call with { Rule = answered.Rule };
-                isReturned &= (await ReturnAsync(buckets, call, answered.Limiter.Grant, cancellationToken).ConfigureAwait(false)).Value.IsReturned;
-            }
-        }
-
-        return isReturned;
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask<Decision> ReturnAsync(
-        ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default)
-    {
-        Check(request);
-        cancellationToken.ThrowIfCancellationRequested();
-        var buckets = BucketsOf(request.Id is null ? null : RequestNote.Of(request));
-        var validAt = at?.UtcTicks ?? _clock.Now;
-        var calls = Array.FindAll(Match(request), c => c.Rule.Limit is not ConcurrencySpec);
-        var (asked, answers) = (new List<BucketCall>(), new List<Answer<LimiterDecision>>());
-        foreach (var call in calls)
-        {
-            await ReturnAsync(buckets, call, new Grant(call.Permits, validAt), cancellationToken).ConfigureAwait(false);
-            if (await ShowAsync(call.Rule.Id, call.Key, cancellationToken).ConfigureAwait(false) is var (present, answer))
-            {
-                asked.Add(present);
-                answers.Add(answer);
-            }
-        }
-
-        return Combine([.. asked], [.. answers]);
-    }
-
-    /// <summary>Returns a grant and counts it. Leases are not counted, because they always come back.</summary>
-    private async ValueTask<Answer<ReturnResult>> ReturnAsync(IBuckets buckets, BucketCall call, Grant grant, CancellationToken cancellationToken)
-    {
-        var answer = await buckets.RunAsync(call, new ReturnOp(grant), cancellationToken).ConfigureAwait(false);
-        if (answer.Value.IsReturned && grant.LeaseId == default)
-        {
-            _instruments.CountReturned(call, grant.Permits);
-        }
-
-        return answer;
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<SettledRule>> SettleAsync(
-        string hold, long? cost = null, Attributes attributes = default, CancellationToken cancellationToken = default)
-    {
-        if (cost is < 0 or > Limits.MaxPermits)
-        {
-            throw new ArgumentOutOfRangeException(nameof(cost), cost, $"cost is {cost}; use 0 to {Limits.MaxPermits}.");
-        }
-
-        // All prices first, so that an invalid attribute changes nothing.
-        var ops = new List<(BucketCall Call, SettleOp Op)>();
-        foreach (var (ruleId, key, id) in LeaseText.Parse(hold))
-        {
-            if (CallFor(ruleId, key) is { } call)
-            {
-                ops.Add((call, new(id, cost, call.Rule.IsPricedBy(attributes) ? call.Rule.CostOf(attributes, 1) : null)));
-            }
-        }
-
-        var settled = new List<SettledRule>();
-        foreach (var (call, op) in ops)
-        {
-            var answer = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
-            Count(call, answer.Value.Returned);
-            settled.Add(new(call.Rule, call.Key, answer.Value.Settlement, answer.Value.Present.Remaining, answer.Error));
-        }
-
-        return settled;
-    }
-
-    /// <summary>Counts permits that came back, or were taken if the number is negative.</summary>
-    private void Count(in BucketCall call, long returned)
-    {
-        if (returned > 0)
-        {
-            _instruments.CountReturned(call, returned);
-        }
-        else
-        {
-            _instruments.Usage.Count(call.Rule.Id, new UsageCounts(0, 0, 0, 0, -returned));
-        }
-    }
-
-    private IBuckets BucketsOf(RequestNote? request) => request is null ? _buckets : new OnceBuckets(_buckets, _clock, request);
-
     /// <inheritdoc/>
     public async ValueTask<bool> EndLeaseAsync(string lease, CancellationToken cancellationToken = default)
     {
@@ -188,7 +81,13 @@ public sealed partial class ThrottleEngine
         while (CallFor(ruleId, key) is { } call)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var answer = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+            var answer = op switch
+            {
+                CreditOp credit => (Answer<TResult>)(object)await BookAsync(call, credit with { Call = RequestNote.NextCall() }, credit.Plan, cancellationToken).ConfigureAwait(false),
+                DebitOp debit => (Answer<TResult>)(object)await BookAsync(call, debit with { Call = RequestNote.NextCall() }, debit.Plan, cancellationToken).ConfigureAwait(false),
+                ResetOnceOp reset => (Answer<TResult>)(object)await ResetAsync(call, reset with { Call = RequestNote.NextCall() }, cancellationToken).ConfigureAwait(false),
+                _ => await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false),
+            };
             if (!answer.IsStale)
             {
                 _instruments.Usage.Count(ruleId, op is PrefetchOp prefetch ? prefetch.Answered : default);
@@ -197,6 +96,38 @@ public sealed partial class ThrottleEngine
         }
 
         return null;
+    }
+
+    /// <summary>Runs a credit or a debit under the plan that it names, or else under one that has a balance.</summary>
+    private async ValueTask<Answer<CreditResult>> BookAsync(BucketCall call, IBucketOp<CreditResult> op, string? plan, CancellationToken cancellationToken)
+    {
+        const string DefaultPlan = "default";
+        var rule = call.Set.Rules[call.Index];
+        string[] plans = [DefaultPlan, .. rule.Plans?.All.Select(one => one.Value) ?? []];
+        if (plan is not null && !plans.Contains(plan, StringComparer.Ordinal))
+        {
+            throw new ArgumentException($"Rule '{rule.Id}' has no plan '{ShownText.Of(plan)}'; use {string.Join(", ", plans)}.", nameof(plan));
+        }
+
+        // The numbers of an override count under every plan.
+        var keepsPlan = plan is null || rule.Plans is null || (!rule.LimitFor(plan).HasBuckets && _overrides.FindLimit(rule, call.Key, _clock.Now) is not null);
+        var answer = await _buckets.RunAsync(keepsPlan ? call : call.By(plan), op, cancellationToken).ConfigureAwait(false);
+        return plan is null && answer.Value.Outcome == CreditOutcome.NotCredits && Array.Find(plans, one => rule.LimitFor(one) is CreditsSpec) is { } prepaid
+            ? await _buckets.RunAsync(call.By(prepaid), op, cancellationToken).ConfigureAwait(false)
+            : answer;
+    }
+
+    /// <summary>Resets a bucket once. While the cluster has silos of version 0.1.0, the id is not remembered.</summary>
+    private async ValueTask<Answer<(bool WasUsed, bool IsRepeated)>> ResetAsync(BucketCall call, ResetOnceOp op, CancellationToken cancellationToken)
+    {
+        var answer = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        if (answer.Error?.Reason != FailureReason.Upgrading)
+        {
+            return answer;
+        }
+
+        var plain = await _buckets.RunAsync(call, new ResetOp(), cancellationToken).ConfigureAwait(false);
+        return plain.IsAnswered ? new((plain.Value, false)) : plain.Without<(bool, bool)>();
     }
 
     /// <summary>Reads a bucket's state under the current rules; null when there is no such rule.</summary>
@@ -221,7 +152,7 @@ public sealed partial class ThrottleEngine
 
     /// <summary>Finds a bucket that grants leases; null when there is no such rule, or it grants none.</summary>
     private BucketCall? CallForLease(string ruleId, string key) =>
-        CallFor(ruleId, key) is { } call && call.Rule.AllLimits.Any(limit => limit is ConcurrencySpec) ? call : null;
+        CallForGrant(ruleId, key) is { } call && call.Rule.AllLimits.Any(limit => limit is ConcurrencySpec) ? call : null;
 
     /// <summary>
     /// Finds a bucket by rule and key; null when there is no such rule. It is the same bucket while an override allows or blocks the key, so
@@ -231,8 +162,16 @@ public sealed partial class ThrottleEngine
     {
         ArgumentNullException.ThrowIfNull(ruleId);
         ArgumentNullException.ThrowIfNull(key);
-        var set = _rules.Current;
-        var index = set.IndexOf(ruleId);
-        return index < 0 ? null : new BucketCall(set, index, set.Rules[index].NormalizeKey(key), 0).By(null);
+        return CallFor(_rules.Current, ruleId, key);
     }
+
+    /// <summary>Finds the bucket of an earlier grant, whose rule may have been renamed since.</summary>
+    private BucketCall? CallForGrant(string bucketsId, string key)
+    {
+        var set = _rules.Current;
+        return CallFor(set, set.RuleIdOf(bucketsId), key);
+    }
+
+    private static BucketCall? CallFor(RuleSet set, string ruleId, string key) =>
+        set.IndexOf(ruleId) is >= 0 and var index ? new BucketCall(set, index, set.Rules[index].NormalizeKey(key), 0).By(null) : null;
 }

@@ -1,9 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using Throttle.Core.Rules;
 
 namespace Throttle.Core.Engine;
 
 /// <content>
-/// Answers several requests. Those that need one bucket and no wait are sent together; the others are answered one by one.
+/// Answers several requests. Those without an id or a wait are sent together; the others are answered one by one.
 /// </content>
 public sealed partial class ThrottleEngine
 {
@@ -15,9 +16,15 @@ public sealed partial class ThrottleEngine
         var decisions = new Decision[requests.Count];
         using var span = ThrottleTraces.StartDecision();
         span?.SetTag("throttle.requests", requests.Count);
+        long? startedAt = requests.Count > 0 && _monitor is { IsTimingDue: true } ? _monitor.StartTiming() : null;
         try
         {
             await AskEachAsync(requests, [.. Enumerable.Range(0, requests.Count)], decisions, cancellationToken).ConfigureAwait(false);
+            if (startedAt is { } start)
+            {
+                _instruments.RecordDuration(_monitor!.EndTiming(start, decisions[0].IsAllowed), decisions[0].IsAllowed);
+            }
+
             return decisions;
         }
         catch
@@ -41,6 +48,12 @@ public sealed partial class ThrottleEngine
     {
         cancellationToken.ThrowIfCancellationRequested();
         var all = MatchEach(requests, places);
+        if (_distant is not null && Array.TrueForAll(all, static each => !each.IsApart))
+        {
+            await AskTogetherAsync(requests, all, CallsOf(all), decisions, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
         var answered = AnswerAtOnce(all, decisions);
         if (answered < all.Length)
         {
@@ -72,14 +85,14 @@ public sealed partial class ThrottleEngine
         for (var i = 0; i < all.Length; i++)
         {
             var asked = all.Span[i];
-            if (asked.Several is null)
+            if (!asked.IsApart)
             {
                 together.Add(asked);
                 continue;
             }
 
             // Requests for the same bucket are answered in order.
-            if (together.Exists(earlier => Share([earlier.Only], asked.Several)))
+            if (together.Exists(earlier => Share(earlier.Several ?? [earlier.Only], asked.Several)))
             {
                 await StartTogetherAsync().ConfigureAwait(false);
             }
@@ -97,7 +110,7 @@ public sealed partial class ThrottleEngine
         {
             if (together.Count > 0)
             {
-                var calls = together.ConvertAll(a => a.Only).ToArray();
+                var calls = CallsOf([.. together]);
                 await ForEarlierAsync(underWay, calls).ConfigureAwait(false);
                 underWay.Add((AskTogetherAsync(requests, [.. together], calls, decisions, cancellationToken), calls));
                 together.Clear();
@@ -125,6 +138,19 @@ public sealed partial class ThrottleEngine
         Array.Exists(some, a => Array.Exists(
             others, b => a.Index == b.Index && string.Equals(a.Key, b.Key, StringComparison.Ordinal)));
 
+    private static BucketCall[] CallsOf(EachRequest[] asked)
+    {
+        var (calls, next) = (new BucketCall[asked.Sum(static each => each.Count)], 0);
+        foreach (ref readonly var each in asked.AsSpan())
+        {
+            calls[next] = each.Only;
+            each.Several?.CopyTo(calls, next);
+            next += each.Count;
+        }
+
+        return calls;
+    }
+
     private async Task AskTogetherAsync(
         IReadOnlyList<ThrottleRequest> requests,
         EachRequest[] asked,
@@ -132,17 +158,26 @@ public sealed partial class ThrottleEngine
         Decision[] decisions,
         CancellationToken cancellationToken)
     {
-        var answers = await _buckets.AcquireEachAsync(calls, cancellationToken).ConfigureAwait(false);
+        var ranges = new Range[asked.Length];
+        for (int i = 0, start = 0; i < asked.Length; i++)
+        {
+            ranges[i] = start..(start += asked[i].Count);
+        }
+
+        // A batch that has started runs to its end. No call waits, so there is no reason to cancel and give permits back.
+        cancellationToken.ThrowIfCancellationRequested();
+        var answers = await (_distant?.AcquireEachAsync(calls, ranges, _onLate, CancellationToken.None) ?? _buckets.AcquireEachAsync(calls, cancellationToken))
+            .ConfigureAwait(false);
         var stale = new List<int>();
         for (var i = 0; i < asked.Length; i++)
         {
-            if (answers[i].IsStale)
+            if (Decide(calls.AsSpan(ranges[i]), answers.AsSpan(ranges[i])) is not { } decision)
             {
                 stale.Add(asked[i].Place);
             }
             else
             {
-                decisions[asked[i].Place] = One(calls[i], answers[i]);
+                decisions[asked[i].Place] = decision;
             }
         }
 
@@ -194,11 +229,19 @@ public sealed partial class ThrottleEngine
     {
         Check(request);
         var index = request is { Id: null, MaxWait.Ticks: 0 } ? OnlyRule(set, request) : -1;
-        return index >= 0 && CallFor(set, index, request) is { Rule.Mode: RuleMode.Enforce } only
-            ? new(place, only, null)
-            : new(place, default, Match(set, request));
+        if (index >= 0 && CallFor(set, index, request) is { Rule.Mode: RuleMode.Enforce } only)
+        {
+            return new(place, only, null, IsApart: false);
+        }
+
+        var calls = Match(set, request);
+        return new(place, default, calls, IsApart: calls.Length == 0 || !IsDispatched(request));
     }
 
-    /// <summary>One of several requests: with its only bucket, or with all of its buckets if it is answered separately.</summary>
-    private readonly record struct EachRequest(int Place, BucketCall Only, BucketCall[]? Several);
+    /// <summary>One of several requests, with its only bucket or with all of its buckets.</summary>
+    private readonly record struct EachRequest(
+        int Place, BucketCall Only, BucketCall[]? Several, [property: MemberNotNullWhen(true, nameof(EachRequest.Several))] bool IsApart)
+    {
+        public int Count => Several?.Length ?? 1;
+    }
 }

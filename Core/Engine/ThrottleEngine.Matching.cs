@@ -18,7 +18,9 @@ public sealed partial class ThrottleEngine
     /// <summary>Returns the call as the rule holds for the caller. A request that names a bucket may not tell what its limit depends on.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static BucketCall AsItHolds(in BucketCall call, in ThrottleRequest request) =>
-        call.By(call.Rule.LimitBy is not { } attribute ? null : request.Attributes.Find(attribute) ?? (request.Key is null ? "" : null));
+        call.By(CallerText.Of(
+            call.Rule.LimitBy is not { } attribute ? null : request.Attributes.Find(attribute) ?? (request.Key is null ? "" : null),
+            call.Set.CycleOf(call.Index, request.Attributes)));
 
     private static string KeyOf(Rule rule, in ThrottleRequest request) =>
         request.Rule is null ? rule.KeyOf(request.Attributes)
@@ -70,20 +72,28 @@ public sealed partial class ThrottleEngine
         }
     }
 
-    private static bool Passes(in BucketCall call, in Answer<LimiterDecision> answer) => AnswerOf(call, answer).IsAllowed;
+    private static bool Passes(in BucketCall call, in Answer<LimiterDecision> answer) =>
+        answer.Error is null ? answer.Value.IsAllowed : call.Rule.OnError == OnError.Allow;
 
-    private static RuleDecision AnswerOf(in BucketCall call, in Answer<LimiterDecision> answer) => answer.Error is null
-        ? new(call.Rule, call.Key, answer.Value)
+    private RuleDecision AnswerOf(in BucketCall call, in Answer<LimiterDecision> answer) => answer.Error is null
+        ? new(call.Rule, call.Key, answer.Value.NeverFits ? WithEndOfBlock(call.Rule, answer.Value) : answer.Value)
         : new(call.Rule, call.Key, answer.Error);
+
+    /// <summary>A limiter does not know that its block is an override with an end, after which a retry makes sense.</summary>
+    private LimiterDecision WithEndOfBlock(Rule rule, in LimiterDecision refusal) =>
+        rule is { Limit: BlockSpec, Override.Until: { } until } && Math.Max(1, until.UtcTicks - _clock.Now) is var left
+            ? LimiterDecision.Refused(limit: 0, remaining: 0, left, left)
+            : refusal;
 
     private Decision One(in BucketCall call, in Answer<LimiterDecision> answer)
     {
         var answered = AnswerOf(call, answer);
         _instruments.Count(call, answered, answered.IsAllowed);
+        _instruments.Usage.Requests.Count(answered.IsAllowed);
         return new(answered, answered.IsAllowed && answered.Error is null ? answered.Limiter.Grant.ValidAt : _clock.Now);
     }
 
-    private Decision Combine(BucketCall[] calls, Answer<LimiterDecision>[] answers, RequestNote? note = null)
+    private Decision Combine(ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, RequestNote? note = null)
     {
         var all = new RuleDecision[calls.Length];
         var (decisive, isAllowed) = (-1, true);
@@ -106,13 +116,18 @@ public sealed partial class ThrottleEngine
     /// <summary>
     /// Counts the answers. If no permits were taken, only refusals count. A bucket that granted the same request before is not counted again.
     /// </summary>
-    private void Count(BucketCall[] calls, Decision decision, bool isTaken, OnceBuckets? once)
+    private void Count(ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, bool isTaken, OnceBuckets? once)
     {
-        var all = decision.Rules;
         for (var i = 0; i < calls.Length; i++)
         {
-            var answered = all[i];
-            if ((isTaken || !answered.IsAllowed) && once?.IsRepeated(calls[i]) != true)
+            if (isTaken && once is null && answers[i].IsAnswered && calls[i].Rule.Mode == RuleMode.Enforce)
+            {
+                _instruments.Count(calls[i], answers[i].Value);
+                continue;
+            }
+
+            var answered = AnswerOf(calls[i], answers[i]);
+            if ((isTaken || !answered.IsAllowed) && once?.IsRepeated(calls[i]) != true && !ReferenceEquals(answered.Error, IDistantBuckets.Late))
             {
                 _instruments.Count(calls[i], answered, isTaken && answered.IsAllowed);
             }
@@ -132,10 +147,10 @@ public sealed partial class ThrottleEngine
     }
 
     /// <summary>
-    /// Ranks refusals by how long they last. A blocked caller ranks highest, then one whose cost never fits, and an error ranks lowest.
+    /// Ranks refusals by how long they last. A block without an end ranks highest, then one whose cost never fits, and an error ranks lowest.
     /// </summary>
     private static long Severity(in RuleDecision refused) =>
-        !refused.Rule.Limit.HasBuckets ? long.MaxValue
+        refused is { Rule.Limit.HasBuckets: false, Limiter.RetryAfterTicks: 0 } ? long.MaxValue
         : refused.Limiter.NeverFits ? long.MaxValue - 1
         : refused.Limiter.RetryAfterTicks;
 }

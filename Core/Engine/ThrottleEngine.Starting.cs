@@ -42,7 +42,7 @@ public sealed partial class ThrottleEngine : ICallSpacing
         {
             // If the key attributes changed, the same key means another bucket.
             if (answered.Limiter.Grant.Permits > 0
-                && CallFor(answered.Rule.Id, answered.Key) is { } call
+                && CallForGrant(answered.Rule.BucketsId, answered.Key) is { } call
                 && IsSpaced(call.Rule)
                 && call.Rule.Key == answered.Rule.Key)
             {

@@ -1,8 +1,8 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -14,12 +14,15 @@ namespace Throttle.Core.Engine;
 /// Answers every request: it matches the rules, builds the keys, takes permits from all buckets or none, and combines the answers. The same
 /// code serves one process and a cluster. Only <see cref="IRules"/> and <see cref="IBuckets"/> differ.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ThrottleEngine : IThrottle
 {
     private const int MatchesOnStack = 16;
     private readonly IRules _rules;
     private readonly KeyOverrides _overrides;
     private readonly IBuckets _buckets;
+    private readonly IDistantBuckets? _distant;
+    private readonly Action<BucketCall, Answer<LimiterDecision>, bool> _onLate;
     private readonly MonotonicClock _clock;
     private readonly ThrottleInstruments _instruments;
     private readonly DecisionMonitor? _monitor;
@@ -47,6 +50,7 @@ public sealed partial class ThrottleEngine : IThrottle
         ArgumentNullException.ThrowIfNull(clock);
         ArgumentNullException.ThrowIfNull(instruments);
         (_rules, _overrides, _buckets, _clock, _instruments) = (rules, rules.Overrides, buckets, clock, instruments);
+        (_distant, _onLate) = (buckets as IDistantBuckets, CountLate);
         _monitor = instruments.Usage.Monitor;
         _unmatched = new(unmatched, onUnmatched, clock);
         instruments.CountUnmatched(_unmatched);
@@ -230,8 +234,8 @@ public sealed partial class ThrottleEngine : IThrottle
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Decision Decide(in BucketCall call, in LimiterDecision answer)
     {
-        _instruments.Count(call, answer);
-        return new(call.Rule, call.Key, answer, answer.IsAllowed ? answer.Grant.ValidAt : _clock.Now);
+        _instruments.CountOnly(call, answer);
+        return answer.IsAllowed ? new(call.Rule, call.Key, answer, answer.Grant.ValidAt) : new(call.Rule, call.Key, WithEndOfBlock(call.Rule, answer), _clock.Now);
     }
 
     private ValueTask<Decision> AskAnyAsync(in ThrottleRequest request, bool waitUntilDue, CancellationToken cancellationToken)
@@ -245,8 +249,9 @@ public sealed partial class ThrottleEngine : IThrottle
         in ThrottleRequest request, BucketCall[] calls, bool waitUntilDue, CancellationToken cancellationToken) =>
         calls switch
         {
-            [] => new(DecideUnmatched(request)),
+            [] => new(Counted(DecideUnmatched(request))),
             [var only] when only.Rule.Mode == RuleMode.Enforce && request.Id is null => AskOneAsync(request, only, waitUntilDue, cancellationToken),
+            _ when IsDispatched(request) => TryAnswerAll(calls) is { } decision ? new(decision) : DispatchAsync(request, calls, cancellationToken),
             _ => AskSeveralAsync(request, calls, waitUntilDue, cancellationToken),
         };
 
@@ -273,47 +278,6 @@ public sealed partial class ThrottleEngine : IThrottle
         return answer.IsStale
             ? await AskAnyAsync(LeftOf(request, deadline), waitUntilDue, cancellationToken).ConfigureAwait(false)
             : One(call, answer);
-    }
-
-    private async ValueTask<Decision> AskSeveralAsync(
-        ThrottleRequest request, BucketCall[] calls, bool waitUntilDue, CancellationToken cancellationToken)
-    {
-        var deadline = Ticks.Add(_clock.Now, request.MaxWait.Ticks);
-        var note = request.Id is null ? null : RequestNote.Of(request);
-        var buckets = BucketsOf(note);
-        var enforced = Array.FindAll(calls, c => c.Rule.Mode == RuleMode.Enforce);
-        var enforcedAnswers = enforced.Length == 0
-            ? []
-            : await buckets.AcquireAllAsync(enforced, request.MaxWait.Ticks, waitUntilDue, cancellationToken).ConfigureAwait(false);
-        if (enforcedAnswers.Any(a => a.IsStale))
-        {
-            return await AskAnyAsync(LeftOf(request, deadline), waitUntilDue, cancellationToken).ConfigureAwait(false);
-        }
-
-        var isTaken = Enumerable.Range(0, enforced.Length).All(i => Passes(enforced[i], enforcedAnswers[i]));
-        var answers = new Answer<LimiterDecision>[calls.Length];
-        for (int i = 0, next = 0; i < calls.Length; i++)
-        {
-            answers[i] = calls[i].Rule.Mode == RuleMode.Enforce
-                ? enforcedAnswers[next++]
-                : await AskShadowAsync(buckets, calls[i], isTaken, request.MaxWait.Ticks).ConfigureAwait(false);
-        }
-
-        var decision = Combine(calls, answers, note);
-        Count(calls, decision, isTaken, buckets as OnceBuckets);
-        return decision;
-    }
-
-    /// <summary>Asks a shadow rule. It takes the permits that it would take if it were the only enforced rule, and delays nobody.</summary>
-    private static async ValueTask<Answer<LimiterDecision>> AskShadowAsync(IBuckets buckets, BucketCall call, bool isTaken, long maxWaitTicks)
-    {
-        var wait = call.Rule.Limit is ConcurrencySpec ? 0 : maxWaitTicks;
-        var answer = isTaken
-            ? await buckets.AcquireAsync(call, wait, waitUntilDue: false, CancellationToken.None).ConfigureAwait(false)
-            : await buckets.RunAsync(call, new PeekOp(call.Permits, wait), CancellationToken.None).ConfigureAwait(false);
-
-        // The rule was removed during the call, so it must not affect the answer.
-        return answer.IsStale ? Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.RulesDiffer)) : answer;
     }
 
     private ThrottleRequest LeftOf(in ThrottleRequest request, long deadline) =>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using Throttle.Core.Limiters;
@@ -11,10 +12,11 @@ namespace Throttle.Core.Engine;
 /// The metrics of a throttle, on the meter <c>Throttle</c>:
 /// <c>throttle.decisions</c> by rule and outcome (<c>allowed</c>, <c>refused</c>, <c>shadow_refused</c>, <c>error</c>);
 /// <c>throttle.permits</c>, the permits granted, and <c>throttle.permits.returned</c>, by rule;
-/// <c>throttle.requests.unmatched</c>, the requests that matched no rule;
+/// <c>throttle.requests</c> by outcome (<c>allowed</c>, <c>refused</c>), and <c>throttle.requests.unmatched</c>, the requests that matched no rule;
 /// <c>throttle.work</c> by rule and outcome (<c>queued</c>, <c>refused</c>, <c>delivered</c>, <c>retried</c>, <c>expired</c>,
 /// <c>failed</c>, <c>cancelled</c>, <c>dropped</c>). Nothing is counted by key.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ThrottleInstruments : IDisposable
 {
     /// <summary>The name of the meter.</summary>
@@ -24,6 +26,8 @@ public sealed class ThrottleInstruments : IDisposable
     {
         HistogramBucketBoundaries = [0.000_01, 0.000_025, 0.000_1, 0.000_25, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 5],
     };
+
+    private static readonly string[] WorkOutcomes = ["queued", "refused", "delivered", "retried", "expired", "failed", "cancelled", "dropped"];
 
     private readonly Counter<long> _work;
     private readonly Histogram<double> _duration;
@@ -36,6 +40,7 @@ public sealed class ThrottleInstruments : IDisposable
         Meter.CreateObservableCounter("throttle.decisions", MeasureDecisions, "{decision}", "Decisions by rule and outcome.");
         Meter.CreateObservableCounter("throttle.permits", MeasurePermits, "{permit}", "Permits granted by rule.");
         Meter.CreateObservableCounter("throttle.permits.returned", MeasureReturned, "{permit}", "Permits that callers gave back, by rule.");
+        Usage.Requests.Metric = Meter.CreateObservableCounter("throttle.requests", MeasureRequests, "{request}", "Requests by outcome, however many rules each matched.");
         _duration = Meter.CreateHistogram("throttle.decision.duration", "s", "How long requests took that did not wait for permits, from a sample.", null, Durations);
         _work = Meter.CreateCounter<long>("throttle.work", "{item}", "Work handed over to queues, by rule and what became of it.");
     }
@@ -61,6 +66,7 @@ public sealed class ThrottleInstruments : IDisposable
     /// <param name="max">The maximum number of buckets.</param>
     public void MeasureBuckets(Func<IEnumerable<(string Rule, long Count)>> counts, Func<IEnumerable<(string Rule, long Count)>> refusals, long max)
     {
+        CountBuckets = () => counts().Sum(row => row.Count);
         Meter.CreateObservableGauge("throttle.buckets", () => counts().Select(Measure), "{bucket}", "Buckets remembered, by rule.");
         Meter.CreateObservableGauge("throttle.buckets.max", () => max, "{bucket}", "The most buckets that may be remembered.");
         Meter.CreateObservableCounter(
@@ -68,6 +74,9 @@ public sealed class ThrottleInstruments : IDisposable
 
         static Measurement<long> Measure((string Rule, long Count) row) => new(row.Count, new KeyValuePair<string, object?>("rule", row.Rule));
     }
+
+    /// <summary>Returns the number of buckets in memory.</summary>
+    internal Func<long> CountBuckets { get; private set; } = static () => 0;
 
     /// <summary>Records how long a request of the sample took.</summary>
     internal void RecordDuration(long nanoseconds, bool isAllowed) =>
@@ -86,6 +95,13 @@ public sealed class ThrottleInstruments : IDisposable
         answer.IsAllowed ? UsageOutcome.Allowed : call.Rule.Mode == RuleMode.Shadow ? UsageOutcome.ShadowRefused : UsageOutcome.Refused,
         answer.Grant.Permits,
         answer);
+
+    /// <summary>Counts the answer of a request's only rule, and the request.</summary>
+    internal void CountOnly(in BucketCall call, in LimiterDecision answer)
+    {
+        Count(call, answer);
+        Usage.Requests.Count(answer.IsAllowed || call.Rule.Mode == RuleMode.Shadow);
+    }
 
     private void Count(in BucketCall call, UsageOutcome outcome, long permits, in LimiterDecision answer)
     {
@@ -112,6 +128,7 @@ public sealed class ThrottleInstruments : IDisposable
         {
             try
             {
+                StartWorkSeries(rules.Current);
                 return [new(rules.Current.Version)];
             }
             catch (InvalidOperationException)
@@ -143,14 +160,21 @@ public sealed class ThrottleInstruments : IDisposable
         Measure(row.Counts.Refused, row.Rule, "refused"),
         Measure(row.Counts.ShadowRefused, row.Rule, "shadow_refused"),
         Measure(row.Counts.Errors, row.Rule, "error"),
-    }).Where(measured => measured.Value > 0);
+    });
+
+    private IEnumerable<Measurement<long>> MeasureRequests()
+    {
+        var counts = Usage.Requests.Cell.Read();
+        yield return new(counts.Allowed, new KeyValuePair<string, object?>("outcome", "allowed"));
+        yield return new(counts.Refused, new KeyValuePair<string, object?>("outcome", "refused"));
+    }
 
     private IEnumerable<Measurement<long>> MeasurePermits() => Usage.Read()
         .Where(row => row.Counts.Permits > 0)
         .Select(row => new Measurement<long>(row.Counts.Permits, new KeyValuePair<string, object?>("rule", row.Rule)));
 
-    private IEnumerable<Measurement<long>> MeasureReturned() => Usage.ReadReturned()
-        .Select(row => new Measurement<long>(row.Permits, new KeyValuePair<string, object?>("rule", row.Rule)));
+    private IEnumerable<Measurement<long>> MeasureReturned() => Usage.Cells
+        .Select(cell => new Measurement<long>(cell.ReadReturned(), new KeyValuePair<string, object?>("rule", cell.Rule)));
 
     /// <summary>Counts the outcomes of queued work.</summary>
     public void Count(string ruleId, in WorkCounts counts)
@@ -166,6 +190,15 @@ public sealed class ThrottleInstruments : IDisposable
             CountWork(ruleId, "failed", counts.Failed);
             CountWork(ruleId, "cancelled", counts.Cancelled);
             CountWork(ruleId, "dropped", counts.Dropped);
+        }
+    }
+
+    /// <summary>Publishes zeros for each queue. A rate misses the first event of a series that begins with it.</summary>
+    private void StartWorkSeries(RuleSet set)
+    {
+        foreach (var rule in set.Rules.Where(rule => rule.Limit is QueueSpec))
+        {
+            Array.ForEach(WorkOutcomes, outcome => _work.Add(0, new("rule", rule.Id), new("outcome", outcome)));
         }
     }
 

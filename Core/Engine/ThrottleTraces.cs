@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using Throttle.Core.Failures;
 
@@ -8,6 +9,7 @@ namespace Throttle.Core.Engine;
 /// <c>throttle.call</c> for each call to a bucket of the cluster, and <c>throttle.store</c> for each operation of the cluster's storage.
 /// Spans name rules and outcomes, but never keys. Without a listener there are none, and they cost nothing.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ThrottleTraces
 {
     /// <summary>The name of the activity source.</summary>

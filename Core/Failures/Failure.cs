@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Failures;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Throttle.Core.Failures;
 /// log of the process has the details under the same id.
 /// </summary>
 /// <remarks>All protocols return only this, so that no answer reveals addresses, storage keys or stack traces.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Failure
 {
     private const string IdStart = " (failure ";
@@ -22,6 +25,12 @@ public sealed record Failure
 
     /// <summary>Twelve hexadecimal digits that also appear in the log; null when the log has no details.</summary>
     public string? Id { get; }
+
+    /// <summary>
+    /// Whether the call may have taken effect all the same. Throttle takes such a call back where it can. To be certain, repeat the call with the
+    /// same id: it then has exactly one effect.
+    /// </summary>
+    public bool IsOutcomeUnknown => Reason is FailureReason.NoAnswer or FailureReason.OwnerUnreachable or FailureReason.Storage or FailureReason.Internal;
 
     /// <summary>Creates a failure without an id, when there are no details to log.</summary>
     public static Failure Of(FailureReason reason) => new(reason, null);
@@ -66,6 +75,7 @@ public sealed record Failure
         FailureReason.Storage => "The storage failed",
         FailureReason.RulesDiffer => "The rules are changing",
         FailureReason.NoRoom => "There is no room for a new bucket",
+        FailureReason.Upgrading => "This call works once every server of the cluster is upgraded",
         _ => "The limit could not be checked",
     };
 }

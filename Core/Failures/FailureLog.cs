@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 
 namespace Throttle.Core.Failures;
 
@@ -8,6 +9,7 @@ namespace Throttle.Core.Failures;
 /// </summary>
 /// <param name="write">Writes a log entry: the failure, the rule or bucket, and the exception.</param>
 /// <param name="time">Measures the minute.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FailureLog(Action<Failure, string, Exception> write, TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);

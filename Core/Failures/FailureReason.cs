@@ -28,4 +28,7 @@ public enum FailureReason
 
     /// <summary>There is no room for a new bucket, because all buckets in memory hold debts.</summary>
     NoRoom,
+
+    /// <summary>The call needs a newer version of Throttle than some silo of the cluster has.</summary>
+    Upgrading,
 }

@@ -26,7 +26,7 @@ internal abstract class Field<T>
     public abstract void Check(string prefix, string label, T value, T usual, Action<string, string> add);
 
     /// <summary>Appends the field to a pack.</summary>
-    public abstract void Pack(T value, PackWriter to);
+    public abstract void Pack(T value, T usual, PackWriter to);
 
     /// <summary>Reads what <see cref="Pack"/> wrote into a copy of <paramref name="value"/>.</summary>
     public abstract T Unpack(PackReader from, T value);

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Fields;
 
 /// <summary>Collects the faults in a text, and the lines of its fields.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FieldFaults
 {
     private readonly Dictionary<string, int> _lines = new(StringComparer.Ordinal);

@@ -70,7 +70,7 @@ internal sealed class FieldTable<T>(T usual, params Field<T>[] fields)
     {
         foreach (var field in fields)
         {
-            field.Pack(value, to);
+            field.Pack(value, usual, to);
         }
     }
 

@@ -13,6 +13,12 @@ internal sealed class Field<T, TValue>(string name, FieldKind<TValue> kind, Func
     /// <summary>Whether the field is required. Otherwise its default is the value in the table's default object.</summary>
     public bool IsRequired { get; init; }
 
+    /// <summary>
+    /// Whether the field is newer than release 0.1.0. It is packed with its name, and only if it differs from its default, so that older
+    /// releases can read every object that does not use it.
+    /// </summary>
+    public bool IsExtension { get; init; }
+
     /// <summary>Tells whether the field applies to an object; null when it always does.</summary>
     public Func<T, bool>? AppliesTo { get; init; }
 
@@ -61,15 +67,21 @@ internal sealed class Field<T, TValue>(string name, FieldKind<TValue> kind, Func
     }
 
     /// <inheritdoc/>
-    public override void Pack(T value, PackWriter to) => kind.Pack(get(value), to);
+    public override void Pack(T value, T usual, PackWriter to)
+    {
+        if (!IsExtension || (!IsUsual(value, usual) && to.TryAddExtension(name)))
+        {
+            kind.Pack(get(value), to);
+        }
+    }
 
     /// <inheritdoc/>
     public override T Unpack(PackReader from, T value)
     {
         try
         {
-            from.IsRequired = IsRequired;
-            return with(value, kind.Unpack(from, get(value)));
+            from.IsRequired = IsRequired || IsExtension;
+            return IsExtension && !from.TryExtension(name) ? value : with(value, kind.Unpack(from, get(value)));
         }
         catch (FormatException e)
         {

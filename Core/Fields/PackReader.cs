@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Fields;
 
 /// <summary>Reads the values of a <see cref="PackWriter"/>, in the same order.</summary>
 /// <exception cref="FormatException">The numbers or the texts are missing, as in a damaged record.</exception>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PackReader(long[] numbers, string?[] texts)
 {
     private readonly long[] _numbers = numbers ?? throw new FormatException("The pack has no numbers.");
@@ -60,5 +63,19 @@ public sealed class PackReader(long[] numbers, string?[] texts)
             throw new FormatException(
                 $"The pack has {_numbers.Length - _number} numbers and {_texts.Length - _text} texts that this version of Throttle does not know.");
         }
+    }
+
+    /// <summary>Reads what <see cref="PackWriter.TryAddExtension"/> wrote; false if the pack continues with something else.</summary>
+    internal bool TryExtension(string name)
+    {
+        if (_numbers.AsSpan(_number) is not [PackWriter.ExtensionMark, ..]
+            || _texts.AsSpan(_text) is not [var next, ..]
+            || !string.Equals(next, name, StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        (_number, _text) = (_number + 1, _text + 1);
+        return true;
     }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
@@ -7,6 +8,7 @@ namespace Throttle.Core.Inline;
 /// Caches objects that are made from limits. A limit is validated when its object is made, and equal limits share one object. So an
 /// endpoint that creates a new limit for each call only pays for a comparison.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CheckedLimits<T>(Func<LimiterSpec, T> make)
     where T : class
 {

@@ -5,7 +5,8 @@ namespace Throttle.Core.Inline;
 /// <summary>A call to a bucket whose limit comes with the call, not from a rule.</summary>
 /// <remarks>
 /// The space and the key identify the bucket; the limit does not. A call with another limit changes the limit of the same bucket. So nobody
-/// gets a second bucket by naming a second limit. Used permits still count; see <see cref="OnChange.KeepUse"/>.
+/// gets a second bucket by naming a second limit. Used permits still count; see <see cref="OnChange.KeepUse"/>. The spaces <c>redis</c> and
+/// <c>gubernator</c> belong to the server, and change a limit as redis-cell and gubernator do.
 /// </remarks>
 /// <param name="Space">
 /// Separates the keys of different programs, such as <c>redis</c>: 1 to 64 of the characters a-z, 0-9 and '-'. Buckets of different spaces,
@@ -22,6 +23,12 @@ namespace Throttle.Core.Inline;
 /// <param name="Permits">0 to <see cref="Limits.MaxPermits"/>.</param>
 public readonly partial record struct InlineCall(string Space, string Key, LimiterSpec? Limit, long Permits = 1)
 {
+    // The lowest bit is flipped, so that a struct that no constructor has initialized asks for 1.
+    private readonly long _flippedPermits = Permits ^ 1;
+
+    /// <summary>0 to <see cref="Limits.MaxPermits"/>. It is 1 unless it was set, even in the default value.</summary>
+    public long Permits { get => _flippedPermits ^ 1; init => _flippedPermits = value ^ 1; }
+
     /// <summary>What to do; <see cref="InlineAction.Take"/> by default.</summary>
     public InlineAction Action { get; init; }
 

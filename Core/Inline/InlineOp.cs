@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 
@@ -6,6 +7,7 @@ namespace Throttle.Core.Inline;
 /// <summary>The action of an inline call. The bucket already has the call's limit.</summary>
 /// <param name="Action">What to do.</param>
 /// <param name="Permits">0 or more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InlineOp(InlineAction Action, long Permits) : IBucketOp<LimiterDecision>
 {
     public bool IsRepeatable => Action == InlineAction.Look;

@@ -83,7 +83,7 @@ internal sealed class InlineSpace(string name, TableContext context, CheckedLimi
 
     /// <summary>Changes a bucket to the call's limit. A call without a limit changes nothing.</summary>
     private Bucket ChangeTo(Bucket bucket, in InlineCall call, long now) =>
-        call.Limit is null ? bucket : bucket.Follow(limits.Of(call.Limit), OnChange.KeepUse, now);
+        call.Limit is null ? bucket : InlineChange.Apply(Name, bucket, limits.Of(call.Limit), now);
 
     /// <summary>An entry of the table: the bucket.</summary>
     internal struct Entry

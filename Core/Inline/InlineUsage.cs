@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
@@ -10,6 +11,7 @@ namespace Throttle.Core.Inline;
 /// Counts the answers of inline limits by space, next to those of rules. Returned permits are counted separately. Reading and forgetting
 /// are not counted.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InlineUsage(UsageMeter meter)
 {
     private readonly ConcurrentDictionary<string, SpaceCell> _spaces = new(StringComparer.Ordinal);
@@ -21,6 +23,7 @@ public sealed class InlineUsage(UsageMeter meter)
         if (call.IsDecision)
         {
             Count(call, decision.IsAllowed ? UsageOutcome.Allowed : UsageOutcome.Refused, decision);
+            meter.Requests.Count(decision.IsAllowed);
         }
         else if (call.Action == InlineAction.GiveBack)
         {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
 
@@ -7,6 +8,7 @@ namespace Throttle.Core.Limiters;
 /// Describes a limiting algorithm by its name and its fields. Reading, writing, validating, comparing, packing and documenting its numbers
 /// are all derived from the fields. <see cref="Algorithms"/> lists every algorithm.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class Algorithm
 {
     private protected Algorithm(string name, string summary, StateKind[] stateKinds)

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>The list of all algorithms.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Algorithms
 {
     static Algorithms() => Check(All);

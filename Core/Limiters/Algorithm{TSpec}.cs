@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
 
 /// <summary>An algorithm whose numbers are stored in a <typeparamref name="TSpec"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Algorithm<TSpec> : Algorithm
     where TSpec : LimiterSpec
 {
@@ -22,7 +24,14 @@ public sealed class Algorithm<TSpec> : Algorithm
     internal override void AddTexts(string prefix, LimiterSpec spec, List<(string Name, string Text)> to) =>
         _fields.AddTexts(prefix, (TSpec)spec, to);
 
-    internal override void Check(string prefix, LimiterSpec spec, Action<string, string> add) => _fields.Check(prefix, "", (TSpec)spec, add);
+    internal override void Check(string prefix, LimiterSpec spec, Action<string, string> add)
+    {
+        _fields.Check(prefix, "", (TSpec)spec, add);
+        if (spec.HasLockout && (!StateKinds.Contains(KeyLockout.StateKind) || spec is LeakyBucketSpec { Adaptive: not null }))
+        {
+            add($"{prefix}lockout", $"lockout does not go with {(spec is LeakyBucketSpec ? "adaptive" : $"algorithm {Name}")}; leave it out");
+        }
+    }
 
     internal override void Pack(LimiterSpec spec, PackWriter to) => _fields.Pack((TSpec)spec, to);
 

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>
@@ -13,6 +15,7 @@ namespace Throttle.Core.Limiters;
 /// <para>Several threads may share a limiter. Only one caller at a time may use a state.</para>
 /// </remarks>
 /// <typeparam name="TState">The state of one bucket.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILimiter<TState>
     where TState : struct
 {

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>Receives a limiter together with the type of its state.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILimiterVisitor<out TResult>
 {
     /// <summary>Called once, with the limiter.</summary>

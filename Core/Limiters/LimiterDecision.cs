@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using Throttle.Core.Time;
 
@@ -7,6 +8,7 @@ namespace Throttle.Core.Limiters;
 /// The answer of a limiter. All durations are in 100 ns ticks and rounded up, so that a caller who waits that long is never too early.
 /// </summary>
 /// <remarks>Only the factory methods create answers, so an answer cannot contradict itself.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LimiterDecision
 {
     private LimiterDecision(
@@ -50,6 +52,23 @@ public readonly record struct LimiterDecision
 
     private long WaitTicks { get; }
 
+    /// <summary>
+    /// The seconds until <see cref="Remaining"/> grows, rounded up; 0 if not told. Only limiters whose other numbers do not imply it tell it.
+    /// Whole seconds fit into the padding of this type.
+    /// </summary>
+    internal int NextPermitSeconds { get; init; }
+
+    /// <summary>Returns the same answer with the time until <see cref="Remaining"/> grows.</summary>
+    internal LimiterDecision WithNextPermitAfter(long ticks) =>
+        this with { NextPermitSeconds = ticks is > 0 and <= int.MaxValue * Ticks.PerSecond ? (int)(((ticks - 1) / Ticks.PerSecond) + 1) : 0 };
+
+    /// <summary>Whether all public properties are equal.</summary>
+    public bool Equals(LimiterDecision other) => (IsAllowed, NeverFits, Limit, Remaining, WaitTicks, ResetAfterTicks, Grant)
+        == (other.IsAllowed, other.NeverFits, other.Limit, other.Remaining, other.WaitTicks, other.ResetAfterTicks, other.Grant);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(IsAllowed, NeverFits, Limit, Remaining, WaitTicks, ResetAfterTicks, Grant);
+
     /// <summary>The ticks to wait before using the granted permits; 0 when refused.</summary>
     public long DelayTicks => IsAllowed ? WaitTicks : 0;
 
@@ -62,8 +81,8 @@ public readonly record struct LimiterDecision
     /// <summary><c>allowed, 9 of 10 left</c>, <c>allowed after 1s, 0 of 10 left</c>, <c>refused, retry after 1.5s</c>.</summary>
     public override string ToString() =>
         NeverFits ? $"refused, {NoWaitHelps}"
-        : !IsAllowed ? $"refused, retry after {Durations.Format(Math.Max(0, WaitTicks))}"
-        : $"allowed{(DelayTicks > 0 ? $" after {Durations.Format(DelayTicks)}" : "")}, {Remaining} of {Limit} left";
+        : !IsAllowed ? $"refused, retry after {Durations.FormatWait(Math.Max(0, WaitTicks))}"
+        : $"allowed{(DelayTicks > 0 ? $" after {Durations.FormatWait(DelayTicks)}" : "")}, {Remaining} of {Limit} left";
 
     /// <summary>Creates the answer of an allowed call, whose permits may be used from <see cref="Limiters.Grant.ValidAt"/> on.</summary>
     public static LimiterDecision Allowed(long limit, long remaining, long delayTicks, long resetAfterTicks, Grant grant)
@@ -75,6 +94,10 @@ public readonly record struct LimiterDecision
 
     /// <summary>Returns the same answer with another grant.</summary>
     internal LimiterDecision With(in Grant grant) => new(IsAllowed, NeverFits, Limit, Remaining, WaitTicks, ResetAfterTicks, grant);
+
+    /// <summary>Returns the decision with more permits left, because some have come back.</summary>
+    internal LimiterDecision Plus(long permits) =>
+        new(IsAllowed, NeverFits, Limit, Math.Max(Remaining, Math.Min(Limit, Remaining + permits)), WaitTicks, ResetAfterTicks, Grant);
 
     /// <summary>
     /// Returns the answer as it is when the granted instant has come. That instant may have become earlier in the meantime.

@@ -22,10 +22,18 @@ public abstract record LimiterSpec
     public virtual bool HasBuckets => true;
 
     /// <summary>
+    /// How long a key is refused once it has reached the limit, up to 400 days; zero, the default, for no lockout. Only for token buckets,
+    /// GCRA, steady leaky buckets and the three windows. Callers cannot wait for permits under such a limit.
+    /// </summary>
+    public TimeSpan Lockout { get; init; }
+
+    internal bool HasLockout => Lockout != TimeSpan.Zero;
+
+    /// <summary>
     /// How long after a bucket was completely spent it can be replaced by a fresh one without breaking the limit, in ticks, rounded up. For
     /// levels it is capacity ÷ rate: of an adaptive rate the lowest, and of several bandwidths the longest time. For windows it is the
     /// window, or the longest that its calendar unit can be. For spacing it is one interval for each reservation, one more, and the grace.
-    /// For leases it is the lease time.
+    /// For leases it is the lease time. It is at least the <see cref="Lockout"/>.
     /// </summary>
     /// <remarks>
     /// Reservations beyond that instant are not included, except for spacing. A sliding window counts spent permits for up to two windows.
@@ -66,4 +74,11 @@ public abstract record LimiterSpec
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">A number is out of range. Validated rules have no such number.</exception>
     public abstract TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null);
+
+    /// <summary>Passes a limiter to a visitor, with the <see cref="Lockout"/> if there is one.</summary>
+    private protected TResult VisitWithLockout<TState, TResult>(ILimiterVisitor<TResult> visitor, ILimiter<TState> limiter)
+        where TState : struct => HasLockout ? visitor.Visit(new LockoutLimiter<TState>(limiter, Lockout.Ticks)) : visitor.Visit(limiter);
+
+    /// <summary>Returns the longer of a refill time and the <see cref="Lockout"/>.</summary>
+    private protected long AtLeastLockout(long refillTicks) => Math.Max(refillTicks, Lockout.Ticks);
 }

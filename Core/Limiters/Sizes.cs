@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
@@ -8,6 +9,7 @@ namespace Throttle.Core.Limiters;
 /// <c>GB</c>, <c>GiB</c>, <c>TB</c> or <c>TiB</c>. Examples: <c>64KiB</c>, <c>1.5MB</c>. A number without a unit is in bytes. Sizes that
 /// are not a whole number of bytes are refused.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Sizes
 {
     // From the largest to the smallest. KB is read, but never written.

@@ -48,6 +48,9 @@ internal ref struct StateReader
     /// </summary>
     public int Count(int itemBytes) => (int)Long(0, Math.Max(0, _rest.Length - sizeof(long)) / itemBytes);
 
+    /// <summary>Reads bytes that were written with their length.</summary>
+    public ReadOnlySpan<byte> Bytes() => Take(Count(1));
+
     public readonly void End()
     {
         if (!_rest.IsEmpty)

@@ -32,4 +32,11 @@ internal sealed class StateWriter(StateKind kind)
     }
 
     public byte[] ToArray() => [.. _bytes];
+
+    /// <summary>Adds bytes with their length.</summary>
+    public StateWriter Add(byte[] bytes)
+    {
+        Add((long)bytes.Length)._bytes.AddRange(bytes);
+        return this;
+    }
 }

@@ -11,7 +11,7 @@ internal sealed partial class BucketMap<TState>
 {
     public IRuleBuckets ChangeTo(Rule rule, long now)
     {
-        if (rule.HasOwnLimits)
+        if (RuleBuckets.IsMixed(rule, Context))
         {
             return MoveTo(rule, now);
         }
@@ -50,14 +50,14 @@ internal sealed partial class BucketMap<TState>
                 stripe.Table.Add(key, hash, typed.State);
                 stripe.SetOwn(key, ReferenceEquals(typed.Spec, Rule.Limit) ? null : (SharedLimiter.With<TState>)SharedLimiter.Of(typed.Spec));
                 Context.Share.Move();
-                KeepWaiting(stripe, key, null, Waiting<TState>.Of(null, typed.Noted));
+                KeepWaiting(stripe, key, null, Waiting<TState>.Of(null, typed.Noted, typed.Resting));
             }
         }
     }
 
-    private void ChangeNumbers(ILimiter<TState> limiter, OnChange onChange, long now)
+    private void ChangeNumbers(ILimiter<TState> limiter, Rule rule, long now)
     {
-        Change(() => _limiter = limiter);
+        Change(() => (_spec, _limiter) = (rule.Limit, limiter));
         foreach (var stripe in MapStripes())
         {
             using (stripe.Lock.Hold())
@@ -65,22 +65,22 @@ internal sealed partial class BucketMap<TState>
                 // A stripe that was created in the meantime already has the new limiter.
                 if (!ReferenceEquals(stripe.Limiter, limiter))
                 {
-                    ChangeNumbers(stripe, limiter, onChange, now);
+                    ChangeNumbers(stripe, new(rule.Limit, limiter), KeyLimit.OnEdit(Rule, rule), now);
                 }
             }
         }
     }
 
-    private void ChangeNumbers(MapStripe stripe, ILimiter<TState> limiter, OnChange onChange, long now)
+    private void ChangeNumbers(MapStripe stripe, SharedLimiter.With<TState> next, OnChange onChange, long now)
     {
-        var previous = stripe.Limiter;
-        stripe.Limiter = limiter;
+        var previous = new SharedLimiter.With<TState>(stripe.Spec, stripe.Limiter);
+        (stripe.Spec, stripe.Limiter) = (next.Spec, next.Limiter);
         for (var place = 0; place < stripe.Table.Places; place++)
         {
             ref var state = ref stripe.Table.At(place, out var key);
             if (key is not null && !stripe.Own.ContainsKey(key))
             {
-                new BucketRef<TState>(ref state, limiter, stripe.WaitingOf(key), now).CarryOver(previous, onChange);
+                Replace(stripe, key, ref state, KeyLimit.Change(new Bucket<TState>(previous, state, stripe.WaitingOf(key)), next.Spec, onChange, now));
             }
         }
 
@@ -91,24 +91,34 @@ internal sealed partial class BucketMap<TState>
         }
     }
 
+    /// <summary>Puts a changed bucket back into the table. Its timer is not set.</summary>
+    private void Replace(MapStripe stripe, string key, ref TState state, Bucket changed)
+    {
+        var bucket = (Bucket<TState>)changed;
+        state = bucket.State;
+        if (bucket.Waiting is { } waiting && !ReferenceEquals(waiting, stripe.WaitingOf(key)))
+        {
+            stripe.Waiting.GetValueOrDefault(key)?.Dispose();
+            stripe.Waiting[key] = new(this, stripe, key, waiting);
+        }
+    }
+
     /// <summary>Moves all buckets to a new map for a changed rule, and ends this one.</summary>
     private IRuleBuckets MoveTo(Rule rule, long now)
     {
         var other = RuleBuckets.Create(rule, Context, Sequence);
-        var onChange = rule.OnChangeFrom(Rule);
-        var limit = rule.LimitFor(null);
         var shared = (SharedLimiter.With<TState>)SharedLimiter.Of(Rule.Limit);
         foreach (var stripe in AllStripes())
         {
             using (stripe.Lock.Hold())
             {
-                for (var place = 0; place < stripe.Table.Places && onChange != OnChange.Reset; place++)
+                for (var place = 0; place < stripe.Table.Places; place++)
                 {
                     ref var state = ref stripe.Table.At(place, out var key);
                     if (key is not null)
                     {
-                        var bucket = new Bucket<TState>(stripe.Own.GetValueOrDefault(key, shared), state, Waiting<TState>.Of(null, stripe.WaitingOf(key)?.Noted));
-                        other.Adopt(key, bucket.ChangeTo(Context.Overrides.FindLimit(rule, key, now) ?? limit, onChange, now), now);
+                        var bucket = new Bucket<TState>(stripe.Own.GetValueOrDefault(key, shared), state, stripe.WaitingOf(key));
+                        other.Adopt(key, KeyLimit.Edit(bucket.Detach(), Rule, rule, key, Context.Overrides, now), now);
                     }
                 }
 
@@ -148,7 +158,7 @@ internal sealed partial class BucketMap<TState>
                 return map.MoveTo(rule, now);
             }
 
-            map.ChangeNumbers(same, rule.OnChangeFrom(map.Rule), now);
+            map.ChangeNumbers(same, rule, now);
             return map;
         }
     }

@@ -1,7 +1,5 @@
 using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
-using Throttle.Core.Limiters;
-using Throttle.Core.Rules;
 using Throttle.Core.Tables;
 
 namespace Throttle.Core.Local;
@@ -48,13 +46,9 @@ internal sealed partial class BucketMap<TState>
 
     private void ChangeLimiter(MapStripe stripe, string key, ref TState state, SharedLimiter.With<TState>? next, long now)
     {
-        var before = stripe.LimiterOf(key);
-        var timed = stripe.Waiting.GetValueOrDefault(key);
-        var bucket = new BucketRef<TState>(ref state, next?.Limiter ?? stripe.Limiter, timed?.Waiting, now);
-
-        // A bucket that equals a fresh one could have been forgotten already. So the key continues as if it had been.
-        bucket.CarryOver(before, before.IsFresh(state, now) ? OnChange.Reset : Rule.OnChange);
+        var bucket = new Bucket<TState>(stripe.Own.GetValueOrDefault(key) ?? new(stripe.Spec, stripe.Limiter), state, stripe.WaitingOf(key));
+        Replace(stripe, key, ref state, KeyLimit.Follow(bucket, next?.Spec ?? stripe.Spec, Rule.OnChange, now));
         stripe.SetOwn(key, next);
-        KeepWaiting(stripe, key, timed, bucket.Waiting);
+        KeepWaiting(stripe, key, stripe.Waiting.GetValueOrDefault(key), bucket.Waiting);
     }
 }

@@ -14,12 +14,13 @@ namespace Throttle.Core.Local;
 internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuckets
     where TState : struct
 {
+    private LimiterSpec _spec;
     private ILimiter<TState> _limiter;
 
     public BucketMap(Rule rule, ILimiter<TState> limiter, TableContext context, long sequence)
         : base(context, rule.Key.Count == 0 ? 1 : StripeCount)
     {
-        (Rule, Sequence, _limiter) = (rule, sequence, limiter);
+        (Rule, Sequence, _spec, _limiter) = (rule, sequence, rule.Limit, limiter);
     }
 
     public long Sequence { get; }
@@ -205,7 +206,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         return new(result);
     }
 
-    protected override Stripe<TState> MakeStripe() => new MapStripe { Limiter = _limiter };
+    protected override Stripe<TState> MakeStripe() => new MapStripe { Spec = _spec, Limiter = _limiter };
 
     protected override bool IsFresh(Stripe<TState> stripe, string key, in TState entry, long now)
     {
@@ -222,6 +223,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         foreach (var (key, timed) in mapStripe.Waiting.ToArray())
         {
             timed.Waiting.CompleteDue(now);
+            timed.Waiting.Resting?.ForgetQuotas(now);
             KeepWaiting(mapStripe, key, timed, timed.Waiting.IsEmpty ? null : timed.Waiting);
         }
     }
@@ -272,6 +274,8 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
 
     private sealed class MapStripe : Stripe<TState>
     {
+        public required LimiterSpec Spec { get; set; }
+
         public required ILimiter<TState> Limiter { get; set; }
 
         public Dictionary<string, TimedWaiting> Waiting { get; } = new(0, StringComparer.Ordinal);

@@ -41,7 +41,7 @@ internal sealed partial class LocalBuckets
         // Returns the grant to the map that made it. If the rule has another map by now, reservations were not carried over to that.
         ValueTask GiveBack(int place, Grant grant)
         {
-            maps[place].Run(calls[place], new ReturnOp(grant), Clock.Now);
+            maps[place].Run(calls[place], ReturnOp.Of(answers[place].Value.With(grant)), Clock.Now);
             return default;
         }
     }

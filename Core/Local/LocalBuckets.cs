@@ -59,6 +59,7 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         _sweepTimer = time.CreateTimer(_ => SweepAll(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _map = NoMaps;
         _rules.Changed += OnRulesChanged;
+        _rules.Overrides.Changed += OnOverrideChanged;
         Apply();
     }
 
@@ -84,7 +85,8 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
             Apply();
         }
 
-        if (!_map.ById.TryGetValue(ruleId, out var map))
+        var maps = _map;
+        if (!maps.ById.TryGetValue(maps.Set.BucketsIdOf(ruleId), out var map) || map.Rule.Id != ruleId)
         {
             return null;
         }
@@ -133,7 +135,9 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
 
     /// <summary>Runs an operation under the current rules. The caller may hold permits, and cannot ask again with other rules.</summary>
     public Answer<TResult> Run<TResult>(in BucketCall call, IBucketOp<TResult> op) =>
-        PresentMapOf(call)?.Run(call, op, Clock.Now) ?? Answer<TResult>.Stale;
+        call.IsToResting ? RunResting(call, op)
+        : PresentMapOf(call) is { } map ? (call.Rule.Limit.HasBuckets ? map : _bucketless).Run(call, op, Clock.Now)
+        : Answer<TResult>.Stale;
 
     bool ISharedBuckets.Charge(string rule, string key, long permits) => RunShared(rule, key, new ChargeOp(permits)) is { IsAnswered: true, Value: true };
 
@@ -143,13 +147,14 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
     {
         // Not under the lock: the thread that raises the event may hold another lock and wait for this one.
         _rules.Changed -= OnRulesChanged;
+        _rules.Overrides.Changed -= OnOverrideChanged;
         lock (_applying)
         {
             _isDisposed = true;
             _sweepTimer.Dispose();
             Inline.Dispose();
-            var maps = _map.Maps;
-            _map = NoMaps;
+            var maps = _map.Maps.Concat(_resting);
+            (_map, _resting) = (NoMaps, []);
             foreach (var map in maps)
             {
                 map.Retire();
@@ -184,7 +189,7 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         }
 
         // If the key attributes changed, the same key means another bucket.
-        var present = _map.ById.GetValueOrDefault(call.Rule.Id);
+        var present = _map.ById.GetValueOrDefault(call.Rule.BucketsId);
         return present?.Rule.Key == call.Rule.Key ? present : null;
     }
 
@@ -192,48 +197,8 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
     private Answer<TResult>? RunShared<TResult>(string rule, string key, IBucketOp<TResult> op)
     {
         var map = _map;
-        var index = map.Set.IndexOf(rule);
+        var index = map.Set.IndexOfBuckets(rule);
         return index >= 0 && map.Set.Rules[index].AcrossRegions ? map.Maps[index].Run(new BucketCall(map.Set, index, key, 0), op, Clock.Now) : null;
-    }
-
-    private void OnRulesChanged(RuleSet set) => Apply();
-
-    /// <summary>Creates the maps for the current rules. The buckets of unchanged rules are carried over.</summary>
-    private void Apply()
-    {
-        lock (_applying)
-        {
-            // Read the rules here, so that of two concurrent changes the later one does not apply older rules.
-            var set = _rules.Current;
-            if (_isDisposed || ReferenceEquals(_map.Set, set))
-            {
-                return;
-            }
-
-            var now = Clock.Now;
-            var byId = new Dictionary<string, IRuleBuckets>(StringComparer.Ordinal);
-            var maps = new IRuleBuckets[set.Rules.Length];
-            for (var i = 0; i < maps.Length; i++)
-            {
-                maps[i] = byId[set.Rules[i].Id] = MapFor(set.Rules[i], now);
-            }
-
-            _budget.Rules = maps.Length;
-            var old = _map;
-            _map = new(set, byId.ToFrozenDictionary(StringComparer.Ordinal), maps);
-            foreach (var gone in old.Maps.Except(maps))
-            {
-                gone.Retire();
-            }
-        }
-    }
-
-    private IRuleBuckets MapFor(Rule rule, long now)
-    {
-        // If the key attributes changed, the old buckets cannot be matched to new ones.
-        return _map.ById.TryGetValue(rule.Id, out var map) && map.Rule.Key == rule.Key
-            ? map.ChangeTo(rule, now)
-            : RuleBuckets.Create(rule, _context with { Share = ShareOf(rule.Id) }, _sequence++);
     }
 
     private BucketShare ShareOf(string name) => new(_budget, () => _onNoRoom(name));
@@ -263,7 +228,7 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         }
 
         var now = Clock.Now;
-        var left = _map.Maps.Sum(map => (long)map.Sweep(now)) + Inline.Sweep(now);
+        var left = _map.Maps.Concat(_resting).Sum(map => (long)map.Sweep(now)) + Inline.Sweep(now);
         lock (_sweeping)
         {
             if (left > 0 && _isSweepSet == 0)

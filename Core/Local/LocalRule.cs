@@ -40,11 +40,19 @@ public sealed class LocalRule
             var call = new BucketCall(place.Set, place.Index, key, permits).By(null).With(_throttle.Rules.Overrides, _throttle.Buckets.Clock);
             if (_throttle.TryAcquire(call, out var decision))
             {
-                _throttle.Instruments.Count(call, decision);
+                _throttle.Instruments.CountOnly(call, decision);
                 return decision;
             }
 
-            if (ReferenceEquals(place.Set, _throttle.Rules.Current))
+            // A stale answer means that the buckets are moving to another map.
+            var answer = _throttle.Buckets.Reserve(call, 0);
+            if (answer.IsAnswered)
+            {
+                _throttle.Instruments.CountOnly(call, answer.Value);
+                return answer.Value;
+            }
+
+            if (!answer.IsStale)
             {
                 throw new InvalidOperationException(
                     $"Rule '{_ruleId}' has no room for another bucket: {_throttle.BucketCount} hold debts that must be kept.");

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Local;
 
 /// <summary>The options of a <see cref="LocalThrottle"/>.</summary>
@@ -50,4 +52,8 @@ public sealed record LocalThrottleOptions
 
     /// <summary>Shares the buckets of rules with <c>across-regions</c> with other nodes. Null, the default, for a single node.</summary>
     public Regions.RegionCounts? RegionCounts { get; init; }
+
+    /// <summary>The name of <see cref="RegionCounts"/> before version 0.1.0.</summary>
+    [Obsolete("Use RegionCounts."), EditorBrowsable(EditorBrowsableState.Never)]
+    public Regions.RegionCounts? Replicator { get => RegionCounts; init => RegionCounts = value; }
 }

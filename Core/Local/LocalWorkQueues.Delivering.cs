@@ -54,7 +54,7 @@ public sealed partial class LocalWorkQueues
     {
         lock (queue.Lock)
         {
-            if (_stopping.IsCancellationRequested || UsableRule(queue.Name.RuleId) is not { } rule)
+            if (_stopping.IsCancellationRequested || queue.IsGone || UsableRule(queue.Name.RuleId) is not { } rule)
             {
                 return null;
             }
@@ -70,7 +70,7 @@ public sealed partial class LocalWorkQueues
     private Rule? UsableRule(string ruleId)
     {
         var set = _throttle.Rules.Current;
-        return set.IndexOf(ruleId) is >= 0 and var index && set.Rules[index] is { Limit: QueueSpec, Mode: not RuleMode.Off } rule ? rule : null;
+        return set.IndexOfBuckets(ruleId) is >= 0 and var index && set.Rules[index] is { Limit: QueueSpec, Mode: not RuleMode.Off } rule ? rule : null;
     }
 
     private void Arm(LocalQueue queue)
@@ -105,7 +105,7 @@ public sealed partial class LocalWorkQueues
         {
             lock (queue.Lock)
             {
-                queue.IsGone = queue.Work.IsEmpty(now) && !queue.Work.IsDelivering;
+                queue.IsGone |= queue.Work.IsEmpty(now) && !queue.Work.IsDelivering;
                 if (queue.IsGone)
                 {
                     _queues.TryRemove(new(name, queue));

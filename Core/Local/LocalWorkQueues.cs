@@ -134,13 +134,13 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         ArgumentNullException.ThrowIfNull(id);
         var rule = CheckRule(ruleId, key, cancellationToken);
         key = rule.NormalizeKey(key);
-        return new(_queues.ContainsKey(new(ruleId, key)) ? Use(rule, key, edit) : WorkEdit.Unknown);
+        return new(_queues.ContainsKey(new(rule.BucketsId, key)) ? Use(rule, key, edit) : WorkEdit.Unknown);
     }
 
     private T? Look<T>(string ruleId, string key, CancellationToken cancellationToken, Func<WorkQueue, T> look)
     {
         var rule = CheckRule(ruleId, key, cancellationToken);
-        if (!_queues.TryGetValue(new(ruleId, rule.NormalizeKey(key)), out var queue))
+        if (!_queues.TryGetValue(new(rule.BucketsId, rule.NormalizeKey(key)), out var queue))
         {
             return default;
         }
@@ -156,7 +156,7 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
     {
         while (true)
         {
-            var queue = _queues.GetOrAdd(new(rule.Id, key), Make, (QueueSpec)rule.Limit);
+            var queue = _queues.GetOrAdd(new(rule.BucketsId, key), Make, (QueueSpec)rule.Limit);
             T result;
             lock (queue.Lock)
             {
@@ -183,10 +183,10 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         var counts = queue.Work.TakeCounts();
         if (!counts.IsEmpty)
         {
-            _throttle.Instruments.Count(queue.Name.RuleId, counts);
+            _throttle.Instruments.Count(_throttle.Rules.Current.RuleIdOf(queue.Name.RuleId), counts);
         }
 
-        var bytes = queue.Work.Bytes + queue.Work.FailedBytes;
+        var bytes = queue.IsGone ? 0 : queue.Work.Bytes + queue.Work.FailedBytes;
         Interlocked.Add(ref _bytes, bytes - queue.CountedBytes);
         queue.CountedBytes = bytes;
     }

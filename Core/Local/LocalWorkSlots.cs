@@ -44,6 +44,6 @@ internal sealed class LocalWorkSlots(LocalThrottle throttle)
     private BucketCall? CallOf(QueueName name)
     {
         var set = throttle.Rules.Current;
-        return set.IndexOf(name.RuleId) is >= 0 and var index ? new(set, index, name.Key, 1) : null;
+        return set.IndexOfBuckets(name.RuleId) is >= 0 and var index ? new(set, index, name.Key, 1) : null;
     }
 }

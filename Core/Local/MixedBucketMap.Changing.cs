@@ -10,17 +10,11 @@ internal sealed partial class MixedBucketMap
 {
     public IRuleBuckets ChangeTo(Rule rule, long now)
     {
-        var (before, onChange) = (Rule, rule.OnChangeFrom(Rule));
-        if (!rule.HasOwnLimits)
+        var (before, onChange) = (Rule, KeyLimit.OnEdit(Rule, rule));
+        if (!RuleBuckets.IsMixed(rule, Context))
         {
             var other = RuleBuckets.Create(rule, Context, Sequence);
-            End(own =>
-            {
-                if (onChange != OnChange.Reset)
-                {
-                    other.Adopt(own.Key, own.Bucket.Copy().ChangeTo(Context.Overrides.FindLimit(rule, own.Key, now) ?? rule.Limit, onChange, now), now);
-                }
-            });
+            End(own => other.Adopt(own.Key, KeyLimit.Edit(own.Bucket.Detach(), before, rule, own.Key, Context.Overrides, now), now));
             return other;
         }
 
@@ -34,7 +28,7 @@ internal sealed partial class MixedBucketMap
                     foreach (var own in BucketsOf(stripe))
                     {
                         // A limit without buckets leaves the bucket as it is for other callers.
-                        own.Bucket = !own.IsOverridden && rule.LimitFor(own.Caller) is { HasBuckets: true } limit ? own.Bucket.ChangeTo(limit, onChange, now) : own.Bucket;
+                        own.Bucket = !own.IsOverridden && rule.LimitFor(own.Caller) is { HasBuckets: true } limit ? KeyLimit.Change(own.Bucket, limit, onChange, now) : own.Bucket;
                         own.Arm();
                     }
                 }
@@ -54,7 +48,11 @@ internal sealed partial class MixedBucketMap
         {
             if (!bucket.IsFresh(now))
             {
-                var own = new OwnBucket(this, stripe, key, bucket) { IsOverridden = ReferenceEquals(bucket.Spec, Context.Overrides.FindLimit(Rule, key, now)) };
+                var own = new OwnBucket(this, stripe, key, bucket)
+                {
+                    Caller = KeyLimit.PlanOf(Rule, bucket),
+                    IsOverridden = ReferenceEquals(bucket.Spec, Context.Overrides.FindLimit(Rule, key, now)),
+                };
                 stripe.Table.Add(key, hash, new(own));
                 Context.Share.Move();
                 own.Arm();
@@ -89,7 +87,7 @@ internal sealed partial class MixedBucketMap
                 foreach (var own in BucketsOf(stripe))
                 {
                     onEach(own);
-                    own.Bucket = own.Bucket.ChangeTo(new UnlimitedSpec(), OnChange.Reset, Context.Clock.Now);
+                    own.Bucket = own.Bucket.ChangeTo(KeyLimit.None, OnChange.Reset, Context.Clock.Now);
                     own.Arm();
                 }
 

@@ -74,13 +74,13 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             ref var entry = ref stripe.Table.Find(call.Key, hash);
             if (Unsafe.IsNullRef(ref entry) || !call.Rule.Limit.HasBuckets)
             {
-                return new(Bucket.Create(call.Rule.Limit, now).Peek(call.Permits, now, maxWaitTicks));
+                return new(KeyLimit.WithCycle(Bucket.Create(call.Rule.Limit, now), call.Caller, now).Peek(call.Permits, now, maxWaitTicks));
             }
 
             // A look changes nothing, so only a copy follows the caller.
             var bucket = entry.Own.Bucket;
-            bucket = entry.Own.LimitFor(call, now, out _) is { } limit && !ReferenceEquals(bucket.Spec, limit) ? bucket.Copy().Follow(limit, Rule.OnChange, now) : bucket;
-            return new(bucket.Peek(call.Permits, now, maxWaitTicks));
+            bucket = entry.Own.LimitFor(call, now, out _) is { } limit && !ReferenceEquals(bucket.Spec, limit) ? KeyLimit.Follow(bucket.CopyToLookAt(now), limit, Rule.OnChange, now) : bucket;
+            return new(KeyLimit.WithCycle(bucket, call.Caller, now).Peek(call.Permits, now, maxWaitTicks));
         }
     }
 
@@ -112,6 +112,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
 
             var own = entry.Own;
             own.Follow(call, now);
+            KeyLimit.WithCycle(own.Bucket, call.Caller, now);
             var result = use(own, call, now, maxWaitTicks);
             Keep(stripe, own, now);
             return new(result);
@@ -125,7 +126,11 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     private Answer<TResult> RunFirst<TResult>(Stripe<Entry> stripe, in BucketCall call, int hash, long maxWaitTicks, Use<TResult> use)
     {
         var now = Context.Clock.Now;
-        var own = new OwnBucket(this, stripe, call.Key, Bucket.Create(call.Rule.Limit, now)) { Caller = call.Caller, IsOverridden = call.Rule.Override is not null };
+
+        // An operation by rule and key, such as a credit, does not bring the key's override along.
+        var overridden = call.Rule.Limit.HasBuckets ? Context.Overrides.FindLimit(Rule, call.Key, now) : null;
+        var bucket = KeyLimit.WithCycle(Bucket.Create(overridden ?? call.Rule.Limit, now), call.Caller, now);
+        var own = new OwnBucket(this, stripe, call.Key, bucket) { Caller = CallerText.PlanOf(call.Caller), IsOverridden = overridden is not null };
         var result = use(own, call, now, maxWaitTicks);
         if (!call.Rule.Limit.HasBuckets)
         {
@@ -184,8 +189,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
         {
             if (LimitFor(call, now, out var isOverridden) is { } limit)
             {
-                (Caller, IsOverridden) = (call.KeepsLimit ? Caller : call.Caller, isOverridden);
-                Bucket = Bucket.Follow(limit, map.Rule.OnChange, now);
+                (Caller, IsOverridden) = (call.KeepsLimit ? Caller : CallerText.PlanOf(call.Caller), isOverridden);
+                Bucket = KeyLimit.Follow(Bucket, limit, map.Rule.OnChange, now);
             }
         }
 

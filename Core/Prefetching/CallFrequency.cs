@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Prefetching;
 
 /// <summary>Counts the calls to one bucket, to tell whether taking permits ahead is worth it. It must not be copied.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct CallFrequency
 {
     // Fewer calls are not worth the messages that prefetching needs.

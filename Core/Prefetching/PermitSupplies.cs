@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Prefetching;
@@ -7,6 +8,7 @@ namespace Throttle.Core.Prefetching;
 /// All <see cref="PermitSupply"/> objects of a client. Unused permits go back when nobody has asked for a while, and when the client stops. Safe
 /// from any number of threads.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PermitSupplies : IDisposable
 {
     private readonly ConcurrentDictionary<PermitSupply, bool> _supplies = new();

@@ -52,6 +52,7 @@ public abstract partial class PermitSupply
                 return null;
             }
 
+            _reports++;
             var expired = now < _expiresAt ? 0 : _left;
             (_used, _countedSince) = (0, now);
             (_sentAt, _leftThen, _left) = (now, _left - expired, _left - expired);
@@ -65,6 +66,7 @@ public abstract partial class PermitSupply
     {
         lock (_gate)
         {
+            _reports++;
             _isRefilling = false;
             if (!answer.IsAnswered)
             {
@@ -100,6 +102,7 @@ public abstract partial class PermitSupply
     {
         lock (_gate)
         {
+            _reports++;
             var left = _left;
             (_left, _isRefilling) = (0, true);
 

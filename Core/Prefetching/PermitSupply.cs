@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
@@ -9,6 +10,7 @@ namespace Throttle.Core.Prefetching;
 /// The permits that a client has taken ahead from one bucket. It answers calls from them, and asks the bucket for more. Safe from any number of
 /// threads.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract partial class PermitSupply
 {
     /// <summary>A supply holds as many permits as are used in this time.</summary>
@@ -23,6 +25,7 @@ public abstract partial class PermitSupply
     private long _left;
     private long _expiresAt;
     private long _askedAt;
+    private long _reports;
     private RecentAnswer _refusal;
     private long _refusedPermits;
     private long _refusedUntil;
@@ -99,6 +102,19 @@ public abstract partial class PermitSupply
 
     /// <summary>Makes sure that later calls do not find this supply.</summary>
     protected abstract void Detach();
+
+    /// <summary>Changes whenever the supply and the bucket compare their permits. Read it before taking permits that may come back.</summary>
+    internal long Reports => Volatile.Read(ref _reports);
+
+    /// <summary>Takes back permits of a request that another rule refused, unless the bucket was told since that they are used.</summary>
+    internal bool TryPutBack(long permits, long reports)
+    {
+        lock (_gate)
+        {
+            _left += reports == _reports ? permits : 0;
+            return reports == _reports;
+        }
+    }
 
     /// <summary>Whether no caller has asked for two intervals.</summary>
     internal bool IsIdle(long now) => now - Volatile.Read(ref _askedAt) >= 2 * IntervalTicks;

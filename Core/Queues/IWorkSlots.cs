@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Queues;
@@ -5,6 +6,7 @@ namespace Throttle.Core.Queues;
 /// <summary>
 /// Provides the delivery slots of a work queue. They come from the rule's bucket, which waiting callers and reservations use, too.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IWorkSlots
 {
     /// <summary>Takes the next slot, however long the wait.</summary>

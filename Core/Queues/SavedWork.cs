@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Queues;
 
 /// <summary>The saved state of a work queue. All instants are in ticks.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SavedWork
 {
     /// <summary>The queued items, in order.</summary>

@@ -10,11 +10,24 @@ namespace Throttle.Core.Queues;
 /// <param name="ContentType">The content type of the payload, or null.</param>
 public readonly record struct Work(string Id, ReadOnlyMemory<byte> Payload, string? ContentType = null)
 {
+    /// <summary>Creates work in the caller's trace, for an object initializer, which must set the <see cref="Id"/>.</summary>
+    public Work()
+        : this("", default)
+    {
+    }
+
     /// <summary>
     /// The trace of the work, as the value of a <c>traceparent</c> header (W3C Trace Context). By default it is the caller's trace, or null
     /// when there is none.
     /// </summary>
     public string? TraceParent { get; init; } = Activity.Current is { IdFormat: ActivityIdFormat.W3C } caller ? caller.Id : null;
+
+    /// <summary>Whether both have the same values. Payloads are compared by their bytes.</summary>
+    public bool Equals(Work other) =>
+        (Id, ContentType, TraceParent) == (other.Id, other.ContentType, other.TraceParent) && Payload.Span.SequenceEqual(other.Payload.Span);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Id, Payload.Length);
 
     /// <summary>Throws if a value is out of range.</summary>
     /// <exception cref="ArgumentException">

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Queues;
 
 /// <summary>Makes attempts to do queued work, with the processors of this process.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WorkAttempt(IEnumerable<IWorkProcessor> processors, TimeProvider time, int seed)
 {
     private readonly IWorkProcessor[] _processors = [.. processors];

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Queues;
 
 /// <summary>The number of work items with each outcome since the counts were last taken.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public record struct WorkCounts
 {
     /// <summary>Items that were added or put back.</summary>

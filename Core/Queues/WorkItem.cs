@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Queues;
 
 /// <summary>An item in a work queue, waiting or permanently failed. All instants are in ticks.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorkItem
 {
     // The approximate size of an item without its texts and payload: numbers, references, and their names in storage.
@@ -38,8 +40,8 @@ public sealed record WorkItem
     /// <summary>When the item failed permanently; 0 while it has not.</summary>
     public long FailedAt { get; init; }
 
-    /// <summary>The size that counts towards <see cref="WorkLimits.MaxBytes"/>.</summary>
-    public int Bytes => Overhead + Id.Length + Payload.Length + (ContentType?.Length ?? 0) + (TraceParent?.Length ?? 0) + (LastError?.Length ?? 0);
+    /// <summary>The size that counts towards <see cref="WorkLimits.MaxBytes"/>. The trace context is left out, so tracing takes no room from the caller.</summary>
+    public int Bytes => Overhead + Id.Length + Payload.Length + (ContentType?.Length ?? 0) + (LastError?.Length ?? 0);
 
     internal WorkReceipt Receipt => new(Id, EnqueuedAt, DueAt);
 

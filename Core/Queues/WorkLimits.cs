@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Throttle.Core.Queues;
 
 /// <summary>The maximum sizes of the work queue of one key, all inclusive, whatever the rule's capacity is.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class WorkLimits
 {
     /// <summary>The size of one payload in bytes: 64 KiB.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
@@ -16,6 +17,7 @@ namespace Throttle.Core.Queues;
 /// length T there are at most drain × T + 2 deliveries, one more than there are slots.</para>
 /// <para><b>Ids</b> are remembered while their work is queued, and afterwards for as long as <see cref="WorkLimits"/> says.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class WorkQueue
 {
     private readonly Dictionary<string, WorkReceipt> _known = new(StringComparer.Ordinal);

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Regions;
 
 /// <summary>
 /// The counts of other regions for which one bucket was already charged. So it is never charged twice, however often and by whom it is
 /// told. For one caller at a time. When a bucket moves, its counts move with it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HeardCounts
 {
     /// <summary>The maximum number of counts. Beyond it, the one that was not updated for the longest time is forgotten.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Throttle.Core.Usage;
 
 namespace Throttle.Core.Regions;
 
 /// <summary>Sends a region's counts to its peers, which are the other regions.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerExchange
 {
     /// <summary>The name of this region.</summary>

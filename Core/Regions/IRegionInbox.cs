@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Regions;
 
 /// <summary>Receives the pages that other regions send. Safe from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRegionInbox
 {
     /// <summary>The name of this region.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Regions;
 
 /// <summary>The permits that a region has granted, in pages for its peers. Safe from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRegionLog
 {
     /// <summary>The name of this region.</summary>

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Regions;
 
 /// <summary>
 /// One count of the permits granted by one bucket. The lock of this object guards the numbers; the log's lock guards its position there.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OwnCount(string rule, string key, long id)
 {
     public string Rule { get; } = rule;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace Throttle.Core.Regions;
@@ -7,6 +8,7 @@ namespace Throttle.Core.Regions;
 /// The permits that this region has granted from shared buckets, as a log of versions. Each change gets the next version, and replaces the
 /// previous entry of the same count. Counting a permit only locks one count for an addition.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OwnCounts
 {
     private const int MinCompacted = 1_000;

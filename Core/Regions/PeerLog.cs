@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Regions;
 
 /// <summary>Tracks which pages of a peer were received. For one caller at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerLog(long incarnation)
 {
     private readonly Queue<long> _ended = new();

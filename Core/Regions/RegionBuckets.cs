@@ -47,7 +47,7 @@ internal sealed class RegionBuckets(IBuckets inner, RegionCounts regionCounts) :
         var answer = await inner.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
         if (call.Rule.AcrossRegions && answer.IsAnswered && op.ReturnedBy(answer.Value!) is not 0 and var returned)
         {
-            regionCounts.Count(call.Rule.Id, call.Key, Math.Max(0, -returned), Math.Max(0, returned));
+            regionCounts.Count(call.Rule.BucketsId, call.Key, Math.Max(0, -returned), Math.Max(0, returned));
         }
 
         return answer;
@@ -65,7 +65,7 @@ internal sealed class RegionBuckets(IBuckets inner, RegionCounts regionCounts) :
     {
         if (call.Rule.AcrossRegions && decision.Grant.Permits > 0)
         {
-            regionCounts.Count(call.Rule.Id, call.Key, decision.Grant.Permits, 0);
+            regionCounts.Count(call.Rule.BucketsId, call.Key, decision.Grant.Permits, 0);
         }
     }
 }

@@ -19,7 +19,7 @@ namespace Throttle.Core.Regions;
 /// <para>A new node does not know what was granted before it started. It takes over at most the permits that the buckets of the others are
 /// missing.</para>
 /// </remarks>
-public sealed class RegionCounts : IRegionLog, IRegionInbox
+public class RegionCounts : IRegionLog, IRegionInbox
 {
     private readonly OwnCounts _own = new();
     private readonly Dictionary<string, PeerCounts> _peers = new(StringComparer.Ordinal);
@@ -115,6 +115,8 @@ public sealed class RegionCounts : IRegionLog, IRegionInbox
             }
         }
     }
+
+    internal bool IsAttached => _buckets is not null;
 
     internal void Attach(ISharedBuckets buckets)
     {

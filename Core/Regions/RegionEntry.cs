@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace Throttle.Core.Regions;
@@ -17,5 +18,6 @@ namespace Throttle.Core.Regions;
 /// at most this many.
 /// </param>
 [method: JsonConstructor]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RegionEntry(
     string Rule, string Key, long Count, long Start, long Version, long Consumed, long Returned, long Outstanding);

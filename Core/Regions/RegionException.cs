@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Regions;
 
 /// <summary>This node does not accept a page; nothing has changed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegionException(string message) : Exception(message)
 {
     /// <summary>Whether the same page may be accepted later. Otherwise, the nodes are not configured for each other.</summary>

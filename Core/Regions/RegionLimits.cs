@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Regions;
 
 /// <summary>The maximum sizes of what regions exchange, all inclusive.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RegionLimits
 {
     /// <summary>The length of a region's name. It has the characters <c>[a-z0-9-]</c>.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace Throttle.Core.Regions;
@@ -9,5 +10,6 @@ namespace Throttle.Core.Regions;
 /// <param name="Through">The version that the receiver has after this page, at least <paramref name="After"/>.</param>
 /// <param name="IsLast">Whether there are no further changes.</param>
 /// <param name="Entries">The buckets, with increasing versions above <paramref name="After"/> and up to <paramref name="Through"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegionPage(
     string Region, long Incarnation, long After, long Through, [property: JsonPropertyName("last")] bool IsLast, IReadOnlyList<RegionEntry> Entries);

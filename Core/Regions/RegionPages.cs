@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Regions;
 
 /// <summary>Creates pages from a log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RegionPages
 {
     /// <summary>Creates a page; see <see cref="IRegionLog.ReadPage"/>.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Regions;
 
 /// <summary>Confirms that a page was received.</summary>
@@ -6,4 +8,5 @@ namespace Throttle.Core.Regions;
 /// <param name="Unused">
 /// The number of new entries for which there is no such rule with <c>across-regions</c>, or no room for a bucket.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RegionReceipt(long Through, int New, int Unused);

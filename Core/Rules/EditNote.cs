@@ -26,4 +26,11 @@ public sealed record EditNote(string Author, string? Comment = null)
         ArgumentNullException.ThrowIfNull(text);
         return text.Length <= MaxCommentLength && !text.Any(char.IsControl);
     }
+
+    /// <summary>Returns the note for the history, where a purge would otherwise look like an edit that changed nothing.</summary>
+    internal EditNote ForPurge(string ruleId)
+    {
+        var text = Comment is null ? $"purge of {ruleId}" : $"purge of {ruleId}: {Comment}";
+        return this with { Comment = IsComment(text) ? text : $"purge of {ruleId}" };
+    }
 }

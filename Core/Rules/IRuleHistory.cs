@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Rules;
 
 /// <summary>The last versions of the rules, up to <see cref="MaxVersions"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRuleHistory
 {
     /// <summary>The most versions that are kept.</summary>

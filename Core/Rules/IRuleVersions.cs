@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Rules;
 
 /// <summary>Tells which version of the rules each node of a cluster uses.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRuleVersions
 {
     /// <summary>Returns one entry for each node that currently takes requests, ordered by name.</summary>

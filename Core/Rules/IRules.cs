@@ -23,6 +23,22 @@ public interface IRules
     ValueTask<RuleSet> ReplaceAsync(
         IReadOnlyList<Rule> rules, long? expectedVersion = null, EditNote? note = null, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Ends all buckets of a rule for good, with their balances, quotas, holds, leases and remembered ids. The rules get a new version, and stay
+    /// as they are. No rollback undoes a purge. Overrides and queued work are kept.
+    /// </summary>
+    /// <param name="ruleId">The id of a rule. For a removed rule, the id under which its buckets are kept; see <see cref="Rule.Buckets"/>.</param>
+    /// <param name="expectedVersion">The version that the rules must have, or null for any. With a version, a repeated call cannot purge twice.</param>
+    /// <param name="note">Who purges, and why; null for <see cref="EditNote.Program"/>.</param>
+    /// <param name="cancellationToken">Cancels the call before anything has changed.</param>
+    /// <exception cref="ArgumentException">The id is invalid, or a renamed rule has its buckets.</exception>
+    /// <exception cref="InvalidRulesException">A silo of the cluster is too old for a purge.</exception>
+    /// <exception cref="RuleVersionConflictException">Somebody else has changed the rules in the meantime.</exception>
+    /// <exception cref="Failures.FailureException">The purge could not be stored, or the cluster did not answer.</exception>
+    /// <exception cref="NotSupportedException">This is an application's own implementation, which does not pass the call on.</exception>
+    ValueTask<RuleSet> PurgeAsync(string ruleId, long? expectedVersion = null, EditNote? note = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot purge buckets.");
+
     /// <summary>The overrides in force in this process. It is always the same object.</summary>
     KeyOverrides Overrides { get; }
 
@@ -35,7 +51,7 @@ public interface IRules
 
     /// <summary>Removes the override of a key or a pattern.</summary>
     /// <param name="rule">The id of the rule, which need not exist.</param>
-    /// <param name="key">The key or the pattern, as it was set.</param>
+    /// <param name="key">The key or the pattern, in any spelling. An override that is stored with exactly this spelling comes first.</param>
     /// <param name="note">Who removes it, and why; null for <see cref="EditNote.Program"/>.</param>
     /// <param name="cancellationToken">Cancels the call before anything has changed.</param>
     /// <returns>The override; null if there was none.</returns>

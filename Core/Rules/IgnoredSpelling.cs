@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Rules;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Throttle.Core.Rules;
 /// are compared. Without any flag, they are compared as written.
 /// </summary>
 [Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum IgnoredSpelling
 {
     /// <summary>No difference is ignored: case and every character matter.</summary>

@@ -28,6 +28,8 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
             : rule.AllLimits.FirstOrDefault(limit => limit.HasBuckets) is not { } own
                 ? $"the algorithm is {Limit.Algorithm}, and the rule has no buckets; use unlimited or block"
             : own.Kind != Limit.Kind ? $"the algorithm is {Limit.Algorithm}, and that of the rule is {own.Algorithm}; use {own.Algorithm}, unlimited or block"
+            : !Billing.Fits(Limit, rule) ? "billing-day-by and time-zone-by are not those of the rule; leave them out"
+            : rule.AcrossRegions && Limit.HasLockout ? "regions share the buckets of the rule, but not a lockout; leave it out"
             : rule.AcrossRegions && Limit is TokenBucketSpec { Bandwidths.Count: > 1 }
                 ? "there are several bandwidths, and all regions share the buckets of the rule; use one bandwidth"
             : null;
@@ -41,7 +43,12 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
         ArgumentNullException.ThrowIfNull(rules);
         var rule = rules.IndexOf(Rule) is >= 0 and var index ? rules.Rules[index] : throw new UnknownRuleException(Rule, rules);
         var faults = Faults(rule);
-        return faults.Count == 0 ? this with { Key = KeyPattern.Normalize(rule, Key) } : throw new InvalidRulesException(faults);
+        var key = faults.Count == 0 ? KeyPattern.Normalize(rule, Key) : throw new InvalidRulesException(faults);
+
+        // This is not one of the faults, because a stored override must stay readable when the key of its rule changes.
+        return KeyPattern.Of(key)?.ObstacleIn(rule) is { } obstacle
+            ? throw new InvalidRulesException([new("key", $"Override of '{ShownText.Of(Key)}': {obstacle}.")])
+            : this with { Key = key };
     }
 
     /// <summary>Returns every fault of the override.</summary>
@@ -61,4 +68,7 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
 
     /// <summary><c>token-bucket: capacity 20, refill 10/s until 2026-01-01 00:00:00Z</c></summary>
     public override string ToString() => Until is { } until ? string.Create(CultureInfo.InvariantCulture, $"{Limit} until {until.UtcDateTime:u}") : $"{Limit}";
+
+    /// <summary>The same as <see cref="CheckedFor"/>, under the id that the rule keeps through renames.</summary>
+    internal KeyOverride StoredFor(RuleSet rules) => CheckedFor(rules) with { Rule = rules.BucketsIdOf(Rule) };
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Rules;
@@ -7,7 +8,9 @@ namespace Throttle.Core.Rules;
 /// The overrides that are in force in this process. Finding the one for a key costs the same for 10 overrides and for 100,000. Safe from any
 /// number of threads.
 /// </summary>
-/// <remarks>The most specific override counts: that of the key, then the longest pattern. An override that has ended no longer counts.</remarks>
+/// <remarks>The most specific override counts: that of the key, then the longest pattern. An override that has ended no longer counts.
+/// The overrides of a renamed rule are kept, and named here, by its <see cref="Rule.Buckets"/>.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyOverrides
 {
     /// <summary>The most overrides of all rules together.</summary>
@@ -23,6 +26,9 @@ public sealed class KeyOverrides
     /// </summary>
     public event Action<string, string, KeyOverride?>? Changed;
 
+    /// <summary>Raised under the same lock when a store must drop every trace of removed overrides. An exception reaches the caller.</summary>
+    internal event Action? Erased;
+
     /// <summary>The number of overrides, including those that have ended and were not removed yet.</summary>
     public int Count => _count;
 
@@ -33,7 +39,7 @@ public sealed class KeyOverrides
     public Rule? Find(Rule rule, string key, long now)
     {
         ArgumentNullException.ThrowIfNull(rule);
-        return _count > 0 && _rules.TryGetValue(rule.Id, out var overrides) ? overrides.Find(rule, key, now) : null;
+        return _count > 0 && _rules.TryGetValue(rule.BucketsId, out var overrides) ? overrides.Find(rule, key, now) : null;
     }
 
     /// <summary>Returns the limit of the override for a key, if the limit needs buckets. Otherwise null.</summary>
@@ -109,6 +115,23 @@ public sealed class KeyOverrides
         if (_count >= MaxCount)
         {
             throw new InvalidRulesException([new("", $"There are {_count} overrides, and no more are allowed; remove some, or use a pattern.")]);
+        }
+    }
+
+    /// <summary>Returns the overrides of one rule, in no order.</summary>
+    internal IEnumerable<KeyOverride> Of(string bucketsId) => _rules.GetValueOrDefault(bucketsId)?.All() ?? [];
+
+    /// <summary>Removes overrides, and raises <see cref="Erased"/>.</summary>
+    internal void Erase(IEnumerable<KeyOverride> overrides)
+    {
+        lock (_changing)
+        {
+            foreach (var one in overrides)
+            {
+                Remove(one.Rule, one.Key);
+            }
+
+            Erased?.Invoke();
         }
     }
 

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using Throttle.Core.Rules.Patterns;
@@ -18,6 +19,7 @@ namespace Throttle.Core.Rules;
 /// </list>
 /// A part that cannot be read is a fault of its rule, and causes no exception here. Equal parts make equal keys.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyPart : IEquatable<KeyPart>
 {
     private const string Special = "/|,\\";
@@ -106,6 +108,26 @@ public sealed class KeyPart : IEquatable<KeyPart>
 
     /// <inheritdoc/>
     public override int GetHashCode() => string.GetHashCode(_text, StringComparison.Ordinal);
+
+    /// <summary>Returns the start or the end of a value as it appears in the key.</summary>
+    internal string NormalizePiece(string piece, bool isStart)
+    {
+        piece = !_trims ? piece : isStart ? piece.TrimStart() : piece.TrimEnd();
+        if (!_isAddress || !piece.Contains(':', StringComparison.Ordinal) || !piece.All(c => char.IsAsciiHexDigit(c) || c is ':' or '/'))
+        {
+            return _lowers ? piece.ToLowerInvariant() : piece;
+        }
+
+        // The groups of an IPv6 address have no leading zeros. The first group of an end may lack its first digits.
+        return string.Join(':', piece.ToLowerInvariant().Split(':')
+            .Select((group, i) => group.Length == 0 || (i == 0 && !isStart) ? group : group.TrimStart('0').PadLeft(1, '0')));
+    }
+
+    /// <summary>Explains why no address gives this normalized value, if the value is a block of addresses; otherwise null.</summary>
+    internal string? ObstacleFor(string value) =>
+        _isAddress && AddressBlock.LooksLikeBlock(value) && Normalize(value[..value.IndexOf('/', StringComparison.Ordinal)]) is var made && made != value
+            ? $"the key part {this} never makes the block {value}; use a key such as {made}, a pattern, or a rule that matches the block"
+            : null;
 
     private static string Escape(string name)
     {

@@ -18,9 +18,48 @@ internal readonly record struct KeyPattern(string Text, KeyPatternKind Kind)
             : new(text.Replace(OrdinaryStar, "*", StringComparison.Ordinal), kind);
     }
 
-    /// <summary>Writes a whole key as the rule does, so that all spellings of it mean the same bucket. A pattern stays as it is.</summary>
-    public static string Normalize(Rule rule, string key) => Of(key) is { Kind: KeyPatternKind.Whole } whole ? Write(rule.NormalizeKey(whole.Text)) : key;
+    /// <summary>Writes a key or a pattern as the rule writes the keys of requests, so that all spellings of it mean the same buckets.</summary>
+    public static string Normalize(Rule rule, string key) => Of(key) switch
+    {
+        { Kind: KeyPatternKind.Whole } whole => Write(rule.NormalizeKey(whole.Text)),
+        { Kind: KeyPatternKind.Start } start => Write(start.NormalizedFor(rule)) + "*",
+        { } end => "*" + Write(end.NormalizedFor(rule)),
+        null => key,
+    };
+
+    /// <summary>Normalizes a key or a pattern for a rule, if the rule exists.</summary>
+    public static string Normalize(RuleSet rules, string rule, string key) => rules.IndexOf(rule) is >= 0 and var index ? Normalize(rules.Rules[index], key) : key;
 
     /// <summary>Returns the name of the override for one key.</summary>
     public static string Write(string key) => key.Replace("*", OrdinaryStar, StringComparison.Ordinal);
+
+    /// <summary>Explains why the rule makes no key that fits this normalized pattern; null if it can make one. The text continues a sentence.</summary>
+    /// <remarks>A rule without key attributes gets any key from requests that name the rule and a key.</remarks>
+    public string? ObstacleIn(Rule rule)
+    {
+        var (parts, values) = (rule.Key, ValuesFor(rule));
+        return parts.Count == 0 ? null
+            : values.Count > parts.Count || (Kind == KeyPatternKind.Whole && values.Count < parts.Count)
+                ? $"the keys of the rule have {parts.Count} values, and this one has {values.Count}; join the values of {string.Join(", ", parts.Select(part => part.Attribute))} with |, or use a pattern such as 'value|*'"
+            : Kind == KeyPatternKind.Whole ? parts.Zip(values, (part, value) => part.ObstacleFor(value)).FirstOrDefault(obstacle => obstacle is not null)
+            : null;
+    }
+
+    private List<string> ValuesFor(Rule rule) => rule.Key.Count > 1 ? BucketKey.Split(Text) : [Text];
+
+    /// <summary>Normalizes the text of a pattern. The value beside the star is incomplete, and all others are whole.</summary>
+    private string NormalizedFor(Rule rule)
+    {
+        var (parts, values, isStart) = (rule.Key, ValuesFor(rule), Kind == KeyPatternKind.Start);
+        if (values.Count > parts.Count || parts.All(part => part.IsPlain))
+        {
+            return Text;
+        }
+
+        var (first, cut) = isStart ? (0, values.Count - 1) : (parts.Count - values.Count, 0);
+        string[] normal = [.. values.Select((value, i) => i == cut ? parts[first + i].NormalizePiece(value, isStart) : parts[first + i].Normalize(value))];
+
+        // One more value makes sure that a single one is escaped, too.
+        return parts.Count == 1 ? normal[0] : BucketKey.Of([.. normal, ""])[..^1];
+    }
 }

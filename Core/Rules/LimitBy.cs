@@ -10,7 +10,7 @@ namespace Throttle.Core.Rules;
 /// <remarks>
 /// Numbers out of range are reported when the rules are used, all at once. Texts that cannot be read throw a <see cref="FormatException"/>.
 /// </remarks>
-public static class LimitBy
+public static partial class LimitBy
 {
     /// <summary>
     /// Creates a token bucket of <paramref name="capacity"/> permits that refills at <paramref name="refill"/>, such as <c>10/s</c>.

@@ -59,6 +59,18 @@ public sealed class LocalRules : IRules
     public RuleSet Replace(IReadOnlyList<Rule> rules, long? expectedVersion = null, EditNote? note = null)
     {
         ArgumentNullException.ThrowIfNull(rules);
+        return PutInForce(before => new(rules, before.Version + 1) { Purges = before.Purges }, expectedVersion, note);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<RuleSet> PurgeAsync(string ruleId, long? expectedVersion = null, EditNote? note = null, CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        return new(PutInForce(before => before.Purged(ruleId), expectedVersion, (note ?? EditNote.Program).ForPurge(ruleId)));
+    }
+
+    private RuleSet PutInForce(Func<RuleSet, RuleSet> change, long? expectedVersion, EditNote? note)
+    {
         lock (_gate)
         {
             var version = _current.Version;
@@ -67,7 +79,7 @@ public sealed class LocalRules : IRules
                 throw new RuleVersionConflictException(expected, version);
             }
 
-            var next = new RuleSet(rules, version + 1);
+            var next = change(_current);
             _history?.Add(next, note ?? EditNote.Program);
             _current = next;
             _unannounced.Enqueue(next);
@@ -84,7 +96,7 @@ public sealed class LocalRules : IRules
     {
         ArgumentNullException.ThrowIfNull(value);
         cancellationToken.ThrowIfCancellationRequested();
-        value = value.CheckedFor(Current);
+        value = value.StoredFor(Current);
         lock (_gate)
         {
             Overrides.MakeRoomFor(value, _time.GetUtcNow().UtcTicks);
@@ -96,7 +108,8 @@ public sealed class LocalRules : IRules
     public ValueTask<KeyOverride?> RemoveOverrideAsync(string rule, string key, EditNote? note = null, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return new(Overrides.Remove(rule, key));
+        var set = Current;
+        return new(Overrides.Remove(set.BucketsIdOf(rule), key) ?? Overrides.Remove(set.BucketsIdOf(rule), KeyPattern.Normalize(set, rule, key)));
     }
 
     private void Announce()

@@ -1,8 +1,10 @@
 using System.Buffers;
+using System.ComponentModel;
 
 namespace Throttle.Core.Rules;
 
 /// <summary>A growing list of rule indexes, which starts on the stack.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct MatchBuffer(Span<int> initial)
 {
     private Span<int> _items = initial;

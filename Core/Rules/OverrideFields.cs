@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
@@ -6,6 +7,7 @@ using Throttle.Core.Rules.Fields;
 namespace Throttle.Core.Rules;
 
 /// <summary>The fields of an override beside its rule and its key. Reading, writing, validating and the wire format are derived from them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OverrideFields
 {
     /// <summary>The longest key or pattern, in characters.</summary>

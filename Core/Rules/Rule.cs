@@ -11,6 +11,15 @@ public sealed record Rule
     /// <summary>The id, which is unique in its set: 1 to 100 of the characters <c>[a-z0-9-]</c>.</summary>
     public required string Id { get; init; }
 
+    /// <summary>
+    /// The id under which the buckets and overrides of the rule are kept; null for <see cref="Id"/>. A renamed rule names its first id here.
+    /// No other rule of the set may have this id, or name it.
+    /// </summary>
+    public string? Buckets { get; init; }
+
+    /// <summary>The id in the names of the rule's buckets, overrides, holds and leases. A rename does not change it.</summary>
+    internal string BucketsId => Buckets ?? Id;
+
     /// <summary>The conditions, which must all hold. Without any, every request matches.</summary>
     public ValueList<Condition> Match { get; init; } = [];
 
@@ -36,7 +45,7 @@ public sealed record Rule
     internal string? LimitBy => Plans?.By ?? (Limit as FairShareSpec)?.By;
 
     /// <summary>Whether callers can have different limits, so that each bucket follows the limit of its last caller.</summary>
-    internal bool HasOwnLimits => LimitBy is not null;
+    internal bool HasOwnLimits => LimitBy is not null || Limit is FixedWindowSpec { BillingDayBy: not null };
 
     /// <summary>The cost of one unit of a request.</summary>
     public Cost Cost { get; init; } = Cost.One;
@@ -84,6 +93,9 @@ public sealed record Rule
     internal LimiterSpec LimitFor(string? caller) =>
         caller is null ? AllLimits.FirstOrDefault(limit => limit.HasBuckets, Limit)
         : Plans?.All.FirstOrDefault(plan => string.Equals(plan.Value, caller, StringComparison.Ordinal))?.Limit ?? Limit;
+
+    /// <summary>Returns this rule with a <see cref="LimiterSpec.Lockout"/> on its <see cref="Limit"/>. The limits of plans keep their own.</summary>
+    public Rule WithLockout(TimeSpan lockout) => this with { Limit = Limit with { Lockout = lockout } };
 
     /// <summary><c>per-user: token-bucket: capacity 20, refill 10/s</c>.</summary>
     public override string ToString() => Plans is null ? $"{Id}: {Limit}" : $"{Id}: {Limit}, and {Plans.All.Count} by {Plans.By}";

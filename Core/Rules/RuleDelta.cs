@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Rules;
 
 /// <summary>The steps that turn one list of rules into another. It is as small as the change, so that a history of large lists is small.</summary>
 /// <param name="Rules">The rules that are new or changed, in the order of the second list.</param>
 /// <param name="Removed">The ids of the rules that only the first list has.</param>
 /// <param name="Order">The ids of the second list in order; null if kept rules keep their places and new ones come last.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleDelta(IReadOnlyList<Rule> Rules, IReadOnlyList<string> Removed, IReadOnlyList<string>? Order)
 {
     /// <summary>Compares two lists. In each of them, ids are unique.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Rules;
 
 /// <summary>The differences between two lists of rules.</summary>
@@ -5,6 +7,7 @@ namespace Throttle.Core.Rules;
 /// <param name="Removed">The rules that are only in the old list, in its order.</param>
 /// <param name="Changed">The rules that are in both lists with different contents, in the new order.</param>
 /// <param name="IsReordered">Whether the common rules have another order.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleDiff(
     IReadOnlyList<Rule> Added, IReadOnlyList<Rule> Removed, IReadOnlyList<RuleChange> Changed, bool IsReordered)
 {

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Globalization;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Rules;
 
 /// <summary>Computes a request's key and cost under a rule, and the effect of the rule's settings.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RuleExtensions
 {
     /// <summary>
@@ -112,14 +114,14 @@ public static class RuleExtensions
     /// <summary>
     /// Whether a cluster keeps the rule's buckets in storage. That depends on <see cref="Rule.Durability"/>. For
     /// <see cref="Durability.Auto"/> it is true when a spent bucket of any plan needs more than a minute to refill; see
-    /// <see cref="LimiterSpec.RefillTicks"/>. Queues are persisted unless the rule says otherwise, because queued work must not be lost.
+    /// <see cref="LimiterSpec.RefillTicks"/>. Queues and lockouts are persisted unless the rule says otherwise.
     /// </summary>
     public static bool IsPersisted(this Rule rule)
     {
         ArgumentNullException.ThrowIfNull(rule);
         return rule.Durability == Durability.Persisted
             || (rule.Durability == Durability.Auto
-                && rule.AllLimits.Any(limit => limit is QueueSpec || limit.RefillTicks > TimeSpan.TicksPerMinute));
+                && rule.AllLimits.Any(limit => limit is QueueSpec or { HasLockout: true } || limit.RefillTicks > TimeSpan.TicksPerMinute));
     }
 
     /// <summary>

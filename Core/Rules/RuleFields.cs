@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
@@ -9,6 +10,7 @@ namespace Throttle.Core.Rules;
 /// The fields of a rule. Reading and writing rule files and JSON, comparing, validating, the wire format, the schema and the reference are
 /// all derived from one table.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RuleFields
 {
     private static readonly Rule Usual = new() { Id = "", Limit = new GcraSpec(new Rate(1, TimeSpan.TicksPerSecond), 1) };
@@ -27,7 +29,8 @@ public static class RuleFields
         new Field<Rule, bool>("across-regions", Kinds.Flag, r => r.AcrossRegions, (r, v) => r with { AcrossRegions = v }, "Whether regions share the buckets; only for a token bucket with one bandwidth."),
         new Field<Rule, ValueList<string>>("instead-of", new RuleIdsKind(), r => r.InsteadOf, (r, v) => r with { InsteadOf = v }, "Rules that do not apply where this one matches."),
         new Field<Rule, Prefetch>("prefetch", new PrefetchKind(), r => r.Prefetch, (r, v) => r with { Prefetch = v }, "Whether clients take permits ahead for keys that they ask often, and how many."),
-        new Field<Rule, long>("percent", new NumberKind(0, 100), r => r.Percent, (r, v) => r with { Percent = (int)Math.Clamp(v, -1, 101) }, "The share of keys for which the rule refuses. For the others it only counts."))
+        new Field<Rule, long>("percent", new NumberKind(0, 100), r => r.Percent, (r, v) => r with { Percent = (int)Math.Clamp(v, -1, 101) }, "The share of keys for which the rule refuses. For the others it only counts."),
+        new Field<Rule, string?>("buckets", new TextKind("id", "old-name", IdFaultOf), r => r.Buckets, (r, v) => r with { Buckets = v }, "The id under which the buckets are kept: the first id of a renamed rule.") { IsExtension = true })
     {
         ChecksTogether = CheckTogether,
     };
@@ -50,7 +53,7 @@ public static class RuleFields
             return Usual;
         }
 
-        var fields = new MapReader(map, path, faults);
+        var fields = new MapReader(OldRuleNames.Translate(map), path, faults);
         var ownId = ReadId(fields, id);
         return Table.Read(fields) with { Id = ownId };
     }
@@ -158,6 +161,21 @@ public static class RuleFields
     public static IEnumerable<FieldDescription> Describe() => Table.Describe().Prepend(
         new("id", "text", $"1 to {RuleLimits.MaxIdLength} of a-z, 0-9 and -", null, "The rule's name, unique among all rules."));
 
+    /// <summary>Packs a rule as release 0.1.0 reads it. The result names the first field that had to be left out.</summary>
+    internal static PackWriter PackWithoutExtensions(Rule rule)
+    {
+        var to = new PackWriter { OmitsExtensions = true };
+        Table.Pack(rule, to);
+        return to;
+    }
+
+    /// <summary>Returns the fault of a rule's id, as the second half of a sentence, or null.</summary>
+    internal static string? IdFaultOf(string? id) =>
+        string.IsNullOrEmpty(id) ? $"is empty; use 1 to {RuleLimits.MaxIdLength} of the characters a-z, 0-9 and -"
+        : id.Length > RuleLimits.MaxIdLength ? $"has {id.Length} characters; use 1 to {RuleLimits.MaxIdLength}"
+        : id.AsSpan().ContainsAnyExcept("abcdefghijklmnopqrstuvwxyz0123456789-") ? $"is '{ShownText.Of(id)}'; use only the characters a-z, 0-9 and -"
+        : null;
+
     /// <summary>Returns the faults of a limit that does not belong to a rule, each as a sentence.</summary>
     /// <param name="limit">The algorithm and its numbers.</param>
     /// <param name="name">What the limit belongs to; the sentences start with it.</param>
@@ -171,7 +189,11 @@ public static class RuleFields
     /// <summary>Reports every fault of a rule as a path and a message without the final full stop.</summary>
     internal static void Check(Rule rule, Action<string, string> add)
     {
-        CheckId(rule.Id, add);
+        if (IdFaultOf(rule.Id) is { } fault)
+        {
+            add("id", $"the id {fault}");
+        }
+
         Table.Check("", "", rule, add);
     }
 
@@ -222,26 +244,11 @@ public static class RuleFields
         return id;
     }
 
-    private static void CheckId(string? id, Action<string, string> add)
-    {
-        if (string.IsNullOrEmpty(id))
-        {
-            add("id", $"the id is empty; use 1 to {RuleLimits.MaxIdLength} of the characters a-z, 0-9 and -");
-        }
-        else if (id.Length > RuleLimits.MaxIdLength)
-        {
-            add("id", $"the id has {id.Length} characters; use 1 to {RuleLimits.MaxIdLength}");
-        }
-        else if (id.AsSpan().ContainsAnyExcept("abcdefghijklmnopqrstuvwxyz0123456789-"))
-        {
-            add("id", $"the id is '{ShownText.Of(id)}'; use only the characters a-z, 0-9 and -");
-        }
-    }
-
     private static void CheckTogether(Rule rule, Action<string, string> add)
     {
         CheckAbsent(rule, add);
         CheckCallers(rule, add);
+        Billing.Check(rule, add);
         if (rule is { Deliver: not null, Limit: not (QueueSpec or null) })
         {
             add("deliver", $"deliver goes with the algorithm queue, not with {rule.Limit.Algorithm}");
@@ -260,6 +267,10 @@ public static class RuleFields
         {
             add("across-regions", "across-regions is true, which only algorithm token-bucket with one bandwidth can be; leave it out");
         }
+        else if (rule is { AcrossRegions: true, Limit.HasLockout: true })
+        {
+            add("across-regions", "across-regions is true, but regions do not share a lockout; leave one of them out");
+        }
 
         if (rule.Prefetch.Permits > 0 && rule.Limit is not null && PrefetchObstacleOf(rule) is { } obstacle)
         {
@@ -268,7 +279,8 @@ public static class RuleFields
     }
 
     private static string? PrefetchObstacleOf(Rule rule) =>
-        !rule.Limit.CanPrefetch ? $"these numbers of algorithm {rule.Limit.Algorithm}"
+        rule.Limit.HasLockout ? "lockout"
+        : !rule.Limit.CanPrefetch ? $"these numbers of algorithm {rule.Limit.Algorithm}"
         : rule.HasOwnLimits ? "limits that depend on the caller"
         : rule.AcrossRegions ? "across-regions"
         : rule.IsPersisted() ? "buckets in storage, where buckets that need over a minute to refill are by default"

@@ -1,6 +1,10 @@
+using System.ComponentModel;
+using Throttle.Core.Fields;
+
 namespace Throttle.Core.Rules;
 
 /// <summary>The maximum sizes of a set of rules, all inclusive.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RuleLimits
 {
     /// <summary>The most rules in one set.</summary>
@@ -25,7 +29,7 @@ public static class RuleLimits
     public const int MaxPlans = 100;
 
     /// <summary>The longest attribute name, in characters.</summary>
-    public const int MaxAttributeNameLength = 100;
+    public const int MaxAttributeNameLength = AttributeName.MaxLength;
 
     /// <summary>The longest pattern, in characters.</summary>
     public const int MaxPatternLength = 1_024;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Rules;
 
@@ -16,10 +17,15 @@ public sealed partial class RuleSet
     /// none. Null if it is unknown. The result then has the first limit that needs buckets.
     /// </param>
     /// <returns>The same object for equal arguments.</returns>
-    public Rule RuleFor(int index, string key, string? caller) => _variants?[index] is { } variants ? variants.For(key, caller) : Rules[index];
+    public Rule RuleFor(int index, string key, string? caller) => _variants?[index] is { } variants ? variants.For(key, CallerText.PlanOf(caller)) : Rules[index];
 
     /// <summary>Whether a rule is not the same for all callers, so that <see cref="RuleFor"/> must be asked.</summary>
     internal bool HasVariants(int index) => _variants?[index] is not null;
+
+    /// <summary>Returns the billing cycle that a request names; null if the rule has no billing day.</summary>
+    /// <exception cref="ArgumentException">The day or the time zone is invalid.</exception>
+    internal BillingCycle? CycleOf(int index, in Attributes attributes) =>
+        _variants?[index]?.Billed is { } billed ? Billing.Read(Rules[index].Id, billed, attributes) : null;
 
     private static RuleVariants?[]? VariantsOf(ImmutableArray<Rule> rules)
     {

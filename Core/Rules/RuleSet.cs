@@ -31,6 +31,7 @@ public sealed partial class RuleSet
         }
 
         _indexes = Rules.Select((rule, i) => KeyValuePair.Create(rule.Id, i)).ToFrozenDictionary(StringComparer.Ordinal);
+        _renamed = RenamedOf(Rules);
         _compiled = new(Rules);
         _replacements = Replacements.Of(Rules, IndexOf);
         _variants = VariantsOf(Rules);

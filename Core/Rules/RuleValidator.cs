@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Rules;
 
 /// <summary>Validates a set of rules.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RuleValidator
 {
     /// <summary>
@@ -26,6 +29,7 @@ public static class RuleValidator
             }
         }
 
+        CheckBuckets(rules, firstPlaces, faults);
         new ReplacementCheck(rules, firstPlaces, (i, field, message) => faults.Add(Fault(rules[i], i, field, message))).Run();
         return faults;
     }
@@ -36,6 +40,20 @@ public static class RuleValidator
         var faults = new List<RuleFault>();
         CheckOne(rule, 0, faults);
         return faults;
+    }
+
+    /// <summary>Ids and the names of buckets share one namespace, so that a hold or an override never means two rules.</summary>
+    private static void CheckBuckets(IReadOnlyList<Rule> rules, Dictionary<string, int> ids, List<RuleFault> faults)
+    {
+        var owners = new Dictionary<string, int>(ids, StringComparer.Ordinal);
+        for (var i = 0; i < rules.Count; i++)
+        {
+            if (rules[i]?.Buckets is { } buckets && !owners.TryAdd(buckets, i) && owners[buckets] != i)
+            {
+                faults.Add(Fault(
+                    rules[i], i, "buckets", $"buckets is '{ShownText.Of(buckets)}', which rules[{owners[buckets]}] has as its id or its buckets; two rules cannot share the name"));
+            }
+        }
     }
 
     private static void CheckOne(Rule? rule, int index, List<RuleFault> faults)

@@ -22,7 +22,11 @@ internal sealed class RuleVariants
         _unknown = new(rule, rule.LimitFor(null));
         _plans = (rule.Plans?.All ?? []).ToFrozenDictionary(plan => plan.Value, plan => new Variant(rule, plan.Limit), StringComparer.Ordinal);
         _members = rule.Limit is FairShareSpec ? new(MaxMembers) : null;
+        Billed = Billing.Of(rule);
     }
+
+    /// <inheritdoc cref="Billing.Of"/>
+    public FixedWindowSpec? Billed { get; }
 
     /// <summary>Returns the variants of a rule; null if it is the same for all callers.</summary>
     public static RuleVariants? Of(Rule rule) => rule is { HasOwnLimits: false, Percent: 100 } ? null : new(rule);

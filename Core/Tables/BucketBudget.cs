@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Tables;
 
 /// <summary>The number of buckets in memory, and the maximum.</summary>
 /// <param name="max">The maximum.</param>
 /// <param name="onAdded">Called for each added bucket.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BucketBudget(long max, Action onAdded)
 {
     /// <summary>The warning of a server that has no room for a bucket, with the places Rule and Max.</summary>

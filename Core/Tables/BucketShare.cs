@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Tables;
 
 /// <summary>The part of the budget that belongs to one rule, or to all inline limits together.</summary>
@@ -7,6 +9,7 @@ namespace Throttle.Core.Tables;
 /// </remarks>
 /// <param name="budget">The budget.</param>
 /// <param name="onRefused">Called each time that there is no room for a bucket.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BucketShare(BucketBudget budget, Action onRefused)
 {
     private long _count;

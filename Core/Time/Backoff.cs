@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Time;
 
 /// <summary>
 /// Computes the delays between attempts. They double, with a random variation of up to a half. Safe from any number of threads.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Backoff(int seed)
 {
     private readonly Random _random = new(seed);

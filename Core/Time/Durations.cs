@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
@@ -8,6 +9,7 @@ namespace Throttle.Core.Time;
 /// <c>250ms</c>, <c>1.5s</c>, <c>7d</c>. A <c>0</c> needs no unit. Durations are exact to one tick of 100 ns; texts that would need
 /// rounding are refused.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Durations
 {
     private static readonly (string Unit, long Ticks)[] Units =
@@ -80,6 +82,15 @@ public static class Durations
 
         var (micros, tenths) = Math.DivRem(ticks, TimeSpan.TicksPerMicrosecond);
         return string.Create(CultureInfo.InvariantCulture, $"{micros}.{tenths}us");
+    }
+
+    /// <summary>Returns a wait for people, rounded up: to microseconds below 1 ms, to milliseconds below 10 s, and otherwise to seconds.</summary>
+    internal static string FormatWait(long ticks)
+    {
+        var step = ticks < TimeSpan.TicksPerMillisecond ? TimeSpan.TicksPerMicrosecond
+            : ticks < 10 * TimeSpan.TicksPerSecond ? TimeSpan.TicksPerMillisecond
+            : TimeSpan.TicksPerSecond;
+        return Format(Ticks.Add(ticks, step - 1) / step * step);
     }
 
     private static string Range(long minTicks, long maxTicks) =>

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Time;
 
 /// <summary>
 /// Returns the current time in ticks, UTC. It starts with the machine's wall clock and continues with the provider's monotonic time. If
 /// somebody sets the wall clock later, no time passes at once. The clock follows slowly, by at most 0.05 % of the time that passes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MonotonicClock
 {
     // While the clock follows, a second is 1/2048 longer or shorter. Time servers correct machines as slowly.

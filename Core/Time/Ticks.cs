@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Throttle.Core.Time;
@@ -6,6 +7,7 @@ namespace Throttle.Core.Time;
 /// Instants and durations as <see cref="long"/> numbers of 100 ns ticks. An instant is UTC, counted from 0001-01-01 like
 /// <see cref="DateTime.Ticks"/>. A duration is at most <see cref="Never"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Ticks
 {
     /// <summary>Ticks in one microsecond: the shortest period a limiter accepts.</summary>

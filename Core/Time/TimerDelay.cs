@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Time;
 
 /// <summary>Computes the delays of timers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TimerDelay
 {
     private const int MostTries = 3;

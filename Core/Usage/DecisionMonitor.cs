@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Usage;
@@ -10,6 +11,7 @@ namespace Throttle.Core.Usage;
 /// The numbers come from the counters of <see cref="UsageMeter"/>, which are read once a second while there are decisions. Keys and latencies come
 /// from a sample, which has every decision as long as there are at most 2,000 in a second with the same rule and outcome.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class DecisionMonitor : IDisposable
 {
     /// <summary>Stands for all rules together that were asked when <see cref="MaxRules"/> others had been. No rule can have this id.</summary>
@@ -24,6 +26,7 @@ public sealed partial class DecisionMonitor : IDisposable
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, RuleActivity> _rules = new(StringComparer.Ordinal);
+    private readonly RuleActivity _requests = new();
     private readonly UsageMeter _meter;
     private readonly MonotonicClock _clock;
     private readonly int _maxKeys;
@@ -56,7 +59,10 @@ public sealed partial class DecisionMonitor : IDisposable
             var rules = _rules.Where(rule => query.Rule is null || string.Equals(rule.Key, query.Rule, StringComparison.Ordinal))
                 .OrderBy(rule => rule.Key, StringComparer.Ordinal)
                 .Select(rule => rule.Value.Read(rule.Key, query));
-            return new([.. rules.OfType<RuleSeries>()], _latencies.Read(query, isSuccess: true), _latencies.Read(query, isSuccess: false));
+            return new([.. rules.OfType<RuleSeries>()], _latencies.Read(query, isSuccess: true), _latencies.Read(query, isSuccess: false))
+            {
+                Requests = query.Rule is null ? _requests.Read("", query) ?? RuleSeries.OfRequests(new long[query.Count], new long[query.Count]) : null,
+            };
         }
     }
 
@@ -172,7 +178,10 @@ public sealed partial class DecisionMonitor : IDisposable
     /// <returns>Whether there were any.</returns>
     private bool CountNew()
     {
-        var hasAny = false;
+        var (requests, total) = (_meter.Requests.Cell, _meter.Requests.Cell.Read());
+        var hasAny = total != requests.Seen;
+        _requests.Add(_second, total - requests.Seen);
+        requests.Seen = total;
         foreach (var cell in _meter.Cells)
         {
             var counts = cell.Read();

@@ -22,4 +22,13 @@ internal sealed class DecisionRing(int size)
 
     /// <summary>Returns the decisions, the oldest first.</summary>
     public IEnumerable<SeenDecision> Read() => _decisions.Skip(_oldest).Concat(_decisions.Take(_oldest));
+
+    /// <summary>Removes decisions. The others keep their order.</summary>
+    public void Remove(Func<SeenDecision, bool> isRemoved)
+    {
+        var kept = Read().Where(decision => !isRemoved(decision)).ToArray();
+        _decisions.Clear();
+        _decisions.AddRange(kept);
+        _oldest = 0;
+    }
 }

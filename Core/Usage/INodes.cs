@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Usage;
 
 /// <summary>The nodes of a throttle.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface INodes
 {
     /// <summary>Asks all nodes for their state.</summary>

@@ -63,6 +63,15 @@ internal sealed class KeyCounts
         return new(rule, all.Length > most ? all[most].Count : _missing + Bound(rule, "", default).Count, [.. all.Take(most)]);
     }
 
+    /// <summary>Removes keys.</summary>
+    public void Remove(Func<string, bool> isRemoved)
+    {
+        foreach (var key in _keys.Keys.Where(isRemoved))
+        {
+            _keys.Remove(key);
+        }
+    }
+
     private void Shrink(int size)
     {
         var counts = new long[_keys.Count];

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Numerics;
 
 namespace Throttle.Core.Usage;
@@ -6,6 +7,7 @@ namespace Throttle.Core.Usage;
 /// The buckets of a latency histogram. Their width grows with the latency: there are four from each power of two to the next one, so a
 /// percentile is too high by at most a quarter.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Latencies
 {
     /// <summary>The number of buckets. The last one also has all longer latencies.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Usage;
@@ -5,6 +6,7 @@ namespace Throttle.Core.Usage;
 /// <summary>The latencies of one kind of operation in the last 24 hours, and whether they succeeded. Safe from any thread.</summary>
 /// <param name="clock">The clock that tells when an operation ended.</param>
 /// <param name="time">Measures how long operations take.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LatencyLog(MonotonicClock clock, TimeProvider time)
 {
     private const int Kinds = 2;

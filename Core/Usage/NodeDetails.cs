@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Usage;
 
 /// <summary>The state of a node.</summary>
@@ -7,4 +9,5 @@ namespace Throttle.Core.Usage;
 /// <param name="Buckets">The number of buckets in the memory of the node.</param>
 /// <param name="Storage">How the node's storage works; null for a node without storage.</param>
 /// <param name="Peers">The other regions to which this node reports what the region has granted. In a cluster, one node does this for all.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeDetails(string Version, DateTimeOffset StartedAt, long RulesVersion, long Buckets, StorageDetails? Storage, IReadOnlyList<PeerStatus> Peers);

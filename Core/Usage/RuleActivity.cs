@@ -79,4 +79,13 @@ internal sealed class RuleActivity
     public TopKeys ReadTop(string rule, UsageOutcome outcome, int most) => TopKeys.Merge(
         rule,
         [.. new[] { _keys[(int)outcome], _keysBefore[(int)outcome] }.OfType<KeyCounts>().Select(table => table.Read(rule, most))]);
+
+    /// <summary>Removes keys from all tables.</summary>
+    public void Remove(Func<string, bool> isRemoved)
+    {
+        foreach (var table in _keys.Concat(_keysBefore))
+        {
+            table?.Remove(isRemoved);
+        }
+    }
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Usage;
 
 /// <summary>The decisions of one rule over time: one number for each slot, the oldest first.</summary>
@@ -6,6 +8,7 @@ namespace Throttle.Core.Usage;
 /// <param name="Refused">Decisions that refused the request.</param>
 /// <param name="ShadowRefused">Decisions that a shadow rule would have refused.</param>
 /// <param name="Errors">Decisions for which the rule could not be asked.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleSeries(string Rule, long[] Allowed, long[] Refused, long[] ShadowRefused, long[] Errors)
 {
     /// <summary>Adds several series of the same rule, slot by slot.</summary>
@@ -17,6 +20,9 @@ public sealed record RuleSeries(string Rule, long[] Allowed, long[] Refused, lon
         Sum(series.Select(s => s.Refused)),
         Sum(series.Select(s => s.ShadowRefused)),
         Sum(series.Select(s => s.Errors)));
+
+    /// <summary>Creates a series of requests, which are either allowed or refused.</summary>
+    internal static RuleSeries OfRequests(long[] allowed, long[] refused) => new("", allowed, refused, new long[allowed.Length], new long[allowed.Length]);
 
     /// <summary>Adds several lists of numbers, place by place.</summary>
     internal static long[] Sum(IEnumerable<IReadOnlyList<long>> lists) =>

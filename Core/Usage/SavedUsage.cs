@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Usage;
 
 /// <summary>The saved state of a <see cref="UsageLedger"/>.</summary>
@@ -5,6 +7,7 @@ namespace Throttle.Core.Usage;
 /// <param name="FoldedThrough">The start of the latest count that was folded; 0 when there is none.</param>
 /// <param name="Sources">The nodes that count or have counted, with the instant of their last report.</param>
 /// <param name="Rows">The counts of each source by rule. A source that is not in the list stands for all folded counts.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SavedUsage(
     long Since,
     long FoldedThrough,

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
@@ -6,6 +7,7 @@ namespace Throttle.Core.Usage;
 /// <summary>
 /// The counts of one rule, spread over several memory lines, so that threads with different keys do not slow each other down.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class UsageCell
 {
     private const int MaxLines = 8;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Usage;
 
 /// <summary>
@@ -9,6 +11,7 @@ namespace Throttle.Core.Usage;
 /// counts are kept separately, and older ones are folded into one. Reports for a folded count are refused: the node must start a new count,
 /// which contains what it has counted since its last accepted report.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class UsageLedger
 {
     /// <summary>How long a node may be silent before it counts as ended, in ticks: 5 minutes.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Throttle.Core.Rules;
 
@@ -9,6 +10,7 @@ namespace Throttle.Core.Usage;
 /// rule stay under its id. Beyond <see cref="UsageReport.MaxRemovedRules"/>, the rules that were removed first are counted together. Safe
 /// from any thread.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class UsageMeter
 {
     private readonly ConcurrentDictionary<string, UsageCell> _cells = new(StringComparer.Ordinal);
@@ -17,11 +19,16 @@ public sealed class UsageMeter
     private long _folds;
     private volatile Map _map = new(RuleSet.Empty, []);
 
+    /// <summary>Creates a meter without counts.</summary>
+    public UsageMeter() => Requests = new(this);
+
     /// <summary>How often the counts of removed rules were added together.</summary>
     public long Folds => Volatile.Read(ref _folds);
 
     /// <summary>Remembers recent decisions; null unless <see cref="StartMonitor"/> was called.</summary>
     public DecisionMonitor? Monitor { get; private set; }
+
+    internal RequestCounter Requests { get; }
 
     /// <summary>The cells of all rules and spaces.</summary>
     internal IEnumerable<UsageCell> Cells => _cells.Select(cell => cell.Value);
@@ -64,6 +71,7 @@ public sealed class UsageMeter
         if (!counts.IsZero)
         {
             CellOf(ruleId, isKept: false).Add(counts, returned: 0);
+            Requests.Add(counts);
             Monitor?.Wake();
         }
     }

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Usage;
 
 /// <summary>
 /// Determines which counts a node still has to report. Reports are cumulative: the next report makes up for a lost one, and a repeated one
 /// does no harm. For one caller at a time.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class UsageSender(UsageMeter meter, string node, long now)
 {
     private readonly Dictionary<string, UsageCounts> _sent = new(StringComparer.Ordinal);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -7,6 +8,7 @@ namespace Throttle.Core.Buckets.Ops;
 /// <param name="Permits">The permits, 0 or more.</param>
 /// <param name="MaxWaitTicks">The longest acceptable wait in ticks, 0 or more.</param>
 /// <param name="Given">Permits that the caller already has, to be remembered instead of taken; null to take some.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AcquireOnceOp(RequestNote Request, long Permits, long MaxWaitTicks = 0, Grant? Given = null) : IBucketOp<OnceAnswer>
 {
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -7,6 +8,7 @@ namespace Throttle.Core.Buckets.Ops;
 /// this.
 /// </summary>
 /// <param name="Permits">The permits; negative to return some.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChargeOp(long Permits) : IBucketOp<bool>
 {
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -7,6 +8,7 @@ namespace Throttle.Core.Buckets.Ops;
 /// not allow setting it.
 /// </summary>
 /// <param name="Set">The factor to set; null to read only.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FactorOp(Factor? Set) : IBucketOp<Factor?>
 {
     /// <inheritdoc/>
@@ -14,10 +16,21 @@ public sealed record FactorOp(Factor? Set) : IBucketOp<Factor?>
 
     /// <inheritdoc/>
     public Factor? Run<TState>(ref BucketRef<TState> bucket)
-        where TState : struct => bucket.Limiter is not IAdaptiveLimiter<TState> adaptive ? null
-            : Set is not { } factor ? adaptive.FactorOf(bucket.State, bucket.Now)
-            : adaptive.IsFactorSettable ? adaptive.SetFactor(ref bucket.State, factor, bucket.Now)
-            : null;
+        where TState : struct
+    {
+        if (bucket.Limiter is not IAdaptiveLimiter<TState> adaptive || (Set is not null && !adaptive.IsFactorSettable))
+        {
+            return null;
+        }
+
+        if (Set is not { } factor)
+        {
+            return adaptive.FactorOf(bucket.State, bucket.Now);
+        }
+
+        bucket.PrepareRewind();
+        return adaptive.SetFactor(ref bucket.State, factor, bucket.Now);
+    }
 
     /// <inheritdoc/>
     public OpEffect EffectOf(Factor? result) => Set is null || result is null ? OpEffect.None : OpEffect.SaveFirst;

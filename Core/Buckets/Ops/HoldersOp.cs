@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>Shows who holds leases of the bucket, and how many callers wait for it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HoldersOp : IBucketOp<Holders>
 {
     /// <inheritdoc/>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>Counts the permits that are missing until the bucket is fresh; see <see cref="ILimiter{TState}.MissingOf"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MissingOp : IBucketOp<long>
 {
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -5,4 +6,9 @@ namespace Throttle.Core.Buckets.Ops;
 /// <summary>The result of an <see cref="AcquireOnceOp"/>.</summary>
 /// <param name="Outcome">Whether the bucket knew the request.</param>
 /// <param name="Decision">The answer. For a known request it has the first permits and the bucket's present state.</param>
-public readonly record struct OnceAnswer(OnceOutcome Outcome, LimiterDecision Decision);
+[EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct OnceAnswer(OnceOutcome Outcome, LimiterDecision Decision)
+{
+    /// <summary>The <see cref="RequestNote.Secret"/> of the call that was granted the request.</summary>
+    internal Guid Secret { get; init; }
+}

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>Whether a bucket knew a request by its id.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OnceOutcome
 {
     /// <summary>The bucket decided now.</summary>

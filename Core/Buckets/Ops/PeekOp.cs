@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -5,6 +6,7 @@ namespace Throttle.Core.Buckets.Ops;
 /// <summary>Returns the answer that taking permits would give, without taking them.</summary>
 /// <param name="Permits">0 or more.</param>
 /// <param name="MaxWaitTicks">The longest acceptable wait in ticks, 0 or more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeekOp(long Permits, long MaxWaitTicks = 0) : IBucketOp<LimiterDecision>
 {
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Usage;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -10,6 +11,7 @@ namespace Throttle.Core.Buckets.Ops;
 /// <param name="Held">The permits that the client holds and will keep, 0 or more.</param>
 /// <param name="Returned">The permits that the client will not use, 0 or more.</param>
 /// <param name="Wanted">The permits that the client wants to hold in total, 0 or more. It may get fewer.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PrefetchOp(long Client, long Held, long Returned, long Wanted) : IBucketOp<PrefetchResult>
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -9,4 +10,5 @@ namespace Throttle.Core.Buckets.Ops;
 /// </param>
 /// <param name="LifeTicks">How long the client may use all of them, in ticks.</param>
 /// <param name="RetryAfterTicks">The ticks until the bucket has another permit; 0 when it has one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PrefetchResult(LimiterDecision Decision, long Kept, long LifeTicks, long RetryAfterTicks);

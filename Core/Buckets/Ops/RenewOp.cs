@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -6,6 +7,7 @@ namespace Throttle.Core.Buckets.Ops;
 /// Extends a lease to one full lease time from now. The result is the instant at which it then ends, in ticks, or null when it is not held.
 /// </summary>
 /// <param name="LeaseId">The lease.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RenewOp(Guid LeaseId) : IBucketOp<long?>
 {
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -8,6 +9,7 @@ namespace Throttle.Core.Buckets.Ops;
 /// </summary>
 /// <param name="Grant">The call's grant.</param>
 /// <param name="AgoTicks">How long ago the call ran, in ticks, 0 or more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReportStartedOp(Grant Grant, long AgoTicks) : IBucketOp<bool>
 {
     /// <inheritdoc/>

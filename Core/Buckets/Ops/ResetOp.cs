@@ -9,7 +9,7 @@ public sealed record ResetOp : IBucketOp<bool>
 
     /// <inheritdoc/>
     public bool Run<TState>(ref BucketRef<TState> bucket)
-        where TState : struct => bucket.Reset();
+        where TState : struct => bucket.ResetOnce(id: default, call: 0).WasUsed;
 
     /// <inheritdoc/>
     public OpEffect EffectOf(bool result) => OpEffect.SaveExactlyFirst;

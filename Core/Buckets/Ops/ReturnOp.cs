@@ -1,24 +1,34 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>Returns a grant; see <see cref="ILimiter{TState}.Return"/>. Waiting callers move up.</summary>
 /// <param name="Grant">The grant.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
 {
     /// <summary>Ending a lease twice does no harm. Other permits could be returned twice.</summary>
     public bool IsRepeatable => Grant.LeaseId != default;
 
+    /// <summary>Whether the permits came from the key's balance; null if they came from the limit that the key has now.</summary>
+    internal bool? IsOfBalance { get; init; }
+
+    /// <summary>Returns the grant of an answer to where it came from, even if the key has another plan by now. Only a balance never refills.</summary>
+    internal static ReturnOp Of(in LimiterDecision granted) =>
+        new(granted.Grant) { IsOfBalance = granted.ResetAfterTicks == 0 ? null : granted.ResetAfterTicks == Ticks.Never };
+
     /// <inheritdoc/>
     public ReturnResult Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct
     {
-        var isReturned = bucket.Return(Grant);
+        var isReturned = IsOfBalance is { } isOfBalance ? bucket.Return(Grant, isOfBalance) : bucket.Return(Grant);
         return new(isReturned, bucket.Peek(0));
     }
 
-    /// <inheritdoc/>
-    public OpEffect EffectOf(ReturnResult result) => OpEffect.SaveLater;
+    /// <summary>A crash must not take the permits again. A lease ends by itself.</summary>
+    public OpEffect EffectOf(ReturnResult result) => result.IsReturned && Grant.LeaseId == default ? OpEffect.SaveFirst : OpEffect.SaveLater;
 
     /// <inheritdoc/>
     public long ReturnedBy(ReturnResult result) => result.IsReturned ? Grant.Permits : 0;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -9,4 +10,12 @@ namespace Throttle.Core.Buckets.Ops;
 /// </param>
 /// <param name="Returned">The permits that came back now; negative if more were taken.</param>
 /// <param name="Present">The bucket's state afterwards, as the answer to a request for 0 permits.</param>
-public readonly record struct SettleAnswer(Settlement? Settlement, long Returned, LimiterDecision Present);
+[EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct SettleAnswer(Settlement? Settlement, long Returned, LimiterDecision Present)
+{
+    /// <summary>Whether the request was settled before.</summary>
+    internal bool IsRepeated { get; init; }
+
+    /// <summary>Whether nothing was settled, because the real cost is not given in the terms of the estimate.</summary>
+    internal bool IsInWrongTerms { get; init; }
+}

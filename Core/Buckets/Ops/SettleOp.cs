@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>
@@ -7,6 +9,7 @@ namespace Throttle.Core.Buckets.Ops;
 /// <param name="Id">The request; see <see cref="RequestNote.Id"/>.</param>
 /// <param name="Units">The real cost of the request; null if it is as estimated.</param>
 /// <param name="Price">The permits that the rule takes for each unit; null if they are as estimated.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SettleOp(Guid Id, long? Units = null, long? Price = null) : IBucketOp<SettleAnswer>
 {
     /// <summary>
@@ -14,6 +17,15 @@ public sealed record SettleOp(Guid Id, long? Units = null, long? Price = null) :
     /// earlier calls take nothing any more.
     /// </summary>
     public long LastCall { get; init; } = RequestNote.LastCall;
+
+    /// <summary>Whether the id comes from the text of a hold. It must then be the <see cref="RequestNote.Secret"/>, if the request has one.</summary>
+    internal bool NeedsSecret { get; init; }
+
+    /// <summary>Whether the caller gave no cost, but attributes that no rule uses. That is an error if the estimate was a cost.</summary>
+    internal bool HasUnusedAttributes { get; init; }
+
+    /// <summary>The rule's price of a unit, which an estimate of 0 does not show; null if it depends on attributes.</summary>
+    internal long? FixedPrice { get; init; }
 
     /// <inheritdoc/>
     public bool IsRepeatable => true;

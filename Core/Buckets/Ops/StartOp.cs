@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -10,6 +11,7 @@ namespace Throttle.Core.Buckets.Ops;
 /// <param name="LagTicks">
 /// How much later than its granted instant the call is due, because other rules granted a later one; 0 or more.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StartOp(Grant Grant, long LagTicks) : IBucketOp<StartAnswer>
 {
     /// <summary>Asking again is safe until the call is made.</summary>

@@ -13,7 +13,8 @@ internal sealed class FlagKind : FieldKind<bool>
 
     public override bool Read(MapReader from, string name, FieldNode node, bool standIn)
     {
-        var text = from.Text(name, node);
+        // YAML has three spellings of each.
+        var text = from.Text(name, node) switch { "True" or "TRUE" => "true", "False" or "FALSE" => "false", var other => other };
         if (text is not (null or "true" or "false"))
         {
             from.Fault(name, $"'{name}' is '{ShownText.Of(text)}'; use true or false.{Nearest.Hint(text, ["true", "false"])}");

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>The state of a concurrency bucket: its leases, 32 bytes each.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct ConcurrencyState
 {
     // A field instead of a property, because the ring is changed in place. Ordered by expiry.

@@ -1,17 +1,20 @@
 namespace Throttle.Core.Limiters;
 
-/// <summary>The result of adding a credit.</summary>
+/// <summary>The result of a credit or a debit.</summary>
 public enum CreditOutcome
 {
-    /// <summary>The permits were added.</summary>
+    /// <summary>The permits were added, or taken by a debit.</summary>
     Added,
 
     /// <summary>The permits were already added earlier, under the same id.</summary>
     Repeated,
 
-    /// <summary>The bucket would hold more than its maximum; no permits were added.</summary>
+    /// <summary>The bucket would hold more than its maximum, or owe more than its debt allows; nothing changed.</summary>
     TooMuch,
 
     /// <summary>The bucket's algorithm does not accept credits.</summary>
     NotCredits,
+
+    /// <summary>The id was used earlier for another amount; nothing changed.</summary>
+    OtherAmount,
 }

@@ -11,10 +11,11 @@ namespace Throttle.Core.Limiters;
 /// <para>A refusal has no time to retry, because only a credit helps.</para>
 /// <para>Each credit has an id, and a credit whose id the bucket remembers is not added again. A bucket remembers the ids of its latest
 /// <see cref="RememberedIds"/> credits for as long as it exists.</para>
+/// <para>The maximum only refuses credits. A balance can be above it, after a refund or under a smaller maximum.</para>
 /// <para>Permits are never spent ahead in storage, because a crash must not lose permits that were paid for. So when the bucket is
 /// persisted, every grant waits for storage.</para>
 /// </remarks>
-internal sealed class Credits : ICreditLimiter<CreditsState>
+internal sealed class Credits : ILimiter<CreditsState>
 {
     /// <summary>The number of credit ids that a bucket remembers: 64, with 16 bytes each.</summary>
     public const int RememberedIds = 64;
@@ -23,14 +24,20 @@ internal sealed class Credits : ICreditLimiter<CreditsState>
     internal static readonly StateKind StateKind = new(10, "credits");
 
     private const int IdBytes = 16;
+
+    // Stands in for a credit's id, so that a balance that was used never looks like a new one, which would get the initial permits again.
+    private static readonly Guid[] Used = [Guid.AllBitsSet];
+
     private readonly long _initial;
 
     /// <summary>Creates a limiter for a balance of up to <paramref name="max"/> permits.</summary>
     /// <param name="initial">The permits in a fresh bucket, 0 to <paramref name="max"/>.</param>
     /// <param name="max">The most permits that a bucket can hold, 1 to <see cref="Limits.MaxPermits"/>.</param>
+    /// <param name="debt">How far settlements and debits may take the balance below zero, 0 to <see cref="Limits.MaxPermits"/>.</param>
     /// <exception cref="ArgumentOutOfRangeException">A number is out of range.</exception>
-    public Credits(long initial, long max)
+    public Credits(long initial, long max, long debt = 0)
     {
+        MaxDebt = debt == 0 ? 0 : Limits.CheckPermits(debt, nameof(debt));
         Limit = Limits.CheckPermits(max, nameof(max));
         _initial = initial >= 0 && initial <= max
             ? initial
@@ -38,11 +45,14 @@ internal sealed class Credits : ICreditLimiter<CreditsState>
     }
 
     /// <inheritdoc/>
-    /// <remarks>This is the most that a bucket can hold. A fresh one may hold less.</remarks>
+    /// <remarks>Credits can fill a bucket up to this number. A fresh one may hold less.</remarks>
     public long Limit { get; }
 
     /// <inheritdoc/>
-    public CreditsState Create(long now) => new() { Balance = _initial, Last = now };
+    public long MaxDebt { get; }
+
+    /// <inheritdoc/>
+    public CreditsState Create(long now) => new() { Balance = _initial, Funded = _initial, Last = now };
 
     /// <inheritdoc/>
     public LimiterDecision Acquire(ref CreditsState state, long cost, long now, long maxWaitTicks = 0)
@@ -52,7 +62,7 @@ internal sealed class Credits : ICreditLimiter<CreditsState>
         {
             state.Balance -= cost;
             state.Last = Math.Max(state.Last, now);
-            return LimiterDecision.Allowed(Limit, state.Balance, 0, ResetAfter(state), new(cost, state.Last));
+            return LimiterDecision.Allowed(LimitOf(state), state.Balance, 0, ResetAfter(state), new(cost, state.Last));
         }
 
         return Decide(state, cost, now);
@@ -66,7 +76,8 @@ internal sealed class Credits : ICreditLimiter<CreditsState>
         return Acquire(ref asked, cost, now, maxWaitTicks);
     }
 
-    /// <inheritdoc/>
+    /// <summary>Adds permits, unless the state has the id or the balance would be above the maximum.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The permits or the id are out of range.</exception>
     public CreditOutcome Credit(ref CreditsState state, long permits, string id, long now)
     {
         _ = Limits.CheckPermits(permits, nameof(permits));
@@ -84,17 +95,56 @@ internal sealed class Credits : ICreditLimiter<CreditsState>
         // A new array, because copies of the state share the old one.
         state.Ids = [.. (state.Ids ?? []).TakeLast(RememberedIds - 1), hash];
         state.Balance += permits;
+        state.Funded = Math.Min(Limits.MaxPermits, state.Funded + permits);
         state.Last = Math.Max(state.Last, now);
         return CreditOutcome.Added;
     }
 
+    /// <summary>Takes permits, unless the state has the id of a credit or the balance would be below the allowed debt.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The permits or the id are out of range.</exception>
+    public CreditOutcome Debit(ref CreditsState state, long permits, string id)
+    {
+        _ = Limits.CheckPermits(permits, nameof(permits));
+        var hash = HashOf(id);
+        if (state.Ids is { } known && known.Contains(hash))
+        {
+            return CreditOutcome.OtherAmount;
+        }
+
+        if (permits > state.Balance + MaxDebt)
+        {
+            return CreditOutcome.TooMuch;
+        }
+
+        state.Balance -= permits;
+        return CreditOutcome.Added;
+    }
+
+    /// <summary>Takes as many of the permits as the balance and the allowed debt cover.</summary>
+    /// <returns>The permits that were taken.</returns>
+    public long Charge(ref CreditsState state, long permits)
+    {
+        var charged = Math.Clamp(state.Balance + MaxDebt, 0, permits);
+        state.Balance -= charged;
+        return charged;
+    }
+
+    /// <summary>Keeps a state from being forgotten when its balance equals the initial one.</summary>
+    public static void MarkUsed(ref CreditsState state) => state.Ids ??= Used;
+
     /// <inheritdoc/>
+    /// <remarks>Permits that were paid for come back even if the balance is then above the maximum.</remarks>
     public bool Return(ref CreditsState state, in Grant grant, long now)
     {
-        var given = Math.Min(grant.Permits, Limit - state.Balance);
+        var given = Math.Min(grant.Permits, Math.Max(Limit, state.Funded) - state.Balance);
         state.Balance += Math.Max(0, given);
+        state.Funded = Math.Max(state.Funded, state.Balance);
         return given > 0;
     }
+
+    /// <inheritdoc/>
+    /// <remarks>Negative if the balance is above the maximum.</remarks>
+    public long MissingOf(in CreditsState state, long now) => Limit - state.Balance;
 
     /// <inheritdoc/>
     public CreditsState CarryOver(in CreditsState state, ILimiter<CreditsState> previous, OnChange onChange, long now)
@@ -106,13 +156,18 @@ internal sealed class Credits : ICreditLimiter<CreditsState>
             return Create(seen);
         }
 
-        // Credits were paid for, so a smaller maximum only takes what is above it, and a larger one gives none.
-        onChange = onChange == OnChange.KeepUse ? OnChange.CarryOver : onChange;
-        return state with { Balance = previous.Peek(state, 0, now).CarriedTo(Limit, onChange), Last = seen };
+        // Credits were paid for, so other numbers neither take nor give any.
+        var carried = state with { Last = seen };
+        if (((Credits)previous)._initial != _initial)
+        {
+            MarkUsed(ref carried);
+        }
+
+        return carried;
     }
 
     /// <inheritdoc/>
-    public CreditsState CreateWith(long remaining, long now) => new() { Balance = Math.Clamp(remaining, 0, Limit), Last = now };
+    public CreditsState CreateWith(long remaining, long now) => new() { Balance = Math.Clamp(remaining, 0, Limit), Funded = Limit, Last = now };
 
     /// <inheritdoc/>
     public bool IsFresh(in CreditsState state, long now) => state.Balance == _initial && state.Ids is null;
@@ -130,14 +185,15 @@ internal sealed class Credits : ICreditLimiter<CreditsState>
             writer.Add(id);
         }
 
-        return writer.ToArray();
+        // Version 0.1.0 reads no further number; see InFirstFormat.
+        return (state.Funded > Limit ? writer.Add(state.Funded) : writer).ToArray();
     }
 
     /// <inheritdoc/>
     public CreditsState Restore(ReadOnlySpan<byte> saved)
     {
         var reader = new StateReader(saved, StateKind);
-        var state = new CreditsState { Last = reader.Instant(), Balance = Math.Min(reader.Long(0, Limits.MaxPermits), Limit) };
+        var state = new CreditsState { Last = reader.Instant(), Balance = reader.Long(-Limits.MaxPermits, Limits.MaxPermits) };
         var count = reader.Count(IdBytes);
         if (count > RememberedIds)
         {
@@ -150,9 +206,14 @@ internal sealed class Credits : ICreditLimiter<CreditsState>
             state.Ids![i] = reader.Guid();
         }
 
+        state.Funded = reader.Rest.IsEmpty ? Limit : reader.Long(1, Limits.MaxPermits);
+        state.Balance = Math.Min(state.Balance, state.Funded);
         reader.End();
         return state;
     }
+
+    /// <summary>Returns the nearest state that version 0.1.0 can read once it is saved.</summary>
+    public static CreditsState InFirstFormat(in CreditsState state) => state with { Balance = Math.Max(0, state.Balance), Funded = 0 };
 
     // Part of a cryptographic hash, so that nobody can find another id with the same hash.
     private static Guid HashOf(string id)
@@ -168,8 +229,11 @@ internal sealed class Credits : ICreditLimiter<CreditsState>
 
     private LimiterDecision Decide(in CreditsState state, long cost, long now) =>
         cost == 0
-            ? LimiterDecision.Allowed(Limit, state.Balance, 0, ResetAfter(state), new(0, Math.Max(state.Last, now)))
-            : LimiterDecision.TooLarge(Limit, state.Balance, ResetAfter(state));
+            ? LimiterDecision.Allowed(LimitOf(state), Math.Max(0, state.Balance), 0, ResetAfter(state), new(0, Math.Max(state.Last, now)))
+            : LimiterDecision.TooLarge(LimitOf(state), Math.Max(0, state.Balance), ResetAfter(state));
+
+    // Clients rely on a remainder that is not above the limit.
+    private long LimitOf(in CreditsState state) => Math.Max(Limit, state.Balance);
 
     private long ResetAfter(in CreditsState state) => IsFresh(state, state.Last) ? 0 : Ticks.Never;
 }

@@ -4,7 +4,7 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Limiters;
 
 /// <summary><c>credits</c>: a prepaid balance to which permits are added by request.</summary>
-/// <param name="Max">The most permits that a bucket can hold, 1 to <see cref="Limits.MaxPermits"/>.</param>
+/// <param name="Max">The highest balance that a credit may lead to, 1 to <see cref="Limits.MaxPermits"/>.</param>
 /// <param name="Initial">The permits in a fresh bucket, 0 to <paramref name="Max"/>.</param>
 public sealed record CreditsSpec(long Max, long Initial) : LimiterSpec
 {
@@ -15,8 +15,9 @@ public sealed record CreditsSpec(long Max, long Initial) : LimiterSpec
         [Credits.StateKind],
         new(
             new(1, 0),
-            new Field<CreditsSpec, long>("max", Kinds.Permits, s => s.Max, (s, v) => s with { Max = v }, "The most permits that a key holds.") { IsRequired = true },
-            new Field<CreditsSpec, long>("initial", new NumberKind(0, Limits.MaxPermits, isPermits: true), s => s.Initial, (s, v) => s with { Initial = v }, "The permits that a new key has."))
+            new Field<CreditsSpec, long>("max", Kinds.Permits, s => s.Max, (s, v) => s with { Max = v }, "The highest balance that a credit may lead to.") { IsRequired = true },
+            new Field<CreditsSpec, long>("initial", new NumberKind(0, Limits.MaxPermits, isPermits: true), s => s.Initial, (s, v) => s with { Initial = v }, "The permits that a new key has."),
+            new Field<CreditsSpec, long>("debt", new NumberKind(0, Limits.MaxPermits, isPermits: true), s => s.Debt, (s, v) => s with { Debt = v }, "How far settlements and debits may take the balance below 0.") { IsExtension = true })
         {
             ChecksTogether = static (spec, add) =>
             {
@@ -26,6 +27,12 @@ public sealed record CreditsSpec(long Max, long Initial) : LimiterSpec
                 }
             },
         });
+
+    /// <summary>
+    /// How far settlements and debits may take the balance below 0; 0 to <see cref="Limits.MaxPermits"/>, and 0 by default. A request always
+    /// needs a balance of at least its cost.
+    /// </summary>
+    public long Debt { get; init; }
 
     /// <inheritdoc/>
     public override Algorithm Kind => Definition;
@@ -37,5 +44,5 @@ public sealed record CreditsSpec(long Max, long Initial) : LimiterSpec
     public override Quota Quota => new(Max, 0);
 
     /// <inheritdoc/>
-    public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => visitor.Visit(new Credits(Initial, Max));
+    public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => visitor.Visit(new Credits(Initial, Max, Debt));
 }

@@ -19,7 +19,7 @@ namespace Throttle.Core.Limiters;
 /// <para>Permits are whole, and reserves are not. So less than one permit for each active member can stay in the bucket for a while.</para>
 /// <para>There are no reservations ahead, because the share of a member may change before its turn comes.</para>
 /// </remarks>
-internal sealed partial class FairShare : ILimiter<FairShareState>
+internal sealed partial class FairShare : ILimiter<FairShareState>, ILevelLimiter<FairShareState>
 {
     /// <summary>The most members with a reserve of their own. Further ones have one together.</summary>
     public const int MaxMembers = 1_000;
@@ -78,6 +78,14 @@ internal sealed partial class FairShare : ILimiter<FairShareState>
         var isReturned = _budget.Return(ref budget, grant, now);
         state.Budget = budget;
         return isReturned;
+    }
+
+    /// <inheritdoc/>
+    public void ReturnUnrefilled(ref FairShareState state, in Grant grant, long now)
+    {
+        var budget = state.Budget;
+        _budget.ReturnUnrefilled(ref budget, grant, now);
+        state.Budget = budget;
     }
 
     /// <inheritdoc/>
@@ -194,6 +202,9 @@ internal sealed partial class FairShare : ILimiter<FairShareState>
             next.Members![own] = next.Members[own] with { Reserve = Int128.Max(0, next.Members[own].Reserve - taken) };
         }
 
-        return LimiterDecision.Allowed(Limit, _rate.Permits(free - taken), 0, _rate.TicksUntil(level - taken, _rate.Full), new(cost, last));
+        // The search is slow, so only a caller who has to wait gets it.
+        var remaining = _rate.Permits(free - taken);
+        return LimiterDecision.Allowed(Limit, remaining, 0, _rate.TicksUntil(level - taken, _rate.Full), new(cost, last))
+            .WithNextPermitAfter(remaining == 0 && cost > 0 ? RetryAfter(next, own, _rate.Units(1)) : 0);
     }
 }

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>The state of a shared budget: its level, and the members that have asked lately.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public record struct FairShareState
 {
     /// <summary>The level of the whole budget.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Limiters;
@@ -7,11 +8,13 @@ namespace Throttle.Core.Limiters;
 /// If clocks go back, a day starts at the first of its two midnights. Minutes and hours end at the change, so that no window is longer than
 /// its unit.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CalendarGrid : WindowGrid
 {
     private readonly CalendarUnit _unit;
     private readonly TimeZoneInfo _zone;
     private readonly DayOfWeek _weekStart;
+    private readonly int _monthStart = 1;
 
     // The latest window found, because nearly every call is about it and the calendar is slow. The pair is replaced as a whole.
     private volatile Tuple<long, long> _recent = Tuple.Create(0L, 0L);
@@ -25,6 +28,10 @@ public sealed class CalendarGrid : WindowGrid
         ArgumentNullException.ThrowIfNull(zone);
         (_unit, _zone, _weekStart) = (unit, zone, weekStart);
     }
+
+    /// <summary>Creates months that start on a day from 1 to 31, or on the last day of a month that is shorter.</summary>
+    internal CalendarGrid(int monthStart, TimeZoneInfo zone)
+        : this(CalendarUnit.Month, zone) => _monthStart = monthStart;
 
     /// <inheritdoc/>
     public override (long Start, long End) At(long instant)
@@ -90,15 +97,18 @@ public sealed class CalendarGrid : WindowGrid
     private DateOnly Truncate(DateOnly date) => _unit switch
     {
         CalendarUnit.Week => date.AddDays(-Math.Min(date.DayNumber, (date.DayOfWeek - _weekStart + 7) % 7)),
-        CalendarUnit.Month => new DateOnly(date.Year, date.Month, 1),
+        CalendarUnit.Month => StartIn(date),
         CalendarUnit.Year => new DateOnly(date.Year, 1, 1),
         _ => date,
     };
 
+    /// <summary>Returns the day on which a window starts in the month of a date. It may be later than the date.</summary>
+    private DateOnly StartIn(DateOnly date) => new(date.Year, date.Month, Math.Min(_monthStart, DateTime.DaysInMonth(date.Year, date.Month)));
+
     /// <summary>Returns the start of the next or previous unit. At the ends of the calendar it returns the same date.</summary>
     private DateOnly Step(DateOnly date, int by)
     {
-        var isEdge = by < 0 ? date.DayNumber < 7 && date.Year == 1 : date.Year == 9999;
+        var isEdge = by < 0 ? date.DayNumber < (_unit == CalendarUnit.Month ? 31 : 7) : date.Year == 9999;
         if (isEdge && !(by > 0 && StaysWithin(date)))
         {
             return date;
@@ -107,7 +117,7 @@ public sealed class CalendarGrid : WindowGrid
         return _unit switch
         {
             CalendarUnit.Week => Truncate(date.AddDays(7 * by)),
-            CalendarUnit.Month => date.AddMonths(by),
+            CalendarUnit.Month => StartIn(date.AddMonths(by)),
             CalendarUnit.Year => date.AddYears(by),
             _ => date.AddDays(by),
         };

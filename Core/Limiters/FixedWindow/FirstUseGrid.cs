@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Limiters;
@@ -5,6 +6,7 @@ namespace Throttle.Core.Limiters;
 /// <summary>
 /// Windows of a fixed length that start when they are first used. A window that is reserved ahead follows the previous one directly.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FirstUseGrid : WindowGrid
 {
     /// <summary>Creates windows of <paramref name="windowTicks"/>, 1 µs to 400 days.</summary>

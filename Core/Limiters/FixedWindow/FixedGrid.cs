@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Limiters;
 
 /// <summary>Adjacent windows of a fixed length. One of them starts at the Unix epoch.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FixedGrid : WindowGrid
 {
     // The start of a window at or before tick 0. Counting from there keeps remainders from being negative.

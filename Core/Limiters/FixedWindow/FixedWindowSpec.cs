@@ -23,7 +23,7 @@ public sealed record FixedWindowSpec(
     public static Algorithm<FixedWindowSpec> Definition { get; } = new(
         "fixed-window",
         "So many permits in each window; the windows are aligned to the clock or to the calendar, or start with their first use.",
-        [FixedWindow.StateKind],
+        [FixedWindow.StateKind, BillingWindow.StateKind, KeyLockout.StateKind],
         new(
             new(1, 0),
             new Field<FixedWindowSpec, long>("limit", Kinds.Permits, s => s.Limit, (s, v) => s with { Limit = v }, "Permits a window.") { IsRequired = true },
@@ -54,7 +54,22 @@ public sealed record FixedWindowSpec(
             {
                 AppliesTo = s => s.Calendar is null,
                 Otherwise = "goes with window, not with calendar",
-            })
+            },
+            new Field<FixedWindowSpec, string?>(
+                "billing-day-by", new TextKind("attribute", "billing_day", AttributeName.FaultOf), s => s.BillingDayBy, (s, v) => s with { BillingDayBy = v }, "The attribute with the day, 1 to 31, on which the month of a key starts.")
+            {
+                AppliesTo = s => s.Calendar == CalendarUnit.Month,
+                Otherwise = "goes with calendar: month",
+                IsExtension = true,
+            },
+            new Field<FixedWindowSpec, string?>(
+                "time-zone-by", new TextKind("attribute", "time_zone", AttributeName.FaultOf), s => s.TimeZoneBy, (s, v) => s with { TimeZoneBy = v }, "The attribute with the IANA time zone of the billing day; time-zone is its default.")
+            {
+                AppliesTo = s => s.BillingDayBy is not null,
+                Otherwise = "goes with billing-day-by",
+                IsExtension = true,
+            },
+            KeyLockout.FieldOf<FixedWindowSpec>())
         {
             Completes = Complete,
         });
@@ -62,14 +77,26 @@ public sealed record FixedWindowSpec(
     /// <summary>Where windows of a fixed length start; the epoch by default. It does not apply to calendar windows.</summary>
     public WindowAnchor Anchor { get; init; }
 
+    /// <summary>
+    /// The attribute with the day, 1 to 31, on which the month of a key starts; null for the 1st. Only for <see cref="CalendarUnit.Month"/>. In
+    /// a shorter month it is the last day. A running period keeps its end, whichever day later requests name.
+    /// </summary>
+    public string? BillingDayBy { get; init; }
+
+    /// <summary>The attribute with the IANA time zone of the billing day; null to use <see cref="TimeZone"/> for all keys.</summary>
+    public string? TimeZoneBy { get; init; }
+
+    /// <summary>The values of these attributes in one request. They are not part of the numbers, so they are neither compared nor stored.</summary>
+    internal BillingCycle Cycle { get; init; }
+
     /// <inheritdoc/>
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
-    public override bool CanPrefetch => IsSlowEnough(RefillTicks) && (Calendar is not null || Anchor == WindowAnchor.Epoch);
+    public override bool CanPrefetch => !HasLockout && IsSlowEnough(RefillTicks) && (Calendar is not null || Anchor == WindowAnchor.Epoch);
 
     /// <inheritdoc/>
-    public override long RefillTicks => Calendar switch
+    public override long RefillTicks => AtLeastLockout(Calendar switch
     {
         null => Math.Max(0, WindowTicks),
         CalendarUnit.Minute => TimeSpan.TicksPerMinute,
@@ -78,7 +105,7 @@ public sealed record FixedWindowSpec(
         CalendarUnit.Week => LongestOf(7),
         CalendarUnit.Month => LongestOf(31),
         _ => LongestOf(366),
-    };
+    });
 
     /// <inheritdoc/>
     /// <remarks>Calendar units have their usual length. Months and years have none, because their lengths differ too much.</remarks>
@@ -93,10 +120,18 @@ public sealed record FixedWindowSpec(
     });
 
     /// <inheritdoc/>
-    public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => visitor.Visit(
-        Calendar is { } unit
-            ? new FixedWindow(Limit, unit, FindZone(), WeekStart)
-            : new FixedWindow(Limit, WindowTicks, Anchor));
+    public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
+        Calendar is not { } unit ? VisitWithLockout(visitor, new FixedWindow(Limit, WindowTicks, Anchor))
+        : BillingDayBy is null ? VisitWithLockout(visitor, new FixedWindow(Limit, unit, FindZone(), WeekStart))
+        : VisitWithLockout(visitor, new BillingWindow(Limit, FindZone(), Cycle));
+
+    /// <summary>Whether the numbers are equal.</summary>
+    public bool Equals(FixedWindowSpec? other) => other is not null && Lockout == other.Lockout
+        && (Limit, WindowTicks, Calendar, TimeZone, WeekStart, Anchor, BillingDayBy, TimeZoneBy)
+            == (other.Limit, other.WindowTicks, other.Calendar, other.TimeZone, other.WeekStart, other.Anchor, other.BillingDayBy, other.TimeZoneBy);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Limit, WindowTicks, Calendar, TimeZone, WeekStart, Anchor, BillingDayBy, TimeZoneBy);
 
     /// <summary>Finds the time zone. A limit from another machine may have one that this machine does not know.</summary>
     private TimeZoneInfo FindZone() => TimeZone is not null && TimeZoneInfo.TryFindSystemTimeZoneById(TimeZone, out var zone)
@@ -123,7 +158,7 @@ public sealed record FixedWindowSpec(
     }
 
     /// <summary>Checks the name of a time zone. Windows names are refused, because not every system knows them.</summary>
-    private static string? ZoneFault(string name)
+    internal static string? ZoneFault(string name)
     {
         var isKnown = name.Length > 0
             && TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone)

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>The state of a fixed-window bucket, 32 bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct FixedWindowState
 {
     /// <summary>The latest instant that the bucket has seen, in ticks.</summary>

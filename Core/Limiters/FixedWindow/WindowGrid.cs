@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>Divides time into windows that do not overlap. They are adjacent, unless they start when they are first used.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class WindowGrid
 {
     private protected WindowGrid()

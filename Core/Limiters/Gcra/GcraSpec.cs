@@ -13,20 +13,21 @@ public sealed record GcraSpec(Rate Rate, long Burst) : LimiterSpec
     public static Algorithm<GcraSpec> Definition { get; } = new(
         "gcra",
         "The generic cell rate algorithm: a sustained rate, with a burst.",
-        [SteadyRateLimiter.StateKind],
+        [SteadyRateLimiter.StateKind, KeyLockout.StateKind],
         new(
             new(new(1, TimeSpan.TicksPerSecond), 1),
             new Field<GcraSpec, Rate>("rate", Kinds.Rate, s => s.Rate, (s, v) => s with { Rate = v }, "Permits per period, sustained.") { IsRequired = true },
-            new Field<GcraSpec, long>("burst", Kinds.Permits, s => s.Burst, (s, v) => s with { Burst = v }, "The most permits at one instant.") { IsRequired = true }));
+            new Field<GcraSpec, long>("burst", Kinds.Permits, s => s.Burst, (s, v) => s with { Burst = v }, "The most permits at one instant.") { IsRequired = true },
+            KeyLockout.FieldOf<GcraSpec>()));
 
     /// <inheritdoc/>
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
-    public override bool CanPrefetch => IsSlowEnough(RefillTicks);
+    public override bool CanPrefetch => !HasLockout && IsSlowEnough(RefillTicks);
 
     /// <inheritdoc/>
-    public override long RefillTicks => Rate.TicksFor(Burst);
+    public override long RefillTicks => AtLeastLockout(Rate.TicksFor(Burst));
 
     /// <inheritdoc/>
     public override Quota Quota => Quota.OfFill(Burst, Rate);
@@ -34,5 +35,5 @@ public sealed record GcraSpec(Rate Rate, long Burst) : LimiterSpec
     internal override IReadOnlyList<Rate> SteadyRates => [Rate];
 
     /// <inheritdoc/>
-    public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => visitor.Visit(new Gcra(Rate, Burst));
+    public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => VisitWithLockout(visitor, new Gcra(Rate, Burst));
 }

@@ -231,8 +231,9 @@ internal sealed class AdaptiveLeakyBucket : IAdaptiveLimiter<AdaptiveState>
         then.Last = seen;
         next = then;
         Debug.Assert(next.Level <= _meter.Full, "It was waited for room.");
-        return LimiterDecision.Allowed(
-            Limit, wait == 0 ? _meter.Room(next.Level) : 0, wait, NewAfter(next), new Grant(cost, then.At));
+        remaining = wait == 0 ? _meter.Room(next.Level) : 0;
+        return LimiterDecision.Allowed(Limit, remaining, wait, NewAfter(next), new Grant(cost, then.At))
+            .WithNextPermitAfter(remaining == 0 && wait == 0 ? _meter.Until(next, _meter.Full - _meter.Units(1)).Ticks : 0);
     }
 
     private long NewAfter(in AdaptiveState state) => Ticks.Add(state.At - state.Last, _meter.UntilNew(state));

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>The state of an adaptive leaky bucket: its level and its factor at an instant.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct AdaptiveState
 {
     /// <summary>The units in the bucket at <see cref="At"/>.</summary>

@@ -13,12 +13,13 @@ public sealed record LeakyBucketSpec(long Capacity, Rate Leak, AdaptiveNumbers? 
     public static Algorithm<LeakyBucketSpec> Definition { get; } = new(
         "leaky-bucket",
         "A meter that starts empty, rises by each cost and leaks at a rate, which may follow the level.",
-        [SteadyRateLimiter.StateKind, AdaptiveLeakyBucket.StateKind],
+        [SteadyRateLimiter.StateKind, AdaptiveLeakyBucket.StateKind, KeyLockout.StateKind],
         new(
             new(1, new(1, TimeSpan.TicksPerSecond)),
             new Field<LeakyBucketSpec, long>("capacity", Kinds.Permits, s => s.Capacity, (s, v) => s with { Capacity = v }, "The highest level.") { IsRequired = true },
             new Field<LeakyBucketSpec, Rate>("leak", Kinds.Rate, s => s.Leak, (s, v) => s with { Leak = v }, "How fast it drains.") { IsRequired = true },
-            new Field<LeakyBucketSpec, AdaptiveNumbers?>("adaptive", AdaptiveNumbers.Kind, s => s.Adaptive, (s, v) => s with { Adaptive = v }, "How the leak follows the level; without it, the leak is steady."))
+            new Field<LeakyBucketSpec, AdaptiveNumbers?>("adaptive", AdaptiveNumbers.Kind, s => s.Adaptive, (s, v) => s with { Adaptive = v }, "How the leak follows the level; without it, the leak is steady."),
+            KeyLockout.FieldOf<LeakyBucketSpec>())
         {
             ChecksTogether = (spec, add) => spec.Adaptive?.CheckFor(spec.Capacity, add),
         });
@@ -27,12 +28,12 @@ public sealed record LeakyBucketSpec(long Capacity, Rate Leak, AdaptiveNumbers? 
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
-    public override bool CanPrefetch => Adaptive is null && IsSlowEnough(RefillTicks);
+    public override bool CanPrefetch => !HasLockout && Adaptive is null && IsSlowEnough(RefillTicks);
 
     /// <inheritdoc/>
-    public override long RefillTicks => Adaptive is { MinFactor.Billionths: > 0 and var floor }
+    public override long RefillTicks => AtLeastLockout(Adaptive is { MinFactor.Billionths: > 0 and var floor }
         ? Ticks.Saturate((((Int128)Leak.TicksFor(Capacity) * Factor.Scale) + floor - 1) / floor)
-        : Leak.TicksFor(Capacity);
+        : Leak.TicksFor(Capacity));
 
     /// <inheritdoc/>
     public override Quota Quota => Quota.OfFill(Capacity, Leak);
@@ -41,5 +42,5 @@ public sealed record LeakyBucketSpec(long Capacity, Rate Leak, AdaptiveNumbers? 
 
     /// <inheritdoc/>
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
-        Adaptive is { } adaptive ? visitor.Visit(new AdaptiveLeakyBucket(Capacity, Leak, adaptive)) : visitor.Visit(new LeakyBucket(Capacity, Leak));
+        Adaptive is { } adaptive ? visitor.Visit(new AdaptiveLeakyBucket(Capacity, Leak, adaptive)) : VisitWithLockout(visitor, new LeakyBucket(Capacity, Leak));
 }

@@ -56,7 +56,8 @@ internal sealed class SlidingLog : ILimiter<SlidingLogState>
 
         Append(ref state, decision.Grant.ValidAt, cost);
         return LimiterDecision.Allowed(
-            Limit, Remaining(state, 0, state.Last), decision.DelayTicks, ResetAfter(state, state.Last), decision.Grant);
+            Limit, Remaining(state, 0, state.Last), decision.DelayTicks, ResetAfter(state, state.Last), decision.Grant)
+            .WithNextPermitAfter(decision.DelayTicks > 0 ? 0 : state.Entries[0].At + _windowTicks - state.Last);
     }
 
     /// <inheritdoc/>

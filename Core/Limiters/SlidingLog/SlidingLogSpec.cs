@@ -11,21 +11,22 @@ public sealed record SlidingLogSpec(long Limit, long WindowTicks) : LimiterSpec
     public static Algorithm<SlidingLogSpec> Definition { get; } = new(
         "sliding-log",
         "So many permits in any window, exactly, at the price of remembering each instant.",
-        [SlidingLog.StateKind],
+        [SlidingLog.StateKind, KeyLockout.StateKind],
         new(
             new(1, TimeSpan.TicksPerSecond),
             new Field<SlidingLogSpec, long>("limit", new NumberKind(1, Limits.MaxSlidingLogLimit, isPermits: true), s => s.Limit, (s, v) => s with { Limit = v }, "Permits in any window.") { IsRequired = true },
-            new Field<SlidingLogSpec, long>("window", Kinds.Period, s => s.WindowTicks, (s, v) => s with { WindowTicks = v }, "The length of the window.") { IsRequired = true }));
+            new Field<SlidingLogSpec, long>("window", Kinds.Period, s => s.WindowTicks, (s, v) => s with { WindowTicks = v }, "The length of the window.") { IsRequired = true },
+            KeyLockout.FieldOf<SlidingLogSpec>()));
 
     /// <inheritdoc/>
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
-    public override long RefillTicks => Math.Max(0, WindowTicks);
+    public override long RefillTicks => AtLeastLockout(Math.Max(0, WindowTicks));
 
     /// <inheritdoc/>
     public override Quota Quota => new(Limit, WindowTicks);
 
     /// <inheritdoc/>
-    public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => visitor.Visit(new SlidingLog(Limit, WindowTicks));
+    public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => VisitWithLockout(visitor, new SlidingLog(Limit, WindowTicks));
 }

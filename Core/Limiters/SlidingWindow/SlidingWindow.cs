@@ -245,7 +245,9 @@ internal sealed class SlidingWindow : WindowLimiter<SlidingWindowState>, ILimite
 
         filled.Current += cost;
         state = filled;
-        return LimiterDecision.Allowed(Limit, Remaining(state), wait, ResetAfter(state), new Grant(cost, at));
+        var remaining = Remaining(state);
+        return LimiterDecision.Allowed(Limit, remaining, wait, ResetAfter(state), new Grant(cost, at))
+            .WithNextPermitAfter(Earliest(ref filled, remaining + 1) - state.Last);
     }
 
     /// <summary>Returns the first instant at which the cost fits, at most two windows later, and moves the state to its window.</summary>

@@ -13,25 +13,26 @@ public sealed record SlidingWindowSpec(long Limit, long WindowTicks) : LimiterSp
     public static Algorithm<SlidingWindowSpec> Definition { get; } = new(
         "sliding-window",
         "This window's count, plus the previous one's weighted by how much of it is still in view.",
-        [SlidingWindow.StateKind],
+        [SlidingWindow.StateKind, KeyLockout.StateKind],
         new(
             new(1, TimeSpan.TicksPerSecond),
             new Field<SlidingWindowSpec, long>("limit", Kinds.Permits, s => s.Limit, (s, v) => s with { Limit = v }, "Permits a window.") { IsRequired = true },
-            new Field<SlidingWindowSpec, long>("window", Kinds.Period, s => s.WindowTicks, (s, v) => s with { WindowTicks = v }, "The length of a window.") { IsRequired = true }));
+            new Field<SlidingWindowSpec, long>("window", Kinds.Period, s => s.WindowTicks, (s, v) => s with { WindowTicks = v }, "The length of a window.") { IsRequired = true },
+            KeyLockout.FieldOf<SlidingWindowSpec>()));
 
     /// <inheritdoc/>
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
-    public override bool CanPrefetch => IsSlowEnough(RefillTicks);
+    public override bool CanPrefetch => !HasLockout && IsSlowEnough(RefillTicks);
 
     /// <inheritdoc/>
-    public override long RefillTicks => Math.Max(0, WindowTicks);
+    public override long RefillTicks => AtLeastLockout(Math.Max(0, WindowTicks));
 
     /// <inheritdoc/>
     public override Quota Quota => new(Limit, WindowTicks);
 
     /// <inheritdoc/>
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
-        visitor.Visit(new SlidingWindow(Limit, WindowTicks));
+        VisitWithLockout(visitor, new SlidingWindow(Limit, WindowTicks));
 }

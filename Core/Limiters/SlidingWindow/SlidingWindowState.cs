@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>The state of a sliding-window bucket, 40 bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct SlidingWindowState
 {
     /// <summary>The latest instant that the bucket has seen, in ticks.</summary>

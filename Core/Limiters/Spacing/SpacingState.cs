@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>The state of a spacing bucket: the latest calls, the reserved slots, and the latest started call.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct SpacingState
 {
     /// <summary>The value of an instant when there was no call.</summary>

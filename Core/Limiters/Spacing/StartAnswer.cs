@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>A limiter's answer to whether a granted call may start now.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StartAnswer
 {
     private StartAnswer(StartOutcome outcome, long ticks) => (Outcome, Ticks) = (outcome, ticks);

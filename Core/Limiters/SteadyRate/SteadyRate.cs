@@ -152,6 +152,10 @@ internal readonly struct SteadyRate
     public long Unrefilled(long permits, long elapsedTicks) =>
         Math.Max(0, permits - PermitsUp(unchecked((Int128)Math.Max(0, elapsedTicks) * UnitsPerTick)));
 
+    /// <summary>Returns the level with the part of some permits that has not refilled after a time. A level in debt stays as it is.</summary>
+    public Int128 WithUnrefilled(Int128 level, long permits, long elapsedTicks) => level < 0 ? level
+        : Int128.Min(Full, level + Int128.Max(0, Units(permits) - ((Int128)Math.Max(0, elapsedTicks) * UnitsPerTick)));
+
     /// <summary>Returns the whole permits in the level; 0 when it is in debt.</summary>
     public long Permits(Int128 level) => level <= 0 ? 0 : (long)Divide(level, UnitsPerPermit);
 
@@ -180,6 +184,10 @@ internal readonly struct SteadyRate
         OnChange.CarryOver when !keepsUse => Convert(level, old.UnitsPerPermit),
         _ => Full + Convert(level - old.Full, old.UnitsPerPermit),
     });
+
+    /// <summary>Returns the level that is full at the same instant as a level of another rate, rounded down.</summary>
+    public Int128 FullTogetherWith(Int128 level, SteadyRate old) =>
+        Clamp(Full + FloorDivide((BigInteger)(level - old.Full) * UnitsPerTick, old.UnitsPerTick));
 
     private static Int128 DivideUp(Int128 dividend, long divisor) => Divide(unchecked(dividend + divisor - 1), divisor);
 

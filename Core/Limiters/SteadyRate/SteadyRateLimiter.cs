@@ -8,7 +8,7 @@ namespace Throttle.Core.Limiters;
 /// reservations and their rounding to ticks. Permits that are returned after their instant reduce the admitted ones from then on, but not
 /// before. A bucket cannot know what would have overflowed in the meantime.
 /// </remarks>
-internal abstract class SteadyRateLimiter : ILimiter<TokenBucketState>
+internal abstract class SteadyRateLimiter : ILimiter<TokenBucketState>, ILevelLimiter<TokenBucketState>
 {
     /// <summary>The format of saved states.</summary>
     internal static readonly StateKind StateKind = new(1, "level");
@@ -88,6 +88,13 @@ internal abstract class SteadyRateLimiter : ILimiter<TokenBucketState>
     }
 
     /// <inheritdoc/>
+    public void ReturnUnrefilled(ref TokenBucketState state, in Grant grant, long now)
+    {
+        state = At(state, now);
+        state.Level = _rate.WithUnrefilled(state.Level, grant.Permits, state.Last - grant.ValidAt);
+    }
+
+    /// <inheritdoc/>
     public long UnrefilledOf(in Grant grant, long now) => _rate.Unrefilled(grant.Permits, now - grant.ValidAt);
 
     /// <inheritdoc/>
@@ -109,6 +116,13 @@ internal abstract class SteadyRateLimiter : ILimiter<TokenBucketState>
 
         var level = old.Rise(state.Level, last - state.Last);
         return new(_rate.CarryOver(level, old, onChange, KeepsUse), last);
+    }
+
+    /// <summary>Converts a state of other numbers so that the bucket is full at the same instant.</summary>
+    internal TokenBucketState KeepArrivalTime(in TokenBucketState state, SteadyRateLimiter previous, long now)
+    {
+        var present = previous.At(state, now);
+        return new(_rate.FullTogetherWith(present.Level, previous._rate), present.Last);
     }
 
     /// <inheritdoc/>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>The state of a bucket with one steady rate, 24 bytes: its level at an instant.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct TokenBucketState
 {
     // Two halves instead of an Int128, whose alignment would cost eight bytes for each bucket.

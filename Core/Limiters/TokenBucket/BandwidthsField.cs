@@ -88,7 +88,7 @@ internal sealed class BandwidthsField : Field<TokenBucketSpec>
     }
 
     /// <inheritdoc/>
-    public override void Pack(TokenBucketSpec value, PackWriter to) => List.Pack(value.Bandwidths, to);
+    public override void Pack(TokenBucketSpec value, TokenBucketSpec usual, PackWriter to) => List.Pack(value.Bandwidths, to);
 
     /// <inheritdoc/>
     public override TokenBucketSpec Unpack(PackReader from, TokenBucketSpec value) => value with { Bandwidths = List.Unpack(from, value.Bandwidths) };

@@ -7,7 +7,7 @@ namespace Throttle.Core.Limiters;
 /// bandwidths or from none, and the longest wait applies.
 /// </summary>
 /// <remarks><see cref="Limit"/> is the smallest capacity. Each bandwidth keeps the bound of <see cref="SteadyRateLimiter"/>.</remarks>
-internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>
+internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>, ILevelLimiter<MultiTokenBucketState>
 {
     /// <summary>The format of saved states.</summary>
     internal static readonly StateKind StateKind = new(2, "several bandwidths");
@@ -52,6 +52,18 @@ internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>
     /// <inheritdoc/>
     public LimiterDecision Peek(in MultiTokenBucketState state, long cost, long now, long maxWaitTicks = 0) =>
         Decide(state, cost, now, maxWaitTicks, stackalloc Int128[_rates.Length]);
+
+    /// <inheritdoc/>
+    public void ReturnUnrefilled(ref MultiTokenBucketState state, in Grant grant, long now)
+    {
+        Span<Int128> levels = stackalloc Int128[_rates.Length];
+        RiseTo(state, now, levels);
+        Store(ref state, levels, now);
+        for (var i = 0; i < levels.Length && Wait(levels, 0) == 0; i++)
+        {
+            state.Levels[i] = _rates[i].WithUnrefilled(levels[i], grant.Permits, state.Last - grant.ValidAt);
+        }
+    }
 
     /// <inheritdoc/>
     public long UnrefilledOf(in Grant grant, long now)
@@ -273,8 +285,9 @@ internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>
             levels[i] = _rates[i].Take(levels[i], cost, wait);
         }
 
-        return LimiterDecision.Allowed(
-            Limit, Permits(levels), wait, UntilFull(levels), new Grant(cost, Ticks.Add(seen, wait)));
+        var remaining = Permits(levels);
+        return LimiterDecision.Allowed(Limit, remaining, wait, UntilFull(levels), new Grant(cost, Ticks.Add(seen, wait)))
+            .WithNextPermitAfter(remaining < Limit ? Wait(levels, remaining + 1) : 0);
     }
 
     private void RiseTo(in MultiTokenBucketState state, long now, Span<Int128> levels)

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Core.Limiters;
 
 /// <summary>The state of a bucket with several bandwidths.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct MultiTokenBucketState
 {
     /// <summary>The units of each bandwidth at <see cref="Last"/>. This state owns the array.</summary>

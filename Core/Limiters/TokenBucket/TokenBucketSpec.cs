@@ -16,7 +16,7 @@ public sealed record TokenBucketSpec(ValueList<Bandwidth> Bandwidths) : LimiterS
     public static Algorithm<TokenBucketSpec> Definition { get; } = new(
         "token-bucket",
         "A bucket of permits that refills at a rate, or several such bandwidths that must all have the permits.",
-        [SteadyRateLimiter.StateKind, MultiTokenBucket.StateKind],
+        [SteadyRateLimiter.StateKind, MultiTokenBucket.StateKind, KeyLockout.StateKind],
         new(
             new(1, new(1, TimeSpan.TicksPerSecond)),
             new BandwidthsField(),
@@ -25,7 +25,8 @@ public sealed record TokenBucketSpec(ValueList<Bandwidth> Bandwidths) : LimiterS
                 new NumberKind(0, Limits.MaxPermits - 1, isPermits: true) { IsCheckedTogether = true, RangeText = $"0 to {Limits.MaxPermits} less the capacity" },
                 s => s.Debt,
                 (s, v) => s with { Debt = v },
-                "Permits above the capacity that one call may take if it waits until they have come; goes with one bandwidth."))
+                "Permits above the capacity that one call may take if it waits until they have come; goes with one bandwidth."),
+            KeyLockout.FieldOf<TokenBucketSpec>())
         {
             ChecksTogether = CheckDebt,
         });
@@ -39,11 +40,11 @@ public sealed record TokenBucketSpec(ValueList<Bandwidth> Bandwidths) : LimiterS
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
-    public override bool CanPrefetch => Bandwidths is not null && Bandwidths.All(bandwidth => IsSlowEnough(bandwidth.Refill.TicksFor(bandwidth.Capacity)));
+    public override bool CanPrefetch => !HasLockout && Bandwidths is not null && Bandwidths.All(bandwidth => IsSlowEnough(bandwidth.Refill.TicksFor(bandwidth.Capacity)));
 
     /// <inheritdoc/>
     public override long RefillTicks =>
-        Bandwidths is null ? 0 : Bandwidths.Select(bandwidth => bandwidth.Refill.TicksFor(bandwidth.Capacity)).DefaultIfEmpty().Max();
+        AtLeastLockout(Bandwidths is null ? 0 : Bandwidths.Select(bandwidth => bandwidth.Refill.TicksFor(bandwidth.Capacity)).DefaultIfEmpty().Max());
 
     /// <inheritdoc/>
     /// <remarks>Of several bandwidths, it is the one that limits a single request: the smallest, and of equal ones the slowest.</remarks>
@@ -66,8 +67,8 @@ public sealed record TokenBucketSpec(ValueList<Bandwidth> Bandwidths) : LimiterS
 
     /// <inheritdoc/>
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => Bandwidths is [var only]
-        ? visitor.Visit(new TokenBucket(only.Capacity, only.Refill, Debt))
-        : visitor.Visit(new MultiTokenBucket(Bandwidths));
+        ? VisitWithLockout(visitor, new TokenBucket(only.Capacity, only.Refill, Debt))
+        : VisitWithLockout(visitor, new MultiTokenBucket(Bandwidths));
 
     private static void CheckDebt(TokenBucketSpec spec, Action<string, string> add)
     {

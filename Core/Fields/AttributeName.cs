@@ -1,10 +1,13 @@
 using System.Text;
 
-namespace Throttle.Core.Rules.Fields;
+namespace Throttle.Core.Fields;
 
 /// <summary>Validates the names of attributes in rules.</summary>
 internal static class AttributeName
 {
+    /// <summary>The longest name, in characters.</summary>
+    public const int MaxLength = 100;
+
     /// <summary>Returns the fault of a name, as the second half of a sentence, or null.</summary>
     public static string? FaultOf(string? name)
     {
@@ -13,9 +16,9 @@ internal static class AttributeName
             return "is empty";
         }
 
-        if (name.Length > RuleLimits.MaxAttributeNameLength)
+        if (name.Length > MaxLength)
         {
-            return $"has {name.Length} characters; use 1 to {RuleLimits.MaxAttributeNameLength}";
+            return $"has {name.Length} characters; use 1 to {MaxLength}";
         }
 
         return name.EnumerateRunes().Any(rune => rune == Rune.ReplacementChar || Rune.IsControl(rune))

@@ -1,0 +1,68 @@
+using Throttle.Core.Limiters;
+
+namespace Throttle.Core.Buckets;
+
+/// <content>The members with which Throttle's own engines move and store a bucket.</content>
+public abstract partial class Bucket
+{
+    /// <summary>Whether the present limit is a prepaid balance.</summary>
+    internal bool IsBalance => Spec is CreditsSpec;
+
+    /// <summary>The ids that the bucket remembers; null if there are none.</summary>
+    internal abstract NotedGrants? Noted { get; }
+
+    /// <summary>The limits that the key has left; null if there are none.</summary>
+    internal abstract RestingLimits? Resting { get; }
+
+    /// <summary>Whether the state of the present limit equals a new one, whatever else the bucket remembers.</summary>
+    internal abstract bool IsUnused(long now);
+
+    /// <summary>Replaces the ids and the resting limits.</summary>
+    internal abstract void Keep(NotedGrants? noted, RestingLimits? resting);
+
+    /// <summary>Returns a bucket that has only the state of the present limit.</summary>
+    internal abstract Bucket CopyState();
+
+    /// <summary>Takes over the limiter's state of a bucket with an equal limit. Do not use the other bucket again.</summary>
+    internal abstract void ContinueFrom(Bucket other);
+
+    /// <summary>Runs an operation.</summary>
+    /// <param name="op">The operation.</param>
+    /// <param name="now">The current time in ticks.</param>
+    /// <param name="undo">The operation to run if the change cannot be stored; null if the change stays.</param>
+    internal abstract TResult Run<TResult>(IBucketOp<TResult> op, long now, out IBucketOp<bool>? undo);
+
+    /// <summary>Takes a grant back like <see cref="Undo(in Grant, long)"/>, even if the key has left or entered its balance since.</summary>
+    internal abstract void Undo(in Grant grant, bool isOfBalance, long now);
+
+    /// <summary>Like <see cref="SaveAhead(long, long)"/>, but can leave out the ids that are stored in pages.</summary>
+    internal abstract SavedBucket SaveAhead(long permits, long now, bool isPaged);
+
+    /// <summary>Returns the bytes that version 0.1.0 can read, of the exact state or of one that was just saved ahead.</summary>
+    internal abstract byte[] SaveInFirstFormat(SavedBucket? ahead = null);
+
+    /// <summary>
+    /// Whether the bucket <see cref="IsDurable"/>, and a crash would cost at most twice the permits that were spent ahead. Without this margin,
+    /// each request that another rule refuses would need two writes.
+    /// </summary>
+    internal abstract bool IsStoredClosely(long now);
+
+    /// <summary>Takes as many of the permits as are left.</summary>
+    internal void TakeUpTo(long permits, long now) => Acquire(Math.Clamp(permits, 0, Peek(0, now).Remaining), now);
+
+    /// <summary>Returns a copy that shows what the key has under any limit. It lacks the ids, which can be many.</summary>
+    internal Bucket CopyToLookAt(long now)
+    {
+        Peek(0, now);
+        return Resting is null ? CopyState() : Restore(Spec, BucketFormat.Write(CopyState().Save(), null, Resting));
+    }
+
+    /// <summary>Moves everything but the waiting callers to a new object.</summary>
+    internal Bucket Detach()
+    {
+        var detached = CopyState();
+        detached.Keep(Noted, Resting);
+        Keep(null, null);
+        return detached;
+    }
+}

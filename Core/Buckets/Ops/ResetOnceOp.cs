@@ -1,0 +1,15 @@
+namespace Throttle.Core.Buckets.Ops;
+
+/// <summary>Resets a bucket like <see cref="ResetOp"/>, once for each id.</summary>
+internal sealed record ResetOnceOp(string Id) : IBucketOp<(bool WasUsed, bool IsRepeated)>
+{
+    /// <inheritdoc cref="CreditOp.Call"/>
+    public long Call { get; init; }
+
+    public bool IsRepeatable => true;
+
+    public (bool WasUsed, bool IsRepeated) Run<TState>(ref BucketRef<TState> bucket)
+        where TState : struct => bucket.ResetOnce(RequestNote.ReceiptId("reset", Id), Call);
+
+    public OpEffect EffectOf((bool WasUsed, bool IsRepeated) result) => OpEffect.SaveExactlyFirst;
+}

@@ -1,0 +1,9 @@
+using Throttle.Core.Limiters;
+
+namespace Throttle.Core.Buckets.Ops;
+
+/// <summary>The facts about a bucket that its remaining permits do not show.</summary>
+/// <param name="IsUsed">Whether it differs from the bucket of a key that was never seen.</param>
+/// <param name="Balance">The prepaid balance, which is negative for a debt and may rest under another limit; null if there is none.</param>
+/// <param name="Limit">Its present limit. Only the buckets of a rule with plans are sure to tell it.</param>
+internal sealed record Standing(bool IsUsed, long? Balance, LimiterSpec? Limit);

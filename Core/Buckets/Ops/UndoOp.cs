@@ -1,0 +1,46 @@
+namespace Throttle.Core.Buckets.Ops;
+
+/// <summary>Takes back a change that its owner could not store. Later changes are taken back first.</summary>
+internal abstract record UndoOp : IBucketOp<bool>
+{
+    public bool IsRepeatable => false;
+
+    public bool Run<TState>(ref BucketRef<TState> bucket)
+        where TState : struct
+    {
+        Undo(ref bucket);
+        return true;
+    }
+
+    public OpEffect EffectOf(bool result) => OpEffect.SaveLater;
+
+    protected abstract void Undo<TState>(ref BucketRef<TState> bucket)
+        where TState : struct;
+
+    /// <summary>Takes back a request with an id.</summary>
+    public sealed record OfRequest(Guid Id) : UndoOp
+    {
+        protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.TakeBack(Id);
+    }
+
+    /// <summary>Takes back a change of the balance, with its receipt. The ids are those that the state had before.</summary>
+    public sealed record OfBalance(Guid Id, long Added, Guid[]? Ids) : UndoOp
+    {
+        protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.TakeBack(this);
+    }
+
+    /// <summary>Takes back a refund to a limit that refills, which may have had room for only some of the permits.</summary>
+    public sealed record OfRefund(Guid Id, long Returned, long ReturnedToResting) : UndoOp
+    {
+        /// <summary>The state before, if it was exhausted. A window may count use beyond a lowered limit, which no charge can bring back.</summary>
+        public (object Limiter, byte[] State)? Exhausted { get; init; }
+
+        protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.TakeBack(this);
+    }
+
+    /// <summary>Goes back to a saved state.</summary>
+    public sealed record OfState(object Limiter, byte[] State, NotedGrants? Noted, RestingLimits? Resting) : UndoOp
+    {
+        protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.Rewind(this);
+    }
+}

@@ -1,0 +1,208 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Usage;
+
+namespace Throttle.Core.Engine;
+
+/// <content>Returns permits, and settles holds.</content>
+public sealed partial class ThrottleEngine
+{
+    /// <inheritdoc/>
+    public async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
+    {
+        if (!decision.IsAllowed)
+        {
+            return true;
+        }
+
+        var isReturned = true;
+        var buckets = BucketsOf(decision.Request);
+        var rules = decision.Rules;
+        for (var i = rules.Count - 1; i >= 0; i--)
+        {
+            var answered = rules[i];
+            if (answered.Limiter.Grant.Permits > 0 && CallToReturn(answered) is { } call)
+            {
+                var answer = await ReturnAsync(buckets, call, ReturnOp.Of(answered.Limiter), cancellationToken).ConfigureAwait(false);
+                isReturned &= answer.Value.IsReturned || (call.IsToResting && answer.Error is null);
+            }
+        }
+
+        return isReturned;
+    }
+
+    /// <summary>Finds the bucket that granted permits; null if it no longer exists.</summary>
+    private BucketCall? CallToReturn(in RuleDecision granted)
+    {
+        var (rule, call) = (granted.Rule, CallForGrant(granted.Rule.BucketsId, granted.Key));
+        if (call?.Rule.Limit is null or QueueSpec or { HasBuckets: false } && (rule.Limit is CreditsSpec || KeyLimit.IsQuota(rule.Limit)))
+        {
+            return BucketCall.ToResting(_rules.Current, rule, granted.Key);
+        }
+
+        // If the key attributes changed, the same key means another bucket. Only a balance stays with its key.
+        // Permits of an unlimited plan did not come from the bucket.
+        return call is not { } found || (found.Rule.Key != rule.Key && rule.Limit is not CreditsSpec) ? null
+            : rule.Limit.HasBuckets ? found : found with { Rule = rule };
+    }
+
+    /// <summary>Finds the bucket of a hold. Without its rule, attributes have no price, so such a hold stays open.</summary>
+    private BucketCall? CallToSettle(string bucketsId, string key, bool needsPrice)
+    {
+        var isRuleId = bucketsId.Length is > 0 and <= RuleLimits.MaxIdLength && bucketsId.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
+        return CallForGrant(bucketsId, key) ?? (isRuleId && !needsPrice ? BucketCall.ToResting(_rules.Current, LimitBy.Unlimited(bucketsId), key) : null);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Decision> ReturnAsync(
+        ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default)
+    {
+        Check(request);
+        cancellationToken.ThrowIfCancellationRequested();
+        request.Id?.Check();
+        var validAt = at?.UtcTicks ?? _clock.Now;
+        var calls = Array.FindAll(Match(request), c => c.Rule.Limit is not ConcurrencySpec);
+        var (asked, answers, isRepeated) = (new List<BucketCall>(), new List<Answer<LimiterDecision>>(), (bool?)null);
+        foreach (var call in calls)
+        {
+            var refund = await RefundAsync(request, call, new(call.Permits, validAt), cancellationToken).ConfigureAwait(false);
+            isRepeated = call.Rule.Limit.HasBuckets ? refund.Value && isRepeated != false : isRepeated;
+            var level = refund.IsAnswered ? await _buckets.RunAsync(call, new PeekOp(0), cancellationToken).ConfigureAwait(false) : refund.Without<LimiterDecision>();
+            var shown = level.IsStale ? await ShowAsync(call.Rule.Id, call.Key, cancellationToken).ConfigureAwait(false) : (call, level);
+            if (shown is var (present, answer))
+            {
+                asked.Add(present);
+                answers.Add(answer);
+            }
+        }
+
+        return Combine([.. asked], [.. answers]).WithAnswerOfId(null, isRepeated == true);
+    }
+
+    /// <summary>Gives the permits of a request back to one bucket.</summary>
+    /// <returns>Whether the bucket had done that before.</returns>
+    private async ValueTask<Answer<bool>> RefundAsync(ThrottleRequest request, BucketCall call, Grant grant, CancellationToken cancellationToken)
+    {
+        var granted = request.Id is { IsOfRefund: false } ? RequestNote.Of(request) : null;
+        if (granted is null)
+        {
+            var op = new RefundOp(grant, request.Id is { } id ? RequestNote.ReceiptId("refund", id.Text) : default, RequestNote.NextCall());
+            var refund = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+            if (refund.Value.Outcome == OnceOutcome.OtherRequest)
+            {
+                throw new ArgumentException("The id was used for a refund of another amount. Use a new id for each refund.", nameof(request));
+            }
+
+            if (refund.Error?.Reason != FailureReason.Upgrading)
+            {
+                Count(call, op.ReturnedBy(refund.Value));
+                return refund.IsAnswered ? new(refund.Value.Outcome == OnceOutcome.Repeated) : refund.Without<bool>();
+            }
+        }
+
+        var answer = await ReturnAsync(BucketsOf(granted), call, new(grant), cancellationToken).ConfigureAwait(false);
+        return answer.IsAnswered ? new(false) : answer.Without<bool>();
+    }
+
+    /// <summary>Returns a grant and counts it. Leases are not counted, because they always come back.</summary>
+    private async ValueTask<Answer<ReturnResult>> ReturnAsync(IBuckets buckets, BucketCall call, ReturnOp op, CancellationToken cancellationToken)
+    {
+        var answer = await buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        if (answer.Value.IsReturned && op.Grant.LeaseId == default)
+        {
+            Count(call, op.Grant.Permits);
+        }
+
+        return answer;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<IReadOnlyList<SettledRule>> SettleAsync(
+        string hold, long? cost = null, Attributes attributes = default, CancellationToken cancellationToken = default)
+    {
+        if (cost is < 0 or > Limits.MaxPermits)
+        {
+            throw new ArgumentOutOfRangeException(nameof(cost), cost, $"cost is {cost}; use 0 to {Limits.MaxPermits}.");
+        }
+
+        var settled = new List<SettledRule>();
+        foreach (var (call, op) in Price(hold, cost, attributes))
+        {
+            var answer = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+            if (answer is { Error: null, Value.Settlement: null } && call.IsToResting)
+            {
+                continue;
+            }
+
+            if (answer is { Error: null, Value: { Settlement: null, IsInWrongTerms: false } } && call.Rule.Limit is QueueSpec or { HasBuckets: false }
+                && op.Id != OnceBuckets.NothingHeld)
+            {
+                var resting = await _buckets.RunAsync(BucketCall.ToResting(call.Set, call.Rule, call.Key), op, cancellationToken).ConfigureAwait(false);
+                answer = resting.IsStale ? answer : resting;
+            }
+
+            if (answer.Value.IsInWrongTerms)
+            {
+                throw WrongTerms(call.Rule, nameof(attributes));
+            }
+
+            Count(call, answer.Value.Returned);
+            settled.Add(new(call.Rule, call.Key, answer.Value.Settlement, answer.Value.Present.Remaining, answer.Error) { IsRepeated = answer.Value.IsRepeated });
+        }
+
+        return settled;
+    }
+
+    /// <summary>Computes all prices before any bucket is asked, so that a wrong attribute changes nothing.</summary>
+    private List<(BucketCall Call, SettleOp Op)> Price(string hold, long? cost, Attributes attributes)
+    {
+        var ops = new List<(BucketCall Call, SettleOp Op)>();
+        foreach (var (ruleId, key, id) in LeaseText.Parse(hold))
+        {
+            if (CallToSettle(ruleId, key, needsPrice: attributes.Count > 0 && cost != 0) is { Rule: var rule } call)
+            {
+                var price = rule.IsPricedBy(attributes) ? rule.CostOf(attributes, 1) : (long?)null;
+                ops.Add((call, new(id, cost, price) { NeedsSecret = true, FixedPrice = rule.Cost.Terms is { Count: > 0 } ? null : rule.Cost.Permits }));
+            }
+        }
+
+        if (cost is not null || attributes.Count == 0 || ops.Exists(priced => priced.Op.Price is not null))
+        {
+            return ops;
+        }
+
+        // Unused attributes alone are no error: the rule that they belong to may not have matched this request.
+        return ops.FindIndex(priced => priced.Op.FixedPrice is null) is >= 0 and var unpriced
+            ? throw WrongTerms(ops[unpriced].Call.Rule, nameof(attributes))
+            : ops.ConvertAll(priced => (priced.Call, priced.Op with { HasUnusedAttributes = true }));
+    }
+
+    private static ArgumentException WrongTerms(Rule rule, string parameter) => new(
+        rule.Cost.Terms is { Count: > 0 } terms
+            ? $"Rule '{rule.Id}' computes its cost from attributes that the settlement lacks; send {string.Join(" and ", terms.Select(term => $"'{term.Attribute}'"))}."
+            : $"Rule '{rule.Id}' uses none of the settlement's attributes; the hold was estimated with a cost, so settle it with a cost.",
+        parameter);
+
+    /// <summary>Counts permits that came back, or were taken if the number is negative.</summary>
+    private void Count(in BucketCall call, long returned)
+    {
+        if (call.IsToResting)
+        {
+            return;
+        }
+
+        if (returned > 0)
+        {
+            _instruments.CountReturned(call, returned);
+        }
+        else if (returned < 0)
+        {
+            _instruments.Usage.Count(call.Rule.Id, new UsageCounts(0, 0, 0, 0, -returned));
+        }
+    }
+
+    private IBuckets BucketsOf(RequestNote? request) => request is null ? _buckets : new OnceBuckets(_buckets, _clock, request);
+}

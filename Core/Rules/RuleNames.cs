@@ -1,0 +1,43 @@
+using System.Globalization;
+using Throttle.Core.Limiters;
+
+namespace Throttle.Core.Rules;
+
+/// <summary>The names of the attributes that a rule reads, and the ones that are most likely mistakes.</summary>
+/// <remarks>These are warnings and not faults: stored rules must always load, and an API caller can send any name.</remarks>
+internal static class RuleNames
+{
+    private static readonly string[] OfRequests = ["ip", "method", "path", "host", "proto"];
+
+    /// <summary>Returns the attributes without which the rule matches no request.</summary>
+    public static IEnumerable<string> RequiredBy(Rule rule) => rule.Key.Select(part => part.Attribute)
+        .Concat(rule.Match.Where(condition => condition.Kind is ConditionKind.Matches or ConditionKind.Present).Select(condition => condition.Attribute))
+        .Concat((rule.Cost.Terms ?? []).Select(term => term.Attribute))
+        .Distinct(StringComparer.Ordinal);
+
+    /// <summary>Returns all attributes that the rule reads.</summary>
+    public static IEnumerable<string> ReadBy(Rule rule) => RequiredBy(rule)
+        .Concat(rule.Match.Select(condition => condition.Attribute))
+        .Concat(rule.AllLimits.Select(limit => (limit as FixedWindowSpec)?.BillingDayBy).Append(rule.LimitBy).OfType<string>())
+        .Distinct(StringComparer.Ordinal);
+
+    /// <summary>Returns one sentence for each name that does not match the attribute that it looks like.</summary>
+    public static IEnumerable<string> Warnings(IEnumerable<Rule> rules) =>
+        from rule in rules
+        from name in ReadBy(rule)
+        let mistake = MistakeOf(name)
+        where mistake is not null
+        select $"Rule '{rule.Id}': the name '{string.Concat(name.Select(c => IsInvisible(c) ? $"\\u{(int)c:X4}" : $"{c}"))}' {mistake}.";
+
+    private static string? MistakeOf(string name)
+    {
+        var plain = string.Concat(name.Where(c => !IsInvisible(c))).Trim(' ', '"', '\'', '“', '”', '‘', '’');
+        var known = Array.Find(OfRequests, other => string.Equals(other, plain, StringComparison.OrdinalIgnoreCase));
+        return plain != name ? $"never matches the attribute '{known ?? plain}'; remove its blanks, quotes and invisible characters"
+            : known is not null && known != name ? $"never matches the attribute '{known}'; names are case-sensitive"
+            : name.AsSpan().ContainsAny(' ', ';') ? "is read as one attribute, which no proxy sends; write several names as a list"
+            : null;
+    }
+
+    private static bool IsInvisible(char c) => c != ' ' && (char.IsWhiteSpace(c) || char.GetUnicodeCategory(c) == UnicodeCategory.Format);
+}

@@ -1,0 +1,49 @@
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+
+namespace Throttle.Core.Rules;
+
+/// <content>The buckets of rules, which outlive a rename and end with a purge.</content>
+public sealed partial class RuleSet
+{
+    private readonly FrozenDictionary<string, int> _renamed;
+
+    /// <summary>
+    /// The version of the latest purge, by <see cref="Rule.BucketsId"/>. Each set takes these marks over from the one before, whichever rules
+    /// it has, because not every store can list its records.
+    /// </summary>
+    internal ImmutableDictionary<string, long> Purges { get; init; } = ImmutableDictionary<string, long>.Empty;
+
+    /// <summary>Returns the version before which the state of these buckets no longer counts; 0 if they were never purged.</summary>
+    internal long PurgedAt(string bucketsId) => Purges.GetValueOrDefault(bucketsId);
+
+    /// <summary>Returns the index of the rule with this <see cref="Rule.BucketsId"/>, or -1.</summary>
+    internal int IndexOfBuckets(string bucketsId) =>
+        IndexOf(bucketsId) is >= 0 and var index && Rules[index].Buckets is null ? index : _renamed.GetValueOrDefault(bucketsId, -1);
+
+    /// <summary>Returns the id of the rule that has these buckets. Any other name is returned unchanged.</summary>
+    internal string RuleIdOf(string bucketsId) => _renamed.TryGetValue(bucketsId, out var index) ? Rules[index].Id : bucketsId;
+
+    /// <summary>Returns the <see cref="Rule.BucketsId"/> of a rule. Any other name is returned unchanged.</summary>
+    internal string BucketsIdOf(string ruleId) => IndexOf(ruleId) is >= 0 and var index ? Rules[index].BucketsId : ruleId;
+
+    /// <summary>Returns the rules with another id for one of them. It keeps its buckets, and other rules still apply instead of it.</summary>
+    internal Rule[] Renamed(int index, string newId)
+    {
+        var old = Rules[index];
+        Rule[] rules = [.. Rules.Select(rule => rule with { InsteadOf = [.. rule.InsteadOf.Select(id => id == old.Id ? newId : id)] })];
+        rules[index] = old with { Id = newId, Buckets = old.BucketsId == newId ? null : old.BucketsId };
+        return rules;
+    }
+
+    /// <summary>Returns the next version, which has the same rules and a mark; see <see cref="IRules.PurgeAsync"/>.</summary>
+    /// <exception cref="ArgumentException">The id is invalid, or a rule with another id has these buckets.</exception>
+    internal RuleSet Purged(string ruleId) =>
+        RuleFields.IdFaultOf(ruleId) is { } fault ? throw new ArgumentException($"The id {fault}.", nameof(ruleId))
+        : RuleIdOf(ruleId) is var owner && owner != ruleId
+            ? throw new ArgumentException($"The buckets of '{ruleId}' now belong to rule '{owner}'; name that rule to purge them.", nameof(ruleId))
+        : new(Rules, Version + 1) { Purges = Purges.SetItem(BucketsIdOf(ruleId), Version + 1) };
+
+    private static FrozenDictionary<string, int> RenamedOf(ImmutableArray<Rule> rules) =>
+        rules.Index().Where(one => one.Item.Buckets is not null).ToFrozenDictionary(one => one.Item.BucketsId, one => one.Index, StringComparer.Ordinal);
+}
