@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Audit;
 using Throttle.Core.Time;
 
@@ -15,6 +16,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.AuditEntryWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AuditEntryWire(
     [property: Id(0)] long AtTicks,
     [property: Id(1)] string Author,
@@ -25,13 +27,17 @@ public sealed record AuditEntryWire(
     [property: Id(6)] string? After,
     [property: Id(7)] string? Comment)
 {
+    /// <summary>The same in all reports of one change; empty in entries of version 0.1.0.</summary>
+    [Id(8)]
+    public Guid Identity { get; init; }
+
     /// <summary>Converts an entry to its wire form.</summary>
     public static AuditEntryWire From(AuditEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        return new(entry.At.UtcTicks, entry.Author, entry.Action, entry.Rule, entry.Key, entry.Before, entry.After, entry.Comment);
+        return new(entry.At.UtcTicks, entry.Author, entry.Action, entry.Rule, entry.Key, entry.Before, entry.After, entry.Comment) { Identity = entry.Identity };
     }
 
     /// <summary>Converts the wire form back to an entry.</summary>
-    public AuditEntry ToEntry() => new(Ticks.ToInstant(AtTicks), Author, Action, Rule, Bucket, Before, After, Comment);
+    public AuditEntry ToEntry() => new(Ticks.ToInstant(AtTicks), Author, Action, Rule, Bucket, Before, After, Comment) { Identity = Identity };
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>Some entries of the audit log.</summary>
@@ -6,4 +8,5 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.AuditPageWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AuditPageWire([property: Id(0)] AuditEntryWire[] Entries, [property: Id(1)] long? Next);

@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using Throttle.Grains.Interfaces.Operations;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>
@@ -7,6 +10,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.BatchWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BatchWire
 {
     /// <summary>The first parts of the buckets' <see cref="BucketGrainKey"/>s, each once: rules, or spaces with their sign.</summary>
@@ -37,6 +41,18 @@ public sealed record BatchWire
     [Id(6)]
     public string?[] Callers { get; init; } = [];
 
+    /// <summary>The grant that each call returns, if the calls take no permits. A reply then shows the bucket afterwards.</summary>
+    [Id(7)]
+    public OpWire[]? Returns { get; init; }
+
+    /// <summary>Whether to leave a bucket unasked unless it answers at once, so that no call delays another.</summary>
+    [Id(8)]
+    public bool IsImmediate { get; init; }
+
+    /// <summary>The <see cref="BucketReply.Owner"/> that last answered for all of these buckets; 0 if the caller does not know it.</summary>
+    [Id(9)]
+    public int Silo { get; init; }
+
     /// <summary>What the limit of a call depends on; null if the rule has one limit for all, or if the caller does not know it.</summary>
     public string? CallerOf(int place) => Callers.Length == 0 ? null : Callers[place];
 
@@ -51,6 +67,7 @@ public sealed record BatchWire
         Keys = Array.ConvertAll(places, i => Keys[i]),
         Permits = Permits.Length == 0 ? [] : Array.ConvertAll(places, i => Permits[i]),
         Callers = Callers.Length == 0 ? [] : Array.ConvertAll(places, i => Callers[i]),
+        Returns = Returns is null ? null : Array.ConvertAll(places, i => Returns[i]),
         InlineCalls = InlineCalls.Length == 0 ? [] : Array.ConvertAll(places, i => InlineCalls[i]),
     };
 }

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>
 /// The key of a bucket's grain: the id of the rule, a slash, and the bucket's key as <see cref="Core.BucketKey"/> builds it. The id of a
 /// rule has no slash, so the first slash separates them, and different buckets never share a grain.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BucketGrainKey
 {
     private const char Inline = '@';

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 
 using Throttle.Core.Failures;
@@ -24,6 +25,7 @@ public readonly record struct BucketReply
         Remaining = decision.Remaining;
         WaitTicks = decision.DelayTicks + decision.RetryAfterTicks;
         ResetAfterTicks = decision.ResetAfterTicks;
+        NextPermitSeconds = decision.NextPermitSeconds;
         (Permits, ValidAt, ExpiresAt, LeaseId) = (decision.Grant.Permits, decision.Grant.ValidAt, decision.Grant.ExpiresAt, decision.Grant.LeaseId);
         (RulesVersion, Owner) = (rulesVersion, owner);
     }
@@ -53,10 +55,12 @@ public readonly record struct BucketReply
     /// succeed if nobody else asked: at least 1, or 0 when the cost never fits.
     /// </summary>
     [Id(5)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public long WaitTicks { get; init; }
 
     /// <summary>The ticks until the bucket is fresh again if nobody takes more.</summary>
     [Id(6)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public long ResetAfterTicks { get; init; }
 
     /// <summary>The permits taken; 0 when refused.</summary>
@@ -65,10 +69,12 @@ public readonly record struct BucketReply
 
     /// <summary>The instant from which the permits may be used, in ticks of the owner's clock.</summary>
     [Id(8)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public long ValidAt { get; init; }
 
     /// <summary>The last instant at which the permits may be used, in ticks of the owner's clock.</summary>
     [Id(9)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public long ExpiresAt { get; init; }
 
     /// <summary>The lease that holds the permits, or <see cref="Guid.Empty"/>.</summary>
@@ -91,7 +97,12 @@ public readonly record struct BucketReply
     /// does not tell.
     /// </summary>
     [Id(13)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public int Owner { get; init; }
+
+    /// <summary>The seconds until <see cref="Remaining"/> grows, rounded up; 0 if the reply does not tell.</summary>
+    [Id(14)]
+    public int NextPermitSeconds { get; init; }
 
     /// <summary>The grant, which is needed to return the permits; the default value when refused.</summary>
     public Grant Grant => new(Permits, ValidAt, ExpiresAt, LeaseId);
@@ -117,6 +128,7 @@ public readonly record struct BucketReply
     }
 
     /// <summary>Converts the reply to an answer.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Answer<LimiterDecision> ToAnswer() => Status switch
     {
         BucketStatus.Answered => new(ToDecision()),
@@ -125,7 +137,7 @@ public readonly record struct BucketReply
     };
 
     private LimiterDecision ToDecision() =>
-        IsAllowed ? LimiterDecision.Allowed(Limit, Remaining, WaitTicks, ResetAfterTicks, Grant)
+        IsAllowed ? LimiterDecision.Allowed(Limit, Remaining, WaitTicks, ResetAfterTicks, Grant) with { NextPermitSeconds = NextPermitSeconds }
         : NeverFits ? LimiterDecision.TooLarge(Limit, Remaining, ResetAfterTicks)
         : LimiterDecision.Refused(Limit, Remaining, WaitTicks, ResetAfterTicks);
 }

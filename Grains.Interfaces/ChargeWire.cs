@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The permits that another region has granted from a bucket, sent to the bucket's owner.</summary>
@@ -12,6 +14,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.ChargeWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChargeWire(
     [property: Id(0)] string Region,
     [property: Id(1)] long Count,

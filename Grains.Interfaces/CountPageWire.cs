@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Regions;
 
 namespace Throttle.Grains.Interfaces;
@@ -12,6 +13,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.CountPageWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CountPageWire(
     [property: Id(0)] string Sender,
     [property: Id(1)] long Incarnation,

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Regions;
 
 namespace Throttle.Grains.Interfaces;
@@ -6,6 +7,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.CountWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CountWire
 {
     /// <summary>The id of the rule.</summary>

@@ -14,13 +14,30 @@ public static class GrainFactoryExtensions
     {
         ArgumentNullException.ThrowIfNull(factory);
         var grainKey = BucketGrainKey.Of(ruleId, key);
-        return limit is QueueSpec ? factory.GetGrain<ILeakyBucketGrain>(grainKey) : factory.GetGrain<ITokenBucketGrain>(grainKey);
+        return limit is QueueSpec ? Get<ILeakyBucketGrain>(factory, "throttle-leaky-bucket", grainKey) : factory.GetTokenBucketGrain(grainKey);
     }
 
     /// <summary>Returns the grain that stores the rules.</summary>
     public static IRuleGrain GetRuleGrain(this IGrainFactory factory)
     {
         ArgumentNullException.ThrowIfNull(factory);
-        return factory.GetGrain<IRuleGrain>(IRuleGrain.Key);
+        return Get<IRuleGrain>(factory, "throttle-rules", IRuleGrain.Key);
+    }
+
+    /// <summary>Returns the grain of a <see cref="BucketGrainKey"/> that is not a queue.</summary>
+    internal static ITokenBucketGrain GetTokenBucketGrain(this IGrainFactory factory, string grainKey) => Get<ITokenBucketGrain>(factory, "throttle-token-bucket", grainKey);
+
+    private static TGrain Get<TGrain>(IGrainFactory factory, string type, string key)
+        where TGrain : IGrainWithStringKey
+    {
+        try
+        {
+            return factory.GetGrain<TGrain>(key);
+        }
+        catch (ArgumentException)
+        {
+            // No known silo hosts Throttle at the moment. That is an outage, which the call reports, and not the caller's mistake.
+            return factory.GetGrain<TGrain>(GrainId.Create(type, key));
+        }
     }
 }

@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The cluster's audit log, in the configured storage. There is one such grain, with the key <see cref="Key"/>.</summary>
 [Alias("throttle.IAuditGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IAuditGrain : IGrainWithStringKey
 {
     /// <summary>The key of the only grain.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Throttle.Grains.Interfaces;
 /// silo, and asks each other silo once for all of its buckets.
 /// </summary>
 [Alias("throttle.IBatchGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBatchGrain : IGrainWithIntegerKey
 {
     /// <summary>Asks every bucket; the calls to one bucket in their order, each on its own.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Grains.Interfaces.Operations;
 
 namespace Throttle.Grains.Interfaces;
@@ -44,6 +45,7 @@ public interface IBucketGrain : IGrainWithStringKey
     /// <param name="caller">The value that chooses the caller's limit; null if the caller does not know it.</param>
     /// <param name="cancellationToken">Stops waiting for the answer. The operation may still run.</param>
     [Alias("Run")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<OpReply> RunAsync(OpWire op, long rulesVersion = 0, string? caller = null, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -60,15 +62,18 @@ public interface IBucketGrain : IGrainWithStringKey
     /// <param name="caller">The value that chooses the caller's limit; null if the caller does not know it.</param>
     /// <param name="cancellationToken">Ends the wait. Permits are returned, and the callers behind move up.</param>
     [Alias("Wait")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WaitReply> WaitAsync(
         Guid ticket, long permits, TimeSpan maxWait, long rulesVersion = 0, string? caller = null, CancellationToken cancellationToken = default);
 
     /// <summary>Continues a wait. If a caller has not asked for half a minute, it may lose its place.</summary>
     [Alias("Await")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WaitReply> AwaitAsync(Guid ticket, CancellationToken cancellationToken = default);
 
     /// <summary>Ends a wait. Reserved permits are returned, and the callers behind move up.</summary>
     /// <returns>Whether the wait was ended. It is not when the caller was already served, or the ticket is unknown.</returns>
     [Alias("Leave")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<bool> LeaveAsync(Guid ticket, CancellationToken cancellationToken = default);
 }

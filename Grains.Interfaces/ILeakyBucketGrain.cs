@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>
@@ -42,5 +44,6 @@ public interface ILeakyBucketGrain : IBucketGrain
 
     /// <summary>Restarts a queue after its silo was lost. Only silos call this.</summary>
     [Alias("Wake")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WorkReply> WakeAsync(long rulesVersion = 0, CancellationToken cancellationToken = default);
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Engine;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
@@ -8,6 +9,7 @@ namespace Throttle.Grains.Interfaces;
 /// The buckets whose grains live in this silo, for callers in the same process: they ask a bucket directly, without a message. A
 /// process that is no silo has none.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IOwnedBuckets
 {
     /// <summary>Takes permits, all or none, where the bucket is here and can answer by itself. Safe from any number of threads.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Throttle.Grains.Interfaces;
 /// all silos, sends them to the peers, and charges the owners of buckets for the grants of the peers. Decisions never wait for it.
 /// </summary>
 [Alias("throttle.IRegionGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRegionGrain : IGrainWithStringKey
 {
     /// <summary>The key of the only grain.</summary>

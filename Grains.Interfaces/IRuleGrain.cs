@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The cluster's rules, in the configured storage. There is one such grain, with the key <see cref="Key"/>.</summary>
@@ -16,9 +18,10 @@ public interface IRuleGrain : IGrainWithStringKey
     /// cluster. Later, silos offer the rules that they know if storage has lost them.
     /// </summary>
     [Alias("Offer")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<RuleSetWire> OfferAsync(RuleSetWire offered, CancellationToken cancellationToken = default);
 
-    /// <summary>Replaces all rules at once under the next version, or changes nothing.</summary>
+    /// <summary>Replaces all rules at once under the next version, or changes nothing. The answer waits up to 5 s until every silo has the rules.</summary>
     /// <param name="rules">The rules, in order.</param>
     /// <param name="expectedVersion">The version on which the change is based, or null to overwrite any version.</param>
     /// <param name="author">Who makes the edit.</param>
@@ -26,6 +29,7 @@ public interface IRuleGrain : IGrainWithStringKey
     /// <param name="cancellationToken">Cancels the call before anything has changed.</param>
     /// <exception cref="ArgumentException">The rules are invalid; the message lists every fault.</exception>
     [Alias("Replace")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<RuleEditReply> ReplaceAsync(
         RuleWire[] rules, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken = default);
 
@@ -34,16 +38,19 @@ public interface IRuleGrain : IGrainWithStringKey
     /// <param name="limit">The most versions to return.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     [Alias("ListVersions")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<RuleVersionWire[]> ListVersionsAsync(long? before, int limit, CancellationToken cancellationToken = default);
 
     /// <summary>Returns the rules of a version; null if it is not kept.</summary>
     [Alias("FindVersion")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<PastRulesWire?> FindVersionAsync(long version, CancellationToken cancellationToken = default);
 
     /// <summary>Returns the overrides that changed after a version.</summary>
     /// <param name="after">The latest version that the caller knows; 0 for none.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     [Alias("GetOverrides")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<OverridePagesWire> GetOverridesAsync(long after, CancellationToken cancellationToken = default);
 
     /// <summary>Stores an override, or removes it.</summary>
@@ -53,10 +60,12 @@ public interface IRuleGrain : IGrainWithStringKey
     /// <param name="cancellationToken">Cancels the call before anything has changed.</param>
     /// <returns>The override before, or null.</returns>
     [Alias("SetOverride")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<OverrideWire?> SetOverrideAsync(string rule, string key, OverrideWire? value, CancellationToken cancellationToken = default);
 
     /// <summary>Offers pages of overrides, in case the storage has lost them. Each page is only used if it is newer.</summary>
     [Alias("OfferOverrides")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask OfferOverridesAsync(OverridePageWire[] pages, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -67,5 +76,7 @@ public interface IRuleGrain : IGrainWithStringKey
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The rules, or null if they have not changed. Call again in that case.</returns>
     [Alias("Watch")]
+    [ResponseTimeout("00:00:30")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<RuleSetWire?> WatchAsync(long version, long overridesVersion, CancellationToken cancellationToken = default);
 }

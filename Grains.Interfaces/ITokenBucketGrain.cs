@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>
@@ -16,6 +18,7 @@ public interface ITokenBucketGrain : IBucketGrain
     /// <param name="cancellationToken">Stops waiting for the answer. The bucket may still be charged.</param>
     /// <returns>The permits that the bucket is now missing, or null when its rule does not have <c>across-regions</c>.</returns>
     [Alias("Charge")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<long?> ChargeAsync(ChargeWire[] charges, long rulesVersion = 0, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -29,6 +32,7 @@ public interface ITokenBucketGrain : IBucketGrain
     /// A part of the call is out of range, or the bucket belongs to a rule; nothing was done.
     /// </exception>
     [Alias("Ask")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<BucketReply> AskAsync(InlineCallWire call, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -36,5 +40,6 @@ public interface ITokenBucketGrain : IBucketGrain
     /// other.
     /// </summary>
     [Alias("AskEach")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<BucketReply[]> AskEachAsync(InlineCallWire[] calls, CancellationToken cancellationToken = default);
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Throttle.Grains.Interfaces;
 /// seconds; single decisions do not involve it.
 /// </summary>
 [Alias("throttle.IUsageGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IUsageGrain : IGrainWithStringKey
 {
     /// <summary>The key of the only grain.</summary>

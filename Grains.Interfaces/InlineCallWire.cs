@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Inline;
 
 namespace Throttle.Grains.Interfaces;
@@ -6,6 +7,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.InlineCallWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InlineCallWire
 {
     /// <summary>The algorithm and its numbers; null to use the bucket's current limit.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
@@ -10,6 +11,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.LimitWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LimitWire(
     [property: Id(0)] string Algorithm,
     [property: Id(1)] long[] Numbers,

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>A part of the cluster's overrides. An override is always in the same page, so a change concerns only one.</summary>
@@ -7,4 +9,5 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.OverridePageWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OverridePageWire([property: Id(0)] int Number, [property: Id(1)] long Version, [property: Id(2)] OverrideWire[] Overrides);

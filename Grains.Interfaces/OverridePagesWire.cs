@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>Pages of the overrides that have changed. If there are many, further ones follow when the caller asks again.</summary>
@@ -6,4 +8,5 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.OverridePagesWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OverridePagesWire([property: Id(0)] long Version, [property: Id(1)] OverridePageWire[] Pages);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Rules;
 
 namespace Throttle.Grains.Interfaces;
@@ -11,6 +12,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.OverrideWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OverrideWire(
     [property: Id(0)] string Rule,
     [property: Id(1)] string Key,

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The rules of one version.</summary>
@@ -6,4 +8,5 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.PastRulesWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PastRulesWire([property: Id(0)] RuleVersionWire Version, [property: Id(1)] RuleWire[] Rules);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Regions;
 
 namespace Throttle.Grains.Interfaces;
@@ -11,6 +12,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.PeerReply")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerReply(
     [property: Id(0)] long Through,
     [property: Id(1)] int New,

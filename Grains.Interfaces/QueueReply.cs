@@ -1,4 +1,6 @@
+using System.ComponentModel;
 using Throttle.Core.Queues;
+using Throttle.Core.Time;
 
 namespace Throttle.Grains.Interfaces;
 
@@ -22,6 +24,7 @@ public sealed record QueueReply
 
     /// <summary>How long the first item has been queued, in ticks.</summary>
     [Id(3)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public long HeadAgeTicks { get; init; }
 
     /// <summary>The id of the first item, or null.</summary>
@@ -42,6 +45,7 @@ public sealed record QueueReply
 
     /// <summary>The ticks until the next delivery, or null.</summary>
     [Id(8)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public long? NextDeliveryTicks { get; init; }
 
     /// <summary>The number of permanently failed items.</summary>
@@ -61,6 +65,7 @@ public sealed record QueueReply
     public long RulesVersion { get; init; }
 
     /// <summary>Creates the reply from the state of a queue.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static QueueReply From(in WorkStatus status, long rulesVersion) => new()
     {
         Outcome = WorkOutcome.Done,
@@ -76,7 +81,14 @@ public sealed record QueueReply
         RulesVersion = rulesVersion,
     };
 
+    /// <summary>How long the first item has been in the queue.</summary>
+    public TimeSpan HeadAge => Ticks.ToTimeSpan(HeadAgeTicks);
+
+    /// <summary>The time until the next delivery; null if none is planned.</summary>
+    public TimeSpan? NextDelivery => NextDeliveryTicks is { } ticks ? Ticks.ToTimeSpan(ticks) : null;
+
     /// <summary>Converts the reply back to the state of a queue.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public WorkStatus ToStatus() => new()
     {
         Length = Length,

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The result of a change to the rules.</summary>
@@ -6,6 +8,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.RuleEditReply")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleEditReply(
     [property: Id(0)] bool IsConflict,
     [property: Id(1)] RuleSetWire Rules);

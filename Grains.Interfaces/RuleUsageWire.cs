@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The counts of one rule on one node.</summary>
@@ -7,6 +9,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.RuleUsageWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleUsageWire(
     [property: Id(0)] string Rule,
     [property: Id(1)] string Node,

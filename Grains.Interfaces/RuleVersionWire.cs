@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -14,6 +15,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.RuleVersionWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleVersionWire(
     [property: Id(0)] long Number,
     [property: Id(1)] long AtTicks,

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Rules;
 
 namespace Throttle.Grains.Interfaces;
@@ -7,17 +8,22 @@ namespace Throttle.Grains.Interfaces;
 /// <param name="Numbers">Its numbers, in the order of its fields.</param>
 /// <param name="Texts">Its texts, in the order of its fields.</param>
 /// <param name="BucketsSince">
-/// The version that introduced its current buckets. A bucket that was last used under an older version is reset.
+/// The version that introduced its current buckets. A bucket that was last used under an older version is reset, unless it holds a balance or a quota.
 /// </param>
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.RuleWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleWire(
     [property: Id(0)] string Id,
     [property: Id(1)] long[] Numbers,
     [property: Id(2)] string?[] Texts,
     [property: Id(3)] long BucketsSince = 0)
 {
+    /// <summary>The last version that reset the rule's quotas by <c>on-change: reset</c>. Null if version 0.1.0 wrote the rule.</summary>
+    [Id(4)]
+    public long? QuotasSince { get; init; }
+
     /// <summary>Converts a rule to its wire form.</summary>
     public static RuleWire From(Rule rule)
     {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Usage;
 
 namespace Throttle.Grains.Interfaces;
@@ -11,6 +12,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.UsageCountsWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UsageCountsWire(
     [property: Id(0)] long Allowed,
     [property: Id(1)] long Refused,

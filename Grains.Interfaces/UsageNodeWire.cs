@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>A node that counts decisions.</summary>
@@ -6,6 +8,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.UsageNodeWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UsageNodeWire(
     [property: Id(0)] string Node,
     [property: Id(1)] bool HasEnded);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The answer to a usage report.</summary>
@@ -6,6 +8,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.UsageReply")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UsageReply(
     [property: Id(0)] Guid Epoch,
     [property: Id(1)] long? BeginAfter);

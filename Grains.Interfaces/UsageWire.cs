@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 
@@ -10,6 +11,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.UsageWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UsageWire(
     [property: Id(0)] long SinceTicks,
     [property: Id(1)] UsageNodeWire[] Nodes,

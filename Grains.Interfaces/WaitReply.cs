@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The answer to a waiting caller.</summary>
@@ -6,6 +8,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.WaitReply")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WaitReply(
     [property: Id(0)] WaitStatus Status,
     [property: Id(1)] BucketReply Reply);

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The state of a wait.</summary>
 [GenerateSerializer]
 [Alias("throttle.WaitStatus")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WaitStatus
 {
     /// <summary>The wait is over, and the reply has the answer.</summary>

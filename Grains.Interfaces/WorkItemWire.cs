@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Queues;
 
 namespace Throttle.Grains.Interfaces;
@@ -6,6 +7,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.WorkItemWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorkItemWire
 {
     /// <summary>The id that the caller chose.</summary>

@@ -1,5 +1,7 @@
+using System.ComponentModel;
 using Throttle.Core.Failures;
 using Throttle.Core.Queues;
+using Throttle.Core.Time;
 
 namespace Throttle.Grains.Interfaces;
 
@@ -15,14 +17,17 @@ public sealed record WorkReply
 
     /// <summary>When the work was accepted, in ticks of the owner's clock (UTC).</summary>
     [Id(1)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public long EnqueuedAtTicks { get; init; }
 
     /// <summary>The expected delivery time of accepted work, in ticks of the owner's clock (UTC).</summary>
     [Id(2)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public long DueAtTicks { get; init; }
 
     /// <summary>When the queue is full, the ticks until it makes sense to try again.</summary>
     [Id(3)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public long RetryAfterTicks { get; init; }
 
     /// <summary>The reason why the call failed, or null.</summary>
@@ -33,10 +38,20 @@ public sealed record WorkReply
     [Id(5)]
     public long RulesVersion { get; init; }
 
+    /// <summary>Whether the queue has the new work, from this call or from an earlier one with the same id.</summary>
+    public bool IsAccepted => Outcome is WorkOutcome.Queued or WorkOutcome.Duplicate;
+
+    /// <summary>When the work was accepted; null if it was not.</summary>
+    public DateTimeOffset? EnqueuedAt => IsAccepted ? Ticks.ToInstant(EnqueuedAtTicks) : null;
+
+    /// <summary>The expected delivery time; null if the work was not accepted.</summary>
+    public DateTimeOffset? DueAt => IsAccepted ? Ticks.ToInstant(DueAtTicks) : null;
+
     /// <summary>How long to wait before trying again.</summary>
     public TimeSpan RetryAfter => new(RetryAfterTicks);
 
     /// <summary>Creates the reply to new work.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static WorkReply From(in WorkAnswer answer, long rulesVersion) => new()
     {
         Outcome = (WorkOutcome)answer.Status,
@@ -48,6 +63,7 @@ public sealed record WorkReply
     };
 
     /// <summary>Creates the reply to a change of an item.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static WorkReply From(WorkEdit edit, long rulesVersion) => new()
     {
         Outcome = edit switch
@@ -61,6 +77,7 @@ public sealed record WorkReply
     };
 
     /// <summary>Converts the reply to an answer to new work.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public WorkAnswer ToAnswer(string id) => Outcome switch
     {
         WorkOutcome.Queued => WorkAnswer.Queued(new(id, EnqueuedAtTicks, DueAtTicks)),
@@ -70,6 +87,7 @@ public sealed record WorkReply
     };
 
     /// <summary>Converts the reply to the outcome of a change.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public WorkEdit ToEdit() => Outcome switch
     {
         WorkOutcome.Done => WorkEdit.Done,

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Queues;
 
 namespace Throttle.Grains.Interfaces;
@@ -10,6 +11,7 @@ namespace Throttle.Grains.Interfaces;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.WorkWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorkWire(
     [property: Id(0)] string Id,
     [property: Id(1)] byte[] Payload,

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Fields;
@@ -8,6 +9,7 @@ namespace Throttle.Grains.Interfaces.Operations;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.OpReply")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OpReply
 {
     /// <summary>Creates the reply for an operation that has run.</summary>

@@ -4,6 +4,10 @@ using Throttle.Core.Fields;
 namespace Throttle.Grains.Interfaces.Operations;
 
 /// <summary>The wire format of one operation. Never reorder its numbers and texts; add new ones at the end.</summary>
+/// <remarks>
+/// A caller ignores further numbers of a result. An owner refuses an operation with further numbers, so these are sent only to a cluster that
+/// reads them; see <see cref="OpRows.InFirstFormat"/>.
+/// </remarks>
 internal abstract class OpRow(string name, Type type)
 {
     /// <summary>The name of the operation on the wire.</summary>
@@ -51,9 +55,11 @@ internal sealed class OpRow<TOp, TResult>(
     {
         public override object Op => op;
 
-        public override (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result)
+        public override (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result) => Run(bucket, now, result, out _);
+
+        internal override (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result, out IBucketOp<bool>? undo)
         {
-            var answer = bucket.Run(op, now);
+            var answer = bucket.Run(op, now, out undo);
             writeResult(answer, result);
             return (op.EffectOf(answer), op.ReturnedBy(answer));
         }

@@ -18,8 +18,8 @@ internal static class OpRows
             static pack => pack.Decision()),
         new OpRow<ReturnOp, ReturnResult>(
             "return",
-            static (op, pack) => pack.Add(op.Grant),
-            static pack => new(pack.Grant()),
+            static (op, pack) => pack.Add(op.Grant).AddMore(op),
+            static pack => pack.More(new ReturnOp(pack.Grant())),
             static (returned, pack) => pack.Add(returned.IsReturned).Add(returned.Present),
             static pack => new(pack.Flag(), pack.Decision())),
         new OpRow<RenewOp, long?>(
@@ -70,15 +70,11 @@ internal static class OpRows
             static (op, pack) =>
             {
                 pack.Add(op.Permits);
-                pack.Add(op.Id);
+                pack.AddId(op.Id, op.Call);
             },
-            static pack => new(pack.Permits(), pack.Text()),
-            static (credited, pack) =>
-            {
-                pack.Add((long)credited.Outcome);
-                pack.Add(credited.Present);
-            },
-            static pack => new((CreditOutcome)pack.Number(), pack.Decision())),
+            static pack => new(pack.Permits(), pack.Text()) { Call = pack.Call() },
+            static (credited, pack) => pack.Add(credited),
+            static pack => pack.Credited()),
         new OpRow<PrefetchOp, PrefetchResult>(
             "prefetch",
             static (op, pack) => pack.Add(op.Client, op.Held).Add(op.Returned, op.Wanted),
@@ -100,18 +96,21 @@ internal static class OpRows
                 {
                     pack.Add(given);
                 }
+
+                pack.AddMore(op);
             },
-            static pack => new(
+            static pack => pack.More(new AcquireOnceOp(
                 pack.Request(),
                 pack.Permits(),
                 pack.Length("maxWait"),
-                pack.Flag() ? pack.Grant() : null),
+                pack.Flag() ? pack.Grant() : null)),
             static (answer, pack) =>
             {
                 pack.Add((long)answer.Outcome);
                 pack.Add(answer.Decision);
+                pack.AddMore(answer);
             },
-            static pack => new((OnceOutcome)pack.Number(), pack.Decision())),
+            static pack => pack.More(new OnceAnswer((OnceOutcome)pack.Number(), pack.Decision()))),
         new OpRow<SettleOp, SettleAnswer>(
             "settle",
             static (op, pack) =>
@@ -120,8 +119,9 @@ internal static class OpRows
                 pack.Add(op.LastCall);
                 pack.AddOptional(op.Units);
                 pack.AddOptional(op.Price);
+                pack.AddMore(op);
             },
-            static pack => new(pack.Guid()) { LastCall = pack.Number(), Units = pack.Optional(), Price = pack.Optional() },
+            static pack => pack.More(new SettleOp(pack.Guid()) { LastCall = pack.Number(), Units = pack.Optional(), Price = pack.Optional() }),
             static (answer, pack) =>
             {
                 pack.Add(answer.Settlement is not null);
@@ -132,8 +132,56 @@ internal static class OpRows
 
                 pack.Add(answer.Returned);
                 pack.Add(answer.Present);
+                pack.AddMore(answer);
             },
-            static pack => new(pack.Flag() ? new(pack.Number(), pack.Number(), pack.Flag()) : null, pack.Number(), pack.Decision())),
+            static pack => pack.More(new SettleAnswer(pack.Flag() ? new(pack.Number(), pack.Number(), pack.Flag()) : null, pack.Number(), pack.Decision()))),
+        new OpRow<DebitOp, CreditResult>(
+            "debit",
+            static (op, pack) =>
+            {
+                pack.Add(op.Permits);
+                pack.AddId(op.Id, op.Call);
+            },
+            static pack => new(pack.Permits(), pack.Text()) { Call = pack.Call() },
+            static (debited, pack) => pack.Add(debited),
+            static pack => pack.Credited()),
+        new OpRow<FindReceiptOp, Receipt?>(
+            "receipt",
+            static (op, pack) =>
+            {
+                pack.Add(op.Id);
+                pack.Add(op.IsOfRefund);
+            },
+            static pack => new(pack.Text(), pack.Flag()),
+            static (receipt, pack) => pack.Add(receipt),
+            static pack => pack.Receipt()),
+        new OpRow<RefundOp, (OnceOutcome Outcome, bool IsReturned)>(
+            "refund",
+            static (op, pack) =>
+            {
+                pack.Add(op.Grant).Add(op.Id);
+                pack.Add(op.Call);
+            },
+            static pack => new(pack.Grant(), pack.Guid(), pack.Number()),
+            static (refund, pack) => pack.Add((long)refund.Outcome, refund.IsReturned ? 1 : 0),
+            static pack => ((OnceOutcome)pack.Number(), pack.Flag())),
+        new OpRow<ResetOnceOp, (bool WasUsed, bool IsRepeated)>(
+            "reset-once",
+            static (op, pack) => pack.AddId(op.Id, op.Call),
+            static pack => new(pack.Text()) { Call = pack.Call() },
+            static (reset, pack) => pack.Add(reset.WasUsed).Add(reset.IsRepeated),
+            static pack => (pack.Flag(), pack.Flag())),
+        new OpRow<WithdrawOp, long>(
+            "withdraw",
+            static (op, pack) =>
+            {
+                pack.Add(op.Id);
+                pack.Add(op.Call);
+            },
+            static pack => new(pack.Guid(), pack.Number()),
+            static (returned, pack) => pack.Add(returned),
+            static pack => pack.Number()),
+        new OpRow<StandingOp, Standing>("standing", static (_, _) => { }, static _ => new(), PackedStanding.Write, PackedStanding.Read),
     ];
 
     private static readonly FrozenDictionary<string, OpRow> ByName = All.ToFrozenDictionary(row => row.Name, StringComparer.Ordinal);
@@ -149,6 +197,17 @@ internal static class OpRows
             ? (OpRow<TResult>)row
             : throw new ArgumentException($"{op.GetType().Name} does not go over the wire: {nameof(OpRows)} has no row for it.", nameof(op));
     }
+
+    /// <summary>Returns an operation without the parts that version 0.1.0 cannot read; null if that version does not have the operation.</summary>
+    public static IBucketOp<TResult>? InFirstFormat<TResult>(IBucketOp<TResult> op) => (IBucketOp<TResult>?)(op switch
+    {
+        ReturnOp back => back with { IsOfBalance = null },
+        CreditOp credit => credit with { Call = 0 },
+        AcquireOnceOp once => once with { Request = once.Request with { Secret = default, IsHold = false } },
+        SettleOp settle => settle with { NeedsSecret = false, HasUnusedAttributes = false, FixedPrice = null },
+        DebitOp or FindReceiptOp or RefundOp or ResetOnceOp or StandingOp or WithdrawOp => null,
+        _ => (object)op,
+    });
 
     /// <summary>Returns the row with this name.</summary>
     /// <exception cref="FormatException">There is none.</exception>

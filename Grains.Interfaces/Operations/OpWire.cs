@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Fields;
 
@@ -10,6 +11,7 @@ namespace Throttle.Grains.Interfaces.Operations;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.OpWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OpWire(
     [property: Id(0)] string Name,
     [property: Id(1)] long[] Numbers,

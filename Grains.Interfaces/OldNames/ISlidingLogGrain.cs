@@ -1,0 +1,7 @@
+using System.ComponentModel;
+
+namespace Throttle.Grains.Interfaces;
+
+/// <summary>The name for a bucket of a <c>sliding-log</c> rule before version 0.1.0. It reaches the same grain as <see cref="ITokenBucketGrain"/>.</summary>
+[Alias("throttle.ISlidingLogGrain"), EditorBrowsable(EditorBrowsableState.Never)]
+public interface ISlidingLogGrain : IBucketGrain;

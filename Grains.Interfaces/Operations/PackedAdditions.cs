@@ -1,0 +1,107 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Fields;
+using Throttle.Core.Limiters;
+
+namespace Throttle.Grains.Interfaces.Operations;
+
+/// <summary>
+/// Packs the parts of operations and results that format 2 added. They stand at the end, and are left out while they have their defaults. The rest
+/// is then exactly format 1.
+/// </summary>
+internal static class PackedAdditions
+{
+    public static void AddMore(this PackWriter pack, ReturnOp op)
+    {
+        if (op.IsOfBalance is { } isOfBalance)
+        {
+            pack.Add(isOfBalance);
+        }
+    }
+
+    public static ReturnOp More(this PackReader pack, ReturnOp op) => pack.TryNumber(out var flag) ? op with { IsOfBalance = flag != 0 } : op;
+
+    public static void AddMore(this PackWriter pack, AcquireOnceOp op)
+    {
+        if (op.Request.IsHold || op.Request.Secret != default)
+        {
+            pack.Add(op.Request.IsHold).Add(op.Request.Secret);
+        }
+    }
+
+    public static AcquireOnceOp More(this PackReader pack, AcquireOnceOp op) =>
+        pack.TryNumber(out var flag) ? op with { Request = op.Request with { IsHold = flag != 0, Secret = pack.Guid() } } : op;
+
+    public static void AddMore(this PackWriter pack, in OnceAnswer answer)
+    {
+        if (answer.Secret != default)
+        {
+            pack.Add(true).Add(answer.Secret);
+        }
+    }
+
+    public static OnceAnswer More(this PackReader pack, in OnceAnswer answer) => pack.TryNumber(out _) ? answer with { Secret = pack.Guid() } : answer;
+
+    public static void AddMore(this PackWriter pack, SettleOp op)
+    {
+        if (op.NeedsSecret || op.HasUnusedAttributes || op.FixedPrice is not null)
+        {
+            pack.Add(op.NeedsSecret).Add(op.HasUnusedAttributes).AddOptional(op.FixedPrice);
+        }
+    }
+
+    public static SettleOp More(this PackReader pack, SettleOp op) => pack.TryNumber(out var flag)
+        ? op with { NeedsSecret = flag != 0, HasUnusedAttributes = pack.Flag(), FixedPrice = pack.Flag() ? pack.Permits() : null }
+        : op;
+
+    public static void AddMore(this PackWriter pack, in SettleAnswer answer)
+    {
+        if (answer.IsRepeated || answer.IsInWrongTerms)
+        {
+            pack.Add(answer.IsRepeated).Add(answer.IsInWrongTerms);
+        }
+    }
+
+    public static SettleAnswer More(this PackReader pack, in SettleAnswer answer) =>
+        pack.TryNumber(out var flag) ? answer with { IsRepeated = flag != 0, IsInWrongTerms = pack.Flag() } : answer;
+
+    /// <summary>Adds the id of a change, and the number of its call if it has one.</summary>
+    public static void AddId(this PackWriter pack, string id, long call)
+    {
+        pack.Add(id);
+        if (call != 0)
+        {
+            pack.Add(call);
+        }
+    }
+
+    public static long Call(this PackReader pack) => pack.TryNumber(out var call) ? call : 0;
+
+    public static void Add(this PackWriter pack, in CreditResult result)
+    {
+        pack.Add((long)result.Outcome);
+        pack.Add(result.Present);
+        if (result.Balance < 0 || result.Receipt is not null)
+        {
+            pack.Add(result.Balance);
+            pack.Add(result.Receipt);
+        }
+    }
+
+    public static CreditResult Credited(this PackReader pack)
+    {
+        var result = new CreditResult((CreditOutcome)pack.Number(), pack.Decision());
+        return pack.TryNumber(out var balance) ? result with { Balance = balance, Receipt = pack.Receipt() } : result;
+    }
+
+    public static void Add(this PackWriter pack, Receipt? receipt)
+    {
+        pack.AddOptional(receipt?.At);
+        if (receipt is { } known)
+        {
+            pack.Add(known.Before, known.After);
+        }
+    }
+
+    public static Receipt? Receipt(this PackReader pack) => pack.Optional() is { } at ? new(at, pack.Number(), pack.Number()) : null;
+}
