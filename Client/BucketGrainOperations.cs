@@ -1,4 +1,8 @@
+using System.Text;
 using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Failures;
+using Throttle.Core.Queues;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 
@@ -18,6 +22,50 @@ public static class BucketGrainOperations
         this IBucketGrain grain, IBucketOp<TResult> op, long rulesVersion = 0, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(grain);
-        return (await grain.RunAsync(OpWire.From(op), rulesVersion, caller: null, cancellationToken).ConfigureAwait(false)).ToAnswer(op);
+        var plan = (op as CreditOp)?.Plan ?? (op as DebitOp)?.Plan;
+        return (await grain.RunAsync(OpWire.From(op), rulesVersion, plan, cancellationToken).ConfigureAwait(false)).ToAnswer(op);
     }
+
+    /// <summary>Returns the bucket's <see cref="BucketReply.Limit"/>, <see cref="BucketReply.Remaining"/> and <see cref="BucketReply.ResetAfter"/>, and takes nothing.</summary>
+    /// <exception cref="FailureException">The bucket could not be read.</exception>
+    public static async ValueTask<BucketReply> GetStateAsync(this IBucketGrain grain, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(grain);
+        var peek = new PeekOp(0);
+        var reply = await grain.RunAsync(OpWire.From(peek), cancellationToken: cancellationToken).ConfigureAwait(false);
+        return new(ValueOf(reply.ToAnswer(peek)), reply.RulesVersion);
+    }
+
+    /// <summary>Makes the bucket as it was before its first call.</summary>
+    /// <exception cref="FailureException">The reset could not be stored.</exception>
+    public static async ValueTask ResetAsync(this IBucketGrain grain, CancellationToken cancellationToken = default) =>
+        ValueOf(await grain.RunAsync(new ResetOp(), cancellationToken: cancellationToken).ConfigureAwait(false));
+
+    /// <summary>Adds work to the queue. Check <see cref="WorkReply.IsAccepted"/>: the queue may be full, or its storage may fail.</summary>
+    /// <param name="grain">The queue's grain.</param>
+    /// <param name="id">1 to 200 visible ASCII characters. Work with a known id is not added again, so the call can be repeated.</param>
+    /// <param name="payload">The data for the <see cref="IWorkProcessor"/>, at most 64 KiB. A text is sent as UTF-8.</param>
+    /// <param name="cancellationToken">Stops waiting for the answer. The work may still be added.</param>
+    /// <exception cref="ArgumentException">The work is out of range, or there is no such rule of the algorithm <c>queue</c>.</exception>
+    /// <exception cref="WorkQueueException">The silo has no processor for the rule.</exception>
+    public static ValueTask<WorkReply> EnqueueAsync(this ILeakyBucketGrain grain, string id, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken = default) =>
+        EnqueueWorkAsync(grain, new(id, payload), cancellationToken);
+
+    /// <inheritdoc cref="EnqueueAsync(ILeakyBucketGrain, string, ReadOnlyMemory{byte}, CancellationToken)"/>
+    public static ValueTask<WorkReply> EnqueueAsync(this ILeakyBucketGrain grain, string id, string payload, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(payload);
+        return EnqueueWorkAsync(grain, new(id, Encoding.UTF8.GetBytes(payload), "text/plain; charset=utf-8"), cancellationToken);
+    }
+
+    private static async ValueTask<WorkReply> EnqueueWorkAsync(ILeakyBucketGrain grain, Work work, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(grain);
+        work.Check();
+        var reply = await grain.EnqueueAsync(WorkWire.From(work), cancellationToken: cancellationToken).ConfigureAwait(false);
+        return reply.Outcome == WorkOutcome.NoProcessor ? throw WorkQueueException.NoProcessor(BucketGrainKey.Parse(grain.GetPrimaryKeyString()).RuleId) : reply;
+    }
+
+    private static TResult ValueOf<TResult>(Answer<TResult> answer) =>
+        answer.IsAnswered ? answer.Value! : throw new FailureException(answer.Error ?? Failure.Of(FailureReason.RulesDiffer));
 }

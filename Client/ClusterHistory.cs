@@ -8,9 +8,11 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>The history of the cluster's rules, and its audit log.</summary>
-internal sealed partial class ClusterHistory(IGrainFactory grains, ILogger<ClusterHistory> log) : IRuleHistory, IAuditLog
+internal sealed partial class ClusterHistory(IGrainFactory grains, ClusterFormat format, ILogger<ClusterHistory> log) : IRuleHistory, IAuditLog, IIdempotentAuditLog
 {
     private readonly FailureLog _failures = new((failure, whose, thrown) => LogFailed(log, thrown, whose, failure.Id), TimeProvider.System);
+
+    public bool IsAvailable => format.Has(ClusterFormat.Ledger);
 
     private IAuditGrain Audit => grains.GetGrain<IAuditGrain>(IAuditGrain.Key);
 
@@ -28,6 +30,9 @@ internal sealed partial class ClusterHistory(IGrainFactory grains, ILogger<Clust
 
     public ValueTask AddAsync(AuditEntry entry, CancellationToken cancellationToken = default) =>
         Audit.AddAsync(AuditEntryWire.From(entry), cancellationToken);
+
+    public ValueTask<bool> AddOnceAsync(AuditEntry entry, bool isRepeat) =>
+        grains.GetGrain<IIdempotentAuditGrain>(IAuditGrain.Key).AddOnceAsync(AuditEntryWire.From(entry), isRepeat);
 
     async ValueTask<AuditPage> IAuditLog.ListAsync(long? before, int limit, CancellationToken cancellationToken)
     {

@@ -7,9 +7,9 @@ using Throttle.Client.Rules;
 using Throttle.Client.Usage;
 using Throttle.Core;
 using Throttle.Core.Engine;
+using Throttle.Core.Failures;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
-using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client;
 
@@ -18,28 +18,31 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IDisposable
 {
     private readonly ThrottleInstruments _instruments;
     private readonly ThrottleEngine _engine;
+    private readonly ClusterCircuit _circuit;
+    private readonly Task _ready;
 
     public ClusterThrottle(
-        IGrainFactory grains,
         ClusterRules rules,
         IOptions<ThrottleClientOptions> options,
         [FromKeyedServices(TimeProviderNames.Grains)] TimeProvider time,
         GrainCalls calls,
         OwnerCircuits circuits,
-        BatchCalls batches,
+        Dispatcher dispatcher,
         Prefetcher prefetcher,
         UsageReporter usage,
         IServiceProvider services,
         ILogger<ClusterThrottle> log)
     {
         var clock = new MonotonicClock(time);
-        var buckets = Buckets = new ClusterBuckets(
-            grains, rules, options.Value, time, clock, calls, batches, prefetcher, services.GetService<IOwnedBuckets>());
+        var buckets = Buckets = new ClusterBuckets(dispatcher, calls, options.Value.Timeout, time, clock);
+        prefetcher.Use(buckets);
 
         // A silo counts queued work in the same object, so that it is reported, too.
         _instruments = services.GetService<ThrottleInstruments>() ?? new(scope: this);
         usage.Report(_instruments.Usage);
         _engine = new(rules, buckets, clock, _instruments, options.Value.Unmatched, sentence => LogUnmatched(log, sentence));
+        (_circuit, _ready) = (services.GetRequiredService<ClusterCircuit>(), rules.Ready);
+        Starting = new(_engine, _ready, options.Value, calls.Time);
         _instruments.Meter.CreateObservableGauge(
             "throttle.waiters", () => buckets.WaiterCount, "{caller}", "Callers that wait for their turn.");
         _instruments.Meter.CreateObservableGauge(
@@ -51,15 +54,25 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IDisposable
     /// <summary>The counts of this process.</summary>
     public UsageMeter Usage => _instruments.Usage;
 
-    protected override IThrottle Inner => _engine;
+    /// <summary>Answers until the rules are known.</summary>
+    public StartingThrottle Starting { get; }
+
+    protected override IThrottle Inner => _ready.IsCompleted ? _engine : Starting;
 
     public override ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default) =>
-        _engine.AskAsync(request, waitUntilDue: true, cancellationToken);
+        _ready.IsCompleted ? _engine.AskAsync(request, waitUntilDue: true, cancellationToken) : Starting.AcquireAsync(request, cancellationToken);
 
     public override ValueTask<Decision> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken = default) =>
-        _engine.AskAsync(request, waitUntilDue: false, cancellationToken);
+        _ready.IsCompleted ? _engine.AskAsync(request, waitUntilDue: false, cancellationToken) : Starting.ReserveAsync(request, cancellationToken);
 
-    public override bool TryReserve(in ThrottleRequest request, [NotNullWhen(true)] out Decision? decision) => _engine.TryReserve(request, out decision);
+    public override bool TryReserve(in ThrottleRequest request, [NotNullWhen(true)] out Decision? decision)
+    {
+        decision = null;
+        return _ready.IsCompleted && _engine.TryReserve(request, out decision);
+    }
+
+    public override async ValueTask<Failure?> CheckHealthAsync(CancellationToken cancellationToken = default) =>
+        _ready.IsCompleted && await _circuit.IsAnsweringAsync(cancellationToken).ConfigureAwait(false) ? null : StartingThrottle.NotConnected;
 
     public void Dispose() => _instruments.Dispose();
 

@@ -12,6 +12,7 @@ namespace Throttle.Client;
 internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules rules) : IWorkQueues
 {
     private readonly ClusterBuckets _buckets = throttle.Buckets;
+    private readonly StartingThrottle _starting = throttle.Starting;
 
     public async ValueTask<WorkAnswer> EnqueueAsync(string ruleId, string key, Work work, CancellationToken cancellationToken = default)
     {
@@ -82,6 +83,11 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
+        if (!await _starting.IsReadyAsync(cancellationToken).ConfigureAwait(false))
+        {
+            throw WorkQueueException.Unavailable(StartingThrottle.NotConnected);
+        }
+
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();

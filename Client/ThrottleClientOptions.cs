@@ -43,6 +43,22 @@ public sealed class ThrottleClientOptions
     /// </summary>
     public TimeSpan RulesPollInterval { get; set; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// Whether a client host starts while the cluster is down; false by default. The start then waits for <see cref="Timeout"/> at most, and the
+    /// Orleans client goes on connecting in the background, without your retry filter. Your own grain calls fail until it has connected. Call
+    /// <c>UseOrleansClient</c> before <c>AddThrottleClient</c>.
+    /// </summary>
+    public bool StartsWithoutCluster { get; set; }
+
+    /// <summary>
+    /// Decides requests until the cluster's rules are known, after a wait of <see cref="Timeout"/>. They are allowed by default. Afterwards each rule's
+    /// own <c>on-error</c> decides.
+    /// </summary>
+    public OnError OnError { get; set; } = OnError.Allow;
+
     /// <summary>The seed of the random pauses between attempts. By default (null) each process has its own.</summary>
     internal int? JitterSeed { get; set; }
+
+    /// <summary>Whether answers continue on the thread that delivers them, as a deterministic simulation needs.</summary>
+    internal bool IsSingleThreaded { get; set; }
 }

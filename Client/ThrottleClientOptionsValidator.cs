@@ -2,6 +2,7 @@ using Microsoft.Extensions.Options;
 using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 
 namespace Throttle.Client;
 
@@ -26,6 +27,11 @@ internal sealed class ThrottleClientOptionsValidator : IValidateOptions<Throttle
         if (!Enum.IsDefined(options.Unmatched))
         {
             faults.Add($"{nameof(options.Unmatched)} is {options.Unmatched}; use one of {string.Join(", ", Enum.GetNames<UnmatchedRequests>())}.");
+        }
+
+        if (!Enum.IsDefined(options.OnError))
+        {
+            faults.Add($"{nameof(options.OnError)} is {options.OnError}; use one of {string.Join(", ", Enum.GetNames<OnError>())}.");
         }
 
         return faults.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(faults);

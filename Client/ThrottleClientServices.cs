@@ -10,10 +10,12 @@ using Throttle.Client.Usage;
 using Throttle.Core;
 using Throttle.Core.Audit;
 using Throttle.Core.Certificates;
+using Throttle.Core.Idempotency;
 using Throttle.Core.Inline;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
+using Throttle.Remote.Hosting;
 
 namespace Throttle.Client;
 
@@ -26,6 +28,7 @@ public static class ThrottleClientServices
     /// Registers <see cref="IThrottle"/>, <see cref="IInlineLimits"/>, <see cref="IWorkQueues"/>, and the cluster's <see cref="IRules"/>,
     /// <see cref="IRuleHistory"/>, <see cref="IAuditLog"/> and <see cref="IUsage"/>. The host is a client of the cluster (<c>UseOrleansClient</c>) or a silo. A client host waits for the rules
     /// when it starts; in a silo, the silo fetches them. Calling this method again only adds settings.
+    /// The throttle replaces that of <c>AddThrottle</c>. Any other <see cref="IThrottle"/> that was registered before stays.
     /// </summary>
     /// <remarks>
     /// <see cref="CallFailures"/> describes what happens when a call fails. The time of the buckets comes from the
@@ -41,6 +44,7 @@ public static class ThrottleClientServices
         this IServiceCollection services, Action<ThrottleClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
+        EngineChoice.RemoveLocal<IRules>(services);
         services.AddClusterRules();
         services.AddOptions<ThrottleClientOptions>();
         if (configure is not null)
@@ -57,11 +61,11 @@ public static class ThrottleClientServices
         services.AddOptions<ClusterRulesOptions>()
             .Configure<IOptions<ThrottleClientOptions>>((rules, client) => rules.PollInterval = client.Value.RulesPollInterval);
         services.TryAddSingleton(TimeProvider.System);
-        services.AddOptions<GatewayOptions>().Configure(FollowGateways);
-        EndRefusedStarts(services);
+        AddConnection(services);
         services.AddSingleton<OwnerCircuits>();
         services.AddSingleton<GrainCalls>();
         services.AddSingleton<BatchCalls>();
+        services.AddSingleton<Dispatcher>();
         services.AddSingleton<Prefetcher>();
         services.AddHostedService(provider => provider.GetRequiredService<Prefetcher>());
         services.AddSingleton<ClusterThrottle>();
@@ -71,11 +75,23 @@ public static class ThrottleClientServices
         services.AddSingleton<ClusterHistory>();
         services.TryAddSingleton<IRuleHistory>(provider => provider.GetRequiredService<ClusterHistory>());
         services.TryAddSingleton<IAuditLog>(provider => provider.GetRequiredService<ClusterHistory>());
-        services.TryAddSingleton<IThrottle>(provider => provider.GetRequiredService<ClusterThrottle>());
-        services.TryAddSingleton<IInlineLimits, ClusterInlineLimits>();
+        EngineChoice.TryAdd(services, nameof(AddThrottleClient), provider => provider.GetRequiredService<ClusterThrottle>());
+        services.AddSingleton<ClusterInlineLimits>();
+        services.TryAddSingleton<IInlineLimits, StartingInlineLimits>();
+        services.TryAddSingleton<IAnswerStore, ClusterAnswers>();
         services.TryAddSingleton<IWorkQueues, ClusterWorkQueues>();
-        services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>, RulesLifetime>();
         return services;
+    }
+
+    private static void AddConnection(IServiceCollection services)
+    {
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(_ => new ConfigureOptions<GatewayOptions>(gateways => FollowGateways(gateways, services))));
+        EndRefusedStarts(services);
+        BackgroundStart.AddTo(services);
+        services.AddSingleton<ClusterCircuit>();
+        services.AddSingleton<IClusterConnectionStatusObserver>(provider => provider.GetRequiredService<ClusterCircuit>());
+        services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>, RulesLifetime>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, RulesLifetime>();
     }
 
     /// <summary>Lets the start of a client fail at once if the cluster refuses its connections. A silo has no such filter.</summary>
@@ -83,21 +99,22 @@ public static class ThrottleClientServices
     {
         if (services.LastOrDefault(service => service.ServiceType == typeof(IClientConnectionRetryFilter)) is { } filter)
         {
-            services.AddSingleton<IClientConnectionRetryFilter>(provider => new RefusedStart(
+            services.AddSingleton<IClientConnectionRetryFilter>(provider => BackgroundStart.FilterOf(provider, new RefusedStart(
                 (IClientConnectionRetryFilter)(filter.ImplementationInstance
                     ?? filter.ImplementationFactory?.Invoke(provider)
                     ?? ActivatorUtilities.CreateInstance(provider, filter.ImplementationType!)),
                 provider.GetRequiredService<IGatewayListProvider>(),
-                provider.GetService<CertificateFiles>()));
+                provider.GetService<CertificateFiles>())));
         }
     }
 
     /// <summary>
-    /// Lets a client notice soon that the cluster has replaced a silo whose connection stays open. Orleans looks once a minute. Any other setting is kept.
+    /// Lets a client notice soon that the cluster has replaced a silo whose connection stays open. Orleans looks once a minute. This runs first, so
+    /// the application's setting wins. A silo uses no gateways.
     /// </summary>
-    private static void FollowGateways(GatewayOptions gateways)
+    private static void FollowGateways(GatewayOptions gateways, IServiceCollection services)
     {
-        if (gateways.GatewayListRefreshPeriod == new GatewayOptions().GatewayListRefreshPeriod)
+        if (!services.Any(service => service.ServiceType == typeof(ILocalSiloDetails)))
         {
             gateways.GatewayListRefreshPeriod = GatewayInterval;
         }

@@ -27,7 +27,8 @@ namespace Throttle.Client.Buckets;
 /// </item>
 /// <item>
 /// <term><see cref="SiloUnavailableException"/>, <see cref="ObjectDisposedException"/></term>
-/// <description>As above. Permits that the lost silo granted are lost with it, so the call may be retried, unless it gives permits back. A
+/// <description>As above. Permits that the lost silo granted are lost with it, so the call may be retried, unless it gives permits back
+/// or spends a balance without an id. A
 /// silo that ends before its grains answers with the second exception. A disposed client throws the second one, too, and does not
 /// retry.</description>
 /// </item>
@@ -52,10 +53,14 @@ namespace Throttle.Client.Buckets;
 /// </remarks>
 public static class CallFailures
 {
+    /// <summary>The message with which a bucket refuses a call before it does anything. Released silos send it, so it must not change.</summary>
+    internal const string NotTheOwner = "The silo has lost its place in the cluster, so other silos may own its buckets.";
+
     /// <summary>Returns the meaning of an exception that is not the caller's own cancellation.</summary>
     public static CallFailure Of(Exception thrown) => thrown switch
     {
         OperationCanceledException or TimeoutException => CallFailure.NoAnswer,
+        SiloUnavailableException { Message: NotTheOwner } => CallFailure.NotDelivered,
         SiloUnavailableException or ObjectDisposedException => CallFailure.OwnerLost,
         OrleansMessageRejectionException or GatewayTooBusyException or ConnectionFailedException => CallFailure.NotDelivered,
         LimitExceededException => CallFailure.Overloaded,

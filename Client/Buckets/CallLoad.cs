@@ -6,7 +6,8 @@ namespace Throttle.Client.Buckets;
 /// </summary>
 /// <remarks>
 /// Only answers show an overload. Calls without an answer do not, because a lost silo would otherwise also affect the buckets of the others. A burst
-/// that is answered in time loses nothing, however large it is.
+/// that is answered in time loses nothing, however large it is. Late answers at first only keep the backlog from growing, because a pause of the
+/// garbage collector makes answers late, too. The backlog is cut once answers take twice as long for a while.
 /// </remarks>
 /// <param name="time">Measures the answers.</param>
 /// <param name="longest">The longest time in which the buckets answer unless they have too many calls.</param>
@@ -15,8 +16,16 @@ internal sealed class CallLoad(TimeProvider time, TimeSpan longest)
     // While fewer calls are under way, a slow answer has another reason.
     private const int MostAlways = 100;
 
+    // The first answers of a silo are late because its code is not compiled yet, and no backlog is known then.
+    private const int MostUntilCut = 1000;
+
+    private readonly Lock _gate = new();
     private int _underWay;
-    private long _lastTicks;
+    private bool _isLate;
+    private long? _veryLateSince;
+
+    // The largest backlog in each of the last two periods in which answers were in time.
+    private (long Since, int Present, int Before) _peak;
 
     /// <summary>Begins a call to one or more buckets, unless there are too many.</summary>
     /// <param name="startedAt">The timestamp for <see cref="End"/>.</param>
@@ -24,13 +33,23 @@ internal sealed class CallLoad(TimeProvider time, TimeSpan longest)
     public bool TryBegin(out long startedAt, int buckets = 1)
     {
         startedAt = time.GetTimestamp();
-        if (Interlocked.Add(ref _underWay, buckets) - buckets < MostAlways || Volatile.Read(ref _lastTicks) <= longest.Ticks)
+        lock (_gate)
         {
+            var isCut = _veryLateSince is { } since && time.GetElapsedTime(since, startedAt) > 2 * longest;
+            if (_isLate && _underWay >= (isCut ? MostAlways : Math.Max(MostUntilCut, Math.Max(_peak.Present, _peak.Before) + MostAlways)))
+            {
+                return false;
+            }
+
+            _underWay += buckets;
+            if (!_isLate)
+            {
+                _peak = time.GetElapsedTime(_peak.Since, startedAt) > longest ? (startedAt, 0, _peak.Present) : _peak;
+                _peak.Present = Math.Max(_peak.Present, _underWay);
+            }
+
             return true;
         }
-
-        Interlocked.Add(ref _underWay, -buckets);
-        return false;
     }
 
     /// <summary>Ends a call.</summary>
@@ -39,10 +58,15 @@ internal sealed class CallLoad(TimeProvider time, TimeSpan longest)
     /// <param name="buckets">The number of buckets.</param>
     public void End(long startedAt, bool isAnswered, int buckets = 1)
     {
-        Interlocked.Add(ref _underWay, -buckets);
-        if (isAnswered)
+        var now = time.GetTimestamp();
+        var took = time.GetElapsedTime(startedAt, now);
+        lock (_gate)
         {
-            Volatile.Write(ref _lastTicks, time.GetElapsedTime(startedAt).Ticks);
+            _underWay -= buckets;
+            if (isAnswered)
+            {
+                (_isLate, _veryLateSince) = (took > longest, took > 2 * longest ? _veryLateSince ?? now : null);
+            }
         }
     }
 }

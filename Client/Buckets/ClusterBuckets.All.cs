@@ -1,134 +1,93 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
-using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
-using Throttle.Grains.Interfaces;
+using Throttle.Core.Rules;
 
 namespace Throttle.Client.Buckets;
 
-/// <content>Calls to several buckets at once.</content>
-internal sealed partial class ClusterBuckets
+/// <content>Requests with several rules, and batches.</content>
+internal sealed partial class ClusterBuckets : IDistantBuckets
 {
-    public ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
-        BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
-        LeaseFirstAcquisition.IsNeeded(calls, maxWaitTicks)
-            ? new(new LeaseFirstAcquisition(this, _clock, calls).AcquireAsync(maxWaitTicks, waitUntilDue, cancellationToken))
-            : AcquireTogetherAsync(calls, maxWaitTicks, waitUntilDue, cancellationToken);
+    // The calls to shadow rules that nobody waits for any more.
+    private int _lateShadows;
 
-    public async ValueTask<Answer<LimiterDecision>[]> AcquireEachAsync(BucketCall[] calls, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(calls);
-        cancellationToken.ThrowIfCancellationRequested();
+    public bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers) => _dispatcher.TryAcquireAll(calls, answers, withShadows: true);
 
-        // A batch that has started runs to its end. No call waits, so there is no reason to cancel and give permits back.
-        return await new ByBucket<BucketCall, (GrainCache.Name, long, string?)>(calls, call => (_grains.NameOf(call), call.Set.Version, call.Caller)).AskAsync(
-            TryAcquire,
-            places => AcquireTogetherAsync(calls, places),
-            place => AskAsync(calls[place], 0),
-            (places, answers) => AcquireEachAsync(calls, places, answers)).ConfigureAwait(false);
-    }
-
-    /// <summary>Makes the calls at the given indexes in one message.</summary>
-    private async ValueTask<(BucketReply[]? Replies, Failure? Error)> AcquireTogetherAsync(BucketCall[] calls, int[] places)
-    {
-        // The message carries the oldest version of any call. A bucket with newer rules then answers by its own.
-        var version = places.Min(i => calls[i].Set.Version);
-        var (replies, error) = await _batches.AskAsync(
-            Array.ConvertAll(places, i => _grains.Find(calls[i])),
-            Array.ConvertAll(places, i => calls[i].Rule.Id),
-            new()
-            {
-                Keys = Array.ConvertAll(places, i => calls[i].Key),
-                Permits = Array.ConvertAll(places, i => calls[i].Permits),
-                RulesVersion = version,
-                Callers = Array.Exists(places, i => calls[i].Caller is not null) ? Array.ConvertAll(places, i => calls[i].Caller) : [],
-            },
-            CancellationToken.None).ConfigureAwait(false);
-        if (replies?.Max(reply => reply.RulesVersion) is { } newest && newest > version)
-        {
-            _rules.Expect(newest);
-        }
-
-        return (replies, error);
-    }
-
-    /// <summary>Makes the calls to one bucket.</summary>
-    private async Task AcquireEachAsync(BucketCall[] calls, List<int> places, Answer<LimiterDecision>[] answers)
-    {
-        var first = calls[places[0]];
-        var permits = places.ConvertAll(i => calls[i].Permits).ToArray();
-        using var deadline = _calls.Deadline(CancellationToken.None);
-        for (var failed = 1; ; failed++)
-        {
-            var (replies, error) = await CallAsync(
-                first,
-                permits,
-                static (IBucketGrain grain, in BucketCall c, long[] permits, CancellationToken token) =>
-                    grain.AcquireEachAsync(permits, c.Set.Version, c.Caller, token),
-                CallRepeat.AfterLoss,
-                CancellationToken.None).ConfigureAwait(false);
-            for (var i = 0; i < places.Count; i++)
-            {
-                answers[places[i]] = replies is null ? Answer<LimiterDecision>.Failed(error!) : replies[i].ToAnswer();
-            }
-
-            // The bucket's rules differ for all of these calls, or for none.
-            if (!answers[places[0]].IsStale
-                || await IsOutdatedAsync(first, replies![0].RulesVersion, deadline.Token).ConfigureAwait(false))
-            {
-                return;
-            }
-
-            if (!await _calls.MayRepeatAsync(failed, deadline.Token).ConfigureAwait(false))
-            {
-                places.ForEach(i => answers[i] = Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.RulesDiffer)));
-                return;
-            }
-        }
-    }
-
-    private async ValueTask<Answer<LimiterDecision>[]> AcquireTogetherAsync(
+    public async ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
         BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
     {
-        var answers = await CancellablyAsync(
-            AskTogetherAsync(calls, maxWaitTicks), taken => GiveBackAsync(calls, taken), cancellationToken).ConfigureAwait(false);
+        if (LeaseFirstAcquisition.IsNeeded(calls, maxWaitTicks))
+        {
+            return await new LeaseFirstAcquisition(this, _clock, calls).AcquireAsync(maxWaitTicks, waitUntilDue, cancellationToken).ConfigureAwait(false);
+        }
+
+        var all = new AllOrNone(_dispatcher, _clock, calls, RuleMode.Enforce, maxWaitTicks);
+        await CancellablyAsync(all.AcquireAsync([Range.All]), () => GiveBackAsync(all), cancellationToken).ConfigureAwait(false);
         return waitUntilDue
-            ? await GrantedWait.WaitAsync(
-                answers, _clock.Now, _time, _clock, (i, grant) => GiveBackOneAsync(calls[i], grant), cancellationToken).ConfigureAwait(false)
-            : answers;
+            ? await GrantedWait.WaitAsync(all.Answers, _clock.Now, _time, _clock, GiveBackOneAsync, cancellationToken).ConfigureAwait(false)
+            : all.Answers;
+
+        async ValueTask GiveBackOneAsync(int place, Grant grant) => await RunAsync(calls[place], new ReturnOp(grant), CancellationToken.None).ConfigureAwait(false);
     }
 
-    /// <summary>Asks all buckets at once. If one refuses, the others take their permits back.</summary>
-    private async Task<Answer<LimiterDecision>[]> AskTogetherAsync(BucketCall[] calls, long maxWaitTicks)
+    public async ValueTask<Answer<LimiterDecision>[]> AcquireEachAsync(
+        BucketCall[] calls, Range[] requests, Action<BucketCall, Answer<LimiterDecision>, bool> onLate, CancellationToken cancellationToken)
     {
-        var asking = Array.ConvertAll(calls, c =>
-            TryAnswerWithoutBucket(c, out var decision) ? new(new Answer<LimiterDecision>(decision)) : AskAsync(c, maxWaitTicks));
-        var answers = new Answer<LimiterDecision>[calls.Length];
-        for (var i = 0; i < calls.Length; i++)
+        var all = new AllOrNone(_dispatcher, _clock, calls, RuleMode.Enforce);
+        var shadows = Array.Exists(calls, static call => call.Rule.Mode == RuleMode.Shadow) ? new AllOrNone(_dispatcher, _clock, calls, RuleMode.Shadow) : null;
+        var deciding = all.AcquireAsync(requests);
+        var shadowing = shadows?.ShadowAsync(requests, all, deciding) ?? Task.CompletedTask;
+        await (cancellationToken.CanBeCanceled ? CancellablyAsync(deciding, GiveAllBackAsync, cancellationToken) : deciding).ConfigureAwait(false);
+        var isInTime = await IsInTimeAsync(shadowing).ConfigureAwait(false);
+        foreach (var i in shadows?.PlacesOf(Range.All) ?? [])
         {
-            answers[i] = await asking[i].ConfigureAwait(false);
+            all.Answers[i] = isInTime ? shadows!.Answers[i] : Answer<LimiterDecision>.Failed(IDistantBuckets.Late);
         }
 
-        if (Enumerable.Range(0, calls.Length).Any(i => answers[i].Stops(calls[i].Rule)))
+        (isInTime ? null : ReportLateAsync(shadows!))?.Ignore();
+        return all.Answers;
+
+        async Task GiveAllBackAsync()
         {
-            await GiveBackAsync(calls, answers).ConfigureAwait(false);
+            await GiveBackAsync(all).ConfigureAwait(false);
+            await shadowing.ConfigureAwait(false);
+            await (shadows is null ? Task.CompletedTask : GiveBackAsync(shadows)).ConfigureAwait(false);
         }
 
-        return answers;
+        async Task ReportLateAsync(AllOrNone late)
+        {
+            await shadowing.ConfigureAwait(false);
+            Array.ForEach(requests, request => late.PlacesOf(request).ToList().ForEach(i => onLate(calls[i], late.Answers[i], !all.IsRefused(request))));
+        }
     }
 
-    /// <summary>Gives granted permits back, and replaces each answer with the bucket's current state.</summary>
-    private Task GiveBackAsync(BucketCall[] calls, Answer<LimiterDecision>[] answers) => Task.WhenAll(
-        Enumerable.Range(0, calls.Length).Where(i => answers[i].IsGranted() && calls[i].Permits > 0).Select(async i =>
+    /// <remarks>A healthy bucket answers within a fortieth of the time-out. While any has not, nobody waits for shadow rules at all.</remarks>
+    public async ValueTask<bool> IsInTimeAsync(Task shadows)
+    {
+        if (shadows.IsCompleted)
         {
-            var granted = answers[i].Value;
-            var returned = await RunAsync(calls[i], new ReturnOp(granted.Grant), CancellationToken.None).ConfigureAwait(false);
-            answers[i] = returned.IsAnswered
-                ? new(returned.Value.Present)
-                : new(LimiterDecision.Allowed(granted.Limit, granted.Remaining, 0, granted.ResetAfterTicks, default));
-        }));
+            return true;
+        }
 
-    private async ValueTask GiveBackOneAsync(BucketCall call, Grant grant) =>
-        await RunAsync(call, new ReturnOp(grant), CancellationToken.None).ConfigureAwait(false);
+        var isWaitedFor = Volatile.Read(ref _lateShadows) == 0;
+        var grace = WatchAsync();
+        await (isWaitedFor ? grace : Task.CompletedTask).ConfigureAwait(false);
+        return shadows.IsCompleted;
+
+        async Task WatchAsync()
+        {
+            await shadows.WaitAsync(_timeout / 40, _calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            (shadows.IsCompleted ? null : CountAsync())?.Ignore();
+        }
+
+        async Task CountAsync()
+        {
+            Interlocked.Increment(ref _lateShadows);
+            await shadows.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Interlocked.Decrement(ref _lateShadows);
+        }
+    }
+
+    private static Task GiveBackAsync(AllOrNone all) => all.GiveBackAsync([.. all.PlacesOf(Range.All)]);
 }

@@ -42,7 +42,7 @@ internal sealed partial class ClusterBuckets
 
         private long Now => buckets._clock.Now;
 
-        private KnownBucket Bucket => buckets._grains.Find(call);
+        private KnownBucket Bucket => buckets._dispatcher.Grains.Find(call);
 
         private IBucketGrain Grain => Bucket.Grain;
 
@@ -92,13 +92,14 @@ internal sealed partial class ClusterBuckets
             {
                 var reason = buckets._calls.Explain(call.Rule.Id, e);
                 buckets._calls.Check(Bucket, reason);
-                return await FailAsync(reason, IsWorthRepeating(CallFailures.Of(e)), cancellationToken).ConfigureAwait(false);
+                var isWorthRepeating = IsWorthRepeating(CallFailures.Of(e)) && (_isJoined || !buckets._calls.IsClusterLost);
+                return await FailAsync(reason, isWorthRepeating, cancellationToken).ConfigureAwait(false);
             }
 
             switch (waited.Status)
             {
                 case WaitStatus.Answered when waited.Reply.Status == BucketStatus.Stale:
-                    return await buckets.IsOutdatedAsync(call, waited.Reply.RulesVersion, cancellationToken).ConfigureAwait(false)
+                    return await buckets._dispatcher.IsOutdatedAsync(call, waited.Reply.RulesVersion, cancellationToken).ConfigureAwait(false)
                         ? Answer<LimiterDecision>.Stale
                         : await FailAsync(Failure.Of(FailureReason.RulesDiffer), isWorthRepeating: true, cancellationToken).ConfigureAwait(false);
                 case WaitStatus.Answered:

@@ -10,19 +10,18 @@ internal sealed partial class ClusterBuckets
     /// <summary>Makes one call to a work queue. All of these calls are idempotent, so a call without an answer is retried.</summary>
     /// <returns>The reply, or the default value and the reason for the failure.</returns>
     public ValueTask<(TReply? Reply, Failure? Error)> WorkAsync<TReply>(
-        BucketCall call, Func<ILeakyBucketGrain, long, CancellationToken, ValueTask<TReply>> ask, CancellationToken cancellationToken) => CallAsync(
-            call,
-            ask,
-            static (IBucketGrain grain, in BucketCall c, Func<ILeakyBucketGrain, long, CancellationToken, ValueTask<TReply>> ask, CancellationToken token) =>
-                ask((ILeakyBucketGrain)grain, c.Set.Version, token),
-            CallRepeat.AfterLoss,
-            cancellationToken);
+        BucketCall call, Func<ILeakyBucketGrain, long, CancellationToken, ValueTask<TReply>> ask, CancellationToken cancellationToken)
+    {
+        var bucket = _dispatcher.Grains.Find(call);
+        return _calls.CallAsync(
+            bucket, call.Rule.Id, bucket, (known, token) => ask((ILeakyBucketGrain)known.Grain, call.Set.Version, token), CallRepeat.AfterLoss, cancellationToken);
+    }
 
     /// <summary>Updates the rules of this process after a queue has reported that the caller's rules are outdated.</summary>
     /// <returns>Whether the rules changed, so that the caller should match its request again.</returns>
     public async ValueTask<bool> FollowAsync(BucketCall call, long rulesVersion, CancellationToken cancellationToken)
     {
         using var deadline = _calls.Deadline(cancellationToken);
-        return await IsOutdatedAsync(call, rulesVersion, deadline.Token).ConfigureAwait(false);
+        return await _dispatcher.IsOutdatedAsync(call, rulesVersion, deadline.Token).ConfigureAwait(false);
     }
 }

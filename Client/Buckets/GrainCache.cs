@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Throttle.Core;
 using Throttle.Core.Engine;
+using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
@@ -12,6 +14,8 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount)
 {
     private readonly RecentCache<Name, KnownBucket> _recent = new(maxCount);
     private readonly ConditionalWeakTable<RuleSet, Family[]> _familiesOfSets = [];
+    private readonly ConcurrentDictionary<string, Family> _spaces = new(StringComparer.Ordinal);
+    private readonly TokenBucketReferences _references = new(factory);
     private readonly Lock _gate = new();
     private SetFamilies _known = new(RuleSet.Empty, []);
 
@@ -25,8 +29,20 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount)
     public KnownBucket Find(in BucketCall call)
     {
         var name = NameOf(call);
-        return _recent.Find(name) ?? _recent.Add(name, new(factory.GetBucketGrain(call.Rule.Limit, call.Rule.Id, call.Key)));
+        return _recent.Find(name) ?? _recent.Add(name, new(Create(call)));
     }
+
+    /// <summary>Returns the bucket of a call with its own limit, whose names are valid.</summary>
+    public KnownBucket Find(in InlineCall call)
+    {
+        var name = NameOf(call);
+        return _recent.Find(name) ?? _recent.Add(name, new(_references.Create(BucketGrainKey.OfInline(call.Space, call.Key))));
+    }
+
+    public Name NameOf(in InlineCall call) => new(_spaces.GetOrAdd(call.Space, static _ => new()), call.Key);
+
+    /// <summary>Returns the grain of a resting bucket, which is not worth caching.</summary>
+    public IBucketGrain OfResting(in BucketCall call) => Create(call);
 
     /// <summary>Returns a name that identifies the grain of a call's bucket. It is cheap to create, unlike the grain's key.</summary>
     public Name NameOf(in BucketCall call)
@@ -35,6 +51,10 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount)
         return new((ReferenceEquals(known.Set, call.Set) ? known.Families : FamiliesOf(call.Set))[call.Index], call.Key);
     }
 
+    private IBucketGrain Create(in BucketCall call) => call.Rule.Limit is QueueSpec
+        ? factory.GetBucketGrain(call.Rule.Limit, call.Rule.BucketsId, call.Key)
+        : _references.Create(BucketGrainKey.Of(call.Rule.BucketsId, call.Key));
+
     /// <summary>Returns the families of a rule set other than the latest one, because the rules have changed or the caller has older ones.</summary>
     private Family[] FamiliesOf(RuleSet set)
     {
@@ -42,8 +62,8 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount)
         {
             if (!_familiesOfSets.TryGetValue(set, out var families))
             {
-                var present = _known.Set.Rules.Zip(_known.Families).ToDictionary(p => (p.First.Id, p.First.Limit is QueueSpec), p => p.Second);
-                families = [.. set.Rules.Select(r => present.GetValueOrDefault((r.Id, r.Limit is QueueSpec)) ?? new())];
+                var present = _known.Set.Rules.Zip(_known.Families).ToDictionary(p => (p.First.BucketsId, p.First.Limit is QueueSpec), p => p.Second);
+                families = [.. set.Rules.Select(r => present.GetValueOrDefault((r.BucketsId, r.Limit is QueueSpec)) ?? new())];
                 _familiesOfSets.Add(set, families);
             }
 
@@ -57,7 +77,7 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount)
     }
 
     /// <summary>
-    /// The combination of a rule id and a kind of grain. There is only one object for each combination, so references can be compared.
+    /// The combination of a rule id and a kind of grain, or a space. There is only one object for each combination, so references can be compared.
     /// </summary>
     internal sealed class Family;
 

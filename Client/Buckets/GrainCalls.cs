@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
@@ -17,6 +16,7 @@ namespace Throttle.Client.Buckets;
 internal sealed partial class GrainCalls(
     IOptions<ThrottleClientOptions> options,
     OwnerCircuits circuits,
+    ClusterCircuit cluster,
     [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time,
     ILogger<GrainCalls> log) : IDisposable
 {
@@ -37,42 +37,26 @@ internal sealed partial class GrainCalls(
     /// <summary>The time provider for time-outs and retries. It is real time, whatever clock the buckets have.</summary>
     public TimeProvider Time { get; } = time;
 
-    /// <summary>Makes a call, unless the buckets of its rule have more calls than they can answer in time.</summary>
-    /// <param name="whose">The rule or the space of the bucket.</param>
-    /// <param name="argument">The argument of the call.</param>
-    /// <param name="ask">Makes the call.</param>
-    /// <param name="buckets">The number of buckets that the call asks.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<Answer<TReply>> UnlessOverloadedAsync<TArgument, TReply>(
-        string whose, TArgument argument, Func<TArgument, ValueTask<Answer<TReply>>> ask, int buckets = 1)
-    {
-        var load = _loads.GetOrAdd(whose, static (_, calls) => new(calls.Time, calls._timeout / 4), this);
-        if (!load.TryBegin(out var startedAt, buckets))
-        {
-            return Answer<TReply>.Failed(Explain(whose, TooMany));
-        }
+    /// <summary>Creates the exception of an attempt whose bucket does not have the caller's rules yet. The call is retried.</summary>
+    public static Exception RulesDiffer() => new FailureException(Failure.Of(FailureReason.RulesDiffer));
 
-        var isAnswered = false;
-        try
-        {
-            var answer = await ask(argument).ConfigureAwait(false);
-            isAnswered = answer.IsAnswered;
-            return answer;
-        }
-        finally
-        {
-            load.End(startedAt, isAnswered, buckets);
-        }
-    }
+    /// <summary>Returns the load on the buckets of a rule or a space.</summary>
+    public CallLoad LoadOf(string whose) => _loads.GetOrAdd(whose, static (_, calls) => new(calls.Time, calls._timeout / 4), this);
+
+    /// <summary>Logs that a call was shed, and returns the reason.</summary>
+    public Failure ExplainOverload(string whose) => Explain(whose, TooMany);
 
     /// <summary>Returns a deadline for a call that starts now.</summary>
     /// <param name="cancellationToken">The caller's token, which also ends the call.</param>
     public CallDeadline Deadline(CancellationToken cancellationToken) => _deadlines.Next(cancellationToken);
 
     /// <summary>Whether a call to a bucket would fail, because the bucket's silo does not answer any calls.</summary>
-    public bool IsUnreachable(KnownBucket bucket) => circuits.IsOpen(bucket.Owner);
+    public bool IsUnreachable(KnownBucket bucket) => cluster.IsOpen || circuits.IsOpen(bucket.Owner);
 
-    /// <summary>Makes one call to a bucket, as <see cref="CallAsync{TArgument,TReply}(string,TArgument,Func{TArgument,CancellationToken,ValueTask{TReply}},CallRepeat,CancellationToken)"/>, unless its silo is unreachable.</summary>
+    /// <summary>Whether no silo answers at all.</summary>
+    public bool IsClusterLost => cluster.IsOpen;
+
+    /// <summary>Makes one call to a bucket, unless its silo is unreachable.</summary>
     public async ValueTask<(TReply? Reply, Failure? Error)> CallAsync<TArgument, TReply>(
         KnownBucket bucket,
         string whose,
@@ -86,7 +70,8 @@ internal sealed partial class GrainCalls(
             return (default, Failure.Of(FailureReason.OwnerUnreachable));
         }
 
-        var (reply, error) = await CallAsync(whose, argument, ask, repeat, cancellationToken).ConfigureAwait(false);
+        using var deadline = Deadline(cancellationToken);
+        var (reply, error) = await CallAsync(whose, argument, ask, repeat, deadline.Token, cancellationToken).ConfigureAwait(false);
         Check(bucket, error);
         return (reply, error);
     }
@@ -94,31 +79,38 @@ internal sealed partial class GrainCalls(
     /// <summary>After a failure, finds out whether the bucket's silo still answers calls.</summary>
     public void Check(KnownBucket bucket, Failure? error)
     {
+        if (error is { IsOutcomeUnknown: true })
+        {
+            cluster.Suspect();
+        }
+
         if (error?.Reason is FailureReason.NoAnswer or FailureReason.OwnerUnreachable)
         {
             circuits.Suspect(bucket.Owner);
         }
     }
 
-    /// <summary>Makes one call, and returns a failure separately from the reply.</summary>
+    /// <summary>Makes one call with its retries, and returns a failure separately from the reply.</summary>
     /// <param name="whose">The rule or the space of the bucket.</param>
     /// <param name="argument">The argument of the call.</param>
     /// <param name="ask">Makes the call. Its token is the deadline.</param>
     /// <param name="repeat">When a call that may have arrived can be sent again.</param>
+    /// <param name="deadline">Ends all attempts.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The reply, or the default value and the reason for the failure.</returns>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<(TReply? Reply, Failure? Error)> CallAsync<TArgument, TReply>(
         string whose,
         TArgument argument,
         Func<TArgument, CancellationToken, ValueTask<TReply>> ask,
         CallRepeat repeat,
+        CancellationToken deadline,
         CancellationToken cancellationToken)
     {
         using var span = ThrottleTraces.StartCall(whose);
-        using var deadline = Deadline(cancellationToken);
         for (var failed = 1; ; failed++)
         {
-            using var attempt = repeat == CallRepeat.Always ? _attempts.Next(deadline.Token) : new(deadline.Token, null);
+            using var attempt = repeat == CallRepeat.Always ? _attempts.Next(deadline) : new(deadline, null);
             try
             {
                 return (await ask(argument, attempt.Token).ConfigureAwait(false), null);
@@ -126,7 +118,8 @@ internal sealed partial class GrainCalls(
             catch (Exception e)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                var failure = CallFailures.Of(e);
+                var differing = e is FailureException { Failure: { Reason: FailureReason.RulesDiffer } told } ? told : null;
+                var failure = differing is null ? CallFailures.Of(e) : CallFailure.NotDelivered;
                 var mayRepeat = failure switch
                 {
                     CallFailure.NotDelivered => true,
@@ -134,11 +127,11 @@ internal sealed partial class GrainCalls(
                     CallFailure.NoAnswer => repeat == CallRepeat.Always,
                     _ => false,
                 };
-                var isRepeated = mayRepeat && await MayRepeatAsync(failed, deadline.Token).ConfigureAwait(false);
+                var isRepeated = mayRepeat && await MayRepeatAsync(failed, deadline).ConfigureAwait(false);
                 cancellationToken.ThrowIfCancellationRequested();
                 if (!isRepeated)
                 {
-                    var reason = Explain(whose, e);
+                    var reason = differing ?? Explain(whose, e);
                     ThrottleTraces.Fail(span, reason);
                     return (default, reason);
                 }

@@ -9,6 +9,7 @@ public sealed partial class ClusterRules
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
     private Task<bool>? _fetching;
+    private volatile Exception? _lastFailure;
     private long _fetchAgainAt = long.MinValue;
     private long _warnAgainAt = long.MinValue;
     private long _failingSince = long.MinValue;
@@ -97,8 +98,9 @@ public sealed partial class ClusterRules
         return isFetched;
     }
 
-    private async Task FetchFirstAsync(RuleSetWire? seed, CancellationToken cancellationToken)
+    private async Task FetchFirstAsync(RuleSetWire? seed, TimeSpan patience, CancellationToken cancellationToken)
     {
+        var startedAt = _time.GetTimestamp();
         var retry = FirstRetry < _options.PollInterval ? FirstRetry : _options.PollInterval;
         while (true)
         {
@@ -108,13 +110,20 @@ public sealed partial class ClusterRules
                     // This comes first, because requests are answered as soon as the rules are known.
                     await FetchOverridesAsync(token).ConfigureAwait(false);
                     Take(seed is null
-                        ? await _grain.GetAsync(token).ConfigureAwait(false)
-                        : await _grain.OfferAsync(seed, token).ConfigureAwait(false));
+                        ? await Grain.GetAsync(token).ConfigureAwait(false)
+                        : await Grain.OfferAsync(seed, token).ConfigureAwait(false));
                 },
                 cancellationToken).ConfigureAwait(false);
             if (_known is not null)
             {
                 return;
+            }
+
+            if (patience != Timeout.InfiniteTimeSpan && _time.GetElapsedTime(startedAt) >= patience)
+            {
+                throw new TimeoutException(
+                    $"The cluster's rules could not be fetched within {patience}; check that a silo has AddThrottleGrains, and that its storage 'throttle' answers.",
+                    _lastFailure);
             }
 
             await DelayAsync(retry, cancellationToken).ConfigureAwait(false);
@@ -169,7 +178,7 @@ public sealed partial class ClusterRules
         var before = Before();
 
         // The grain gets no cancellation token. If its silo was lost, this process could not stop before Orleans had tried to cancel the call for 30 s.
-        var watch = _grain.WatchAsync(before.SeenVersion, Volatile.Read(ref _overridesVersion), CancellationToken.None).AsTask();
+        var watch = Grain.WatchAsync(before.SeenVersion, Volatile.Read(ref _overridesVersion), CancellationToken.None).AsTask();
         if (await watch.WaitAsync(cancellationToken).ConfigureAwait(false) is { } wire)
         {
             await TakeOrOfferAsync(wire, before, cancellationToken).ConfigureAwait(false);
@@ -181,7 +190,7 @@ public sealed partial class ClusterRules
     private async Task PollAsync(CancellationToken cancellationToken)
     {
         var before = Before();
-        await TakeOrOfferAsync(await _grain.GetAsync(cancellationToken).ConfigureAwait(false), before, cancellationToken).ConfigureAwait(false);
+        await TakeOrOfferAsync(await Grain.GetAsync(cancellationToken).ConfigureAwait(false), before, cancellationToken).ConfigureAwait(false);
         await FetchOverridesAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -196,7 +205,7 @@ public sealed partial class ClusterRules
         if (before.Known is { } known && wire.Version < known.Set.Version)
         {
             LogOffered(_log, wire.Version, known.Set.Version);
-            wire = await _grain.OfferAsync(known.Wire, cancellationToken).ConfigureAwait(false);
+            wire = await Grain.OfferAsync(known.Wire, cancellationToken).ConfigureAwait(false);
         }
 
         Take(wire);
@@ -219,6 +228,7 @@ public sealed partial class ClusterRules
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
+            _lastFailure = e;
             Interlocked.CompareExchange(ref _failingSince, _time.GetTimestamp(), long.MinValue);
             if (_time.GetTimestamp() >= Volatile.Read(ref _warnAgainAt))
             {

@@ -20,21 +20,25 @@ public sealed partial class ClusterRules
     public ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(value);
-        value = value.CheckedFor(Current);
+        value = value.StoredFor(Current);
+        Gate?.Check(value);
         Overrides.MakeRoomFor(value, TimeProvider.System.GetUtcNow().UtcTicks);
         return ChangeOverrideAsync(value.Rule, value.Key, OverrideWire.From(value), cancellationToken);
     }
 
     /// <inheritdoc/>
-    public ValueTask<KeyOverride?> RemoveOverrideAsync(string rule, string key, EditNote? note = null, CancellationToken cancellationToken = default) =>
-        ChangeOverrideAsync(rule, key, null, cancellationToken);
+    public async ValueTask<KeyOverride?> RemoveOverrideAsync(string rule, string key, EditNote? note = null, CancellationToken cancellationToken = default) =>
+        await ChangeOverrideAsync(rule, key, null, cancellationToken).ConfigureAwait(false)
+        ?? (_known?.Set is { } set && KeyPattern.Normalize(set, rule, key) is var normal && normal != key
+            ? await ChangeOverrideAsync(rule, normal, null, cancellationToken).ConfigureAwait(false)
+            : null);
 
     private async ValueTask<KeyOverride?> ChangeOverrideAsync(string rule, string key, OverrideWire? value, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            var before = await _grain.SetOverrideAsync(rule, key, value, cancellationToken).ConfigureAwait(false);
+            var before = await Grain.SetOverrideAsync(value?.Rule ?? _known?.Set.BucketsIdOf(rule) ?? rule, key, value, cancellationToken).ConfigureAwait(false);
             await FetchOverridesAsync(cancellationToken).ConfigureAwait(false);
             return before?.ToOverride();
         }
@@ -50,11 +54,11 @@ public sealed partial class ClusterRules
         while (true)
         {
             var known = Volatile.Read(ref _overridesVersion);
-            var changed = await _grain.GetOverridesAsync(known, cancellationToken).ConfigureAwait(false);
+            var changed = await Grain.GetOverridesAsync(known, cancellationToken).ConfigureAwait(false);
             if (changed.Version < known)
             {
                 LogOfferedOverrides(_log, changed.Version, known);
-                await _grain.OfferOverridesAsync(KnownPages(), cancellationToken).ConfigureAwait(false);
+                await Grain.OfferOverridesAsync(KnownPages(), cancellationToken).ConfigureAwait(false);
                 return;
             }
 

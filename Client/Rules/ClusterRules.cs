@@ -18,7 +18,7 @@ namespace Throttle.Client.Rules;
 /// </remarks>
 public sealed partial class ClusterRules : IRules, IDisposable
 {
-    private readonly IRuleGrain _grain;
+    private readonly IGrainFactory _grains;
     private readonly ClusterRulesOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger<ClusterRules> _log;
@@ -51,7 +51,13 @@ public sealed partial class ClusterRules : IRules, IDisposable
                 $"PollInterval is {options.PollInterval}; use {ClusterRulesOptions.MinPollInterval} to {ClusterRulesOptions.MaxPollInterval}.");
         }
 
-        (_grain, _options, _time, _log) = (grains.GetRuleGrain(), options, time, log);
+        if (options.StartTimeout <= TimeSpan.Zero && options.StartTimeout != Timeout.InfiniteTimeSpan)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(options), options.StartTimeout, $"StartTimeout is {options.StartTimeout}; use more than zero, or Timeout.InfiniteTimeSpan.");
+        }
+
+        (_grains, _options, _time, _log) = (grains, options, time, log);
         _failures = new((failure, _, thrown) => LogNotReplaced(log, thrown, failure.Id), TimeProvider.System);
         _jitter = new(options.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue));
     }
@@ -67,6 +73,12 @@ public sealed partial class ClusterRules : IRules, IDisposable
     /// <summary>Completes when the rules are known. It never fails; if they are never fetched, it never completes.</summary>
     public Task Ready => _ready.Task;
 
+    /// <summary>Checks edits before they are sent; null to leave that to the rule grain.</summary>
+    internal RuleGate? Gate { get; init; }
+
+    // A client can make a reference only after it has connected, and services such as the middleware are created before.
+    private IRuleGrain Grain => field ??= _grains.GetRuleGrain();
+
     /// <summary>
     /// Returns the version that introduced a rule's current buckets. A bucket that was last used under an older version must be reset. Null
     /// when the set is not the current one, or has no such rule.
@@ -74,10 +86,12 @@ public sealed partial class ClusterRules : IRules, IDisposable
     public long? BucketsSince(RuleSet set, string ruleId)
     {
         ArgumentNullException.ThrowIfNull(set);
-        return _known is { } known && ReferenceEquals(known.Set, set) && set.IndexOf(ruleId) is >= 0 and var index
-            ? known.Wire.Rules[index].BucketsSince
-            : null;
+        return WireOf(set, ruleId)?.BucketsSince;
     }
+
+    /// <summary>Returns a rule with the versions that reset its buckets. Null when the set is not the current one, or has no such rule.</summary>
+    internal RuleWire? WireOf(RuleSet set, string ruleId) =>
+        _known is { } known && ReferenceEquals(known.Set, set) && set.IndexOf(ruleId) is >= 0 and var index ? known.Wire.Rules[index] : null;
 
     /// <summary>Waits until the rules are known, however long that takes, and follows their changes from then on.</summary>
     /// <param name="seed">
@@ -86,7 +100,13 @@ public sealed partial class ClusterRules : IRules, IDisposable
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="InvalidOperationException">The method was called before.</exception>
-    public async Task StartAsync(RuleSet? seed, CancellationToken cancellationToken)
+    public Task StartAsync(RuleSet? seed, CancellationToken cancellationToken) => BeginAsync(seed, Timeout.InfiniteTimeSpan, cancellationToken);
+
+    /// <summary>Starts for a host, which gives up after <see cref="ClusterRulesOptions.StartTimeout"/>.</summary>
+    /// <exception cref="TimeoutException">The rules are still unknown. The inner exception is the last failure.</exception>
+    internal Task StartInTimeAsync(RuleSet? seed, CancellationToken cancellationToken) => BeginAsync(seed, _options.StartTimeout, cancellationToken);
+
+    private async Task BeginAsync(RuleSet? seed, TimeSpan patience, CancellationToken cancellationToken)
     {
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         if (Interlocked.CompareExchange(ref _following, started.Task, null) is not null)
@@ -97,7 +117,7 @@ public sealed partial class ClusterRules : IRules, IDisposable
         try
         {
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-            await FetchFirstAsync(seed is null ? null : RuleSetWire.From(seed) with { Version = 1 }, ending.Token).ConfigureAwait(false);
+            await FetchFirstAsync(seed is null ? null : RuleSetWire.From(seed) with { Version = 1 }, patience, ending.Token).ConfigureAwait(false);
             _following = Task.Run(() => FollowAsync(_stopping.Token), CancellationToken.None);
         }
         finally
@@ -132,11 +152,29 @@ public sealed partial class ClusterRules : IRules, IDisposable
         cancellationToken.ThrowIfCancellationRequested();
 
         // Creating the set validates it, so that every fault is reported here, without a call.
-        RuleWire[] wanted = [.. new RuleSet(rules).Rules.Select(RuleWire.From)];
+        var set = new RuleSet(rules);
+        Gate?.Check(set);
+        RuleWire[] wanted = [.. set.Rules.Select(RuleWire.From)];
+        var (author, comment) = note ?? EditNote.Program;
+        return await EditAsync(() => Grain.ReplaceAsync(wanted, expectedVersion, author, comment, cancellationToken), expectedVersion, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>Each bucket ends its state when it is next used under the new version. Until then, its record stays in storage.</remarks>
+    public async ValueTask<RuleSet> PurgeAsync(string ruleId, long? expectedVersion = null, EditNote? note = null, CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        Gate?.CheckPurge();
+        var (grain, (author, comment)) = (Grain.AsReference<IPurgeGrain>(), (note ?? EditNote.Program).ForPurge(ruleId));
+        return await EditAsync(() => grain.PurgeAsync(ruleId, expectedVersion, author, comment, cancellationToken), expectedVersion, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<RuleSet> EditAsync(Func<ValueTask<RuleEditReply>> edit, long? expectedVersion, CancellationToken cancellationToken)
+    {
         RuleEditReply reply;
         try
         {
-            reply = await ReplaceAsync(wanted, expectedVersion, note ?? EditNote.Program, cancellationToken).ConfigureAwait(false);
+            reply = await SendAsync(edit, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is not ArgumentException && !cancellationToken.IsCancellationRequested)
         {
@@ -153,16 +191,16 @@ public sealed partial class ClusterRules : IRules, IDisposable
         return known?.Set.Version == reply.Rules.Version ? known.Set : reply.Rules.ToRuleSet();
     }
 
-    private async Task<RuleEditReply> ReplaceAsync(RuleWire[] wanted, long? expectedVersion, EditNote note, CancellationToken cancellationToken)
+    private async Task<RuleEditReply> SendAsync(Func<ValueTask<RuleEditReply>> edit, CancellationToken cancellationToken)
     {
         var before = _known;
-        var reply = await _grain.ReplaceAsync(wanted, expectedVersion, note.Author, note.Comment, cancellationToken).ConfigureAwait(false);
+        var reply = await edit().ConfigureAwait(false);
         if (before is not null && reply.Rules.Version < before.Set.Version + (reply.IsConflict ? 0 : 1))
         {
             // The cluster has lost its rules, and has given this edit a version that was used before. Nobody would notice the change.
             LogOffered(_log, reply.Rules.Version, before.Set.Version);
-            await _grain.OfferAsync(before.Wire, cancellationToken).ConfigureAwait(false);
-            reply = await _grain.ReplaceAsync(wanted, expectedVersion, note.Author, note.Comment, cancellationToken).ConfigureAwait(false);
+            await Grain.OfferAsync(before.Wire, cancellationToken).ConfigureAwait(false);
+            reply = await edit().ConfigureAwait(false);
         }
 
         return reply;
@@ -205,6 +243,7 @@ public sealed partial class ClusterRules : IRules, IDisposable
         }
         catch (Exception e) when (e is FormatException or InvalidRulesException)
         {
+            _lastFailure = e;
             LogUnreadable(_log, e, wire.Version);
             return null;
         }

@@ -15,6 +15,12 @@ public sealed class ClusterRulesOptions
     /// </summary>
     public TimeSpan PollInterval { get; set; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// How long a starting host tries to fetch the rules before its start fails with a <see cref="TimeoutException"/>: above zero, 2 minutes by default.
+    /// With <see cref="Timeout.InfiniteTimeSpan"/>, the host never gives up. An attempt that has begun may finish.
+    /// </summary>
+    public TimeSpan StartTimeout { get; set; } = TimeSpan.FromMinutes(2);
+
     /// <summary>The seed of the random variation. By default (null) each process has its own.</summary>
     public int? JitterSeed { get; set; }
 }

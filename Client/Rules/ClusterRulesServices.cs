@@ -17,13 +17,17 @@ public static class ClusterRulesServices
     {
         ArgumentNullException.ThrowIfNull(services);
         services.AddOptions<ClusterRulesOptions>();
+        services.TryAddSingleton<ClusterFormat>();
 
         // Polls use real time, whatever clock the buckets have, because they wait for other machines.
         services.TryAddSingleton(provider => new ClusterRules(
             provider.GetRequiredService<IGrainFactory>(),
             provider.GetRequiredService<IOptions<ClusterRulesOptions>>().Value,
             provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Messaging),
-            provider.GetRequiredService<ILogger<ClusterRules>>()));
+            provider.GetRequiredService<ILogger<ClusterRules>>())
+        {
+            Gate = new(provider.GetRequiredService<ClusterFormat>()),
+        });
         services.TryAddSingleton<IRules>(provider => provider.GetRequiredService<ClusterRules>());
         return services;
     }

@@ -1,0 +1,51 @@
+using System.Runtime.InteropServices;
+using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
+
+namespace Throttle.Client.Buckets;
+
+/// <summary>Collects the calls of one caller that need a message, and sends them together. Each bucket receives its calls in order.</summary>
+/// <param name="dispatcher">Sends the calls.</param>
+/// <param name="answers">Receives each answer at the <see cref="BucketAsk.Place"/> of its call.</param>
+internal sealed class Dispatch(Dispatcher dispatcher, Answer<LimiterDecision>[] answers)
+{
+    // The most buckets that share one time-out.
+    private const int MostAtOnce = 1000;
+
+    private readonly List<BucketAsk> _firsts = [];
+    private Dictionary<GrainCache.Name, BucketAsk>? _lasts;
+
+    /// <summary>Whether a call to the bucket is collected. Later calls must then follow it.</summary>
+    public bool Has(in GrainCache.Name bucket) => _lasts?.ContainsKey(bucket) == true;
+
+    public void Add(in GrainCache.Name bucket, BucketAsk ask)
+    {
+        ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_lasts ??= new(answers.Length - ask.Place), bucket, out _);
+        if (last is null)
+        {
+            _firsts.Add(ask);
+        }
+        else
+        {
+            last.Next = ask;
+        }
+
+        last = ask;
+    }
+
+    public async Task SendAsync()
+    {
+        for (var start = 0; start < _firsts.Count; start += MostAtOnce)
+        {
+            await dispatcher.AskAsync(_firsts.GetRange(start, Math.Min(MostAtOnce, _firsts.Count - start))).ConfigureAwait(false);
+        }
+
+        foreach (var first in _firsts)
+        {
+            for (var ask = first; ask is not null; ask = ask.Next)
+            {
+                answers[ask.Place] = ask.Answer!.Value;
+            }
+        }
+    }
+}

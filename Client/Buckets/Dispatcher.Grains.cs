@@ -1,0 +1,165 @@
+using System.Runtime.CompilerServices;
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Engine;
+using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Interfaces.Operations;
+
+namespace Throttle.Client.Buckets;
+
+/// <content>The last step: a message to one bucket's grain.</content>
+internal sealed partial class Dispatcher
+{
+    /// <summary>Runs an operation. Only one that takes permits can be shed.</summary>
+    public async ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        if ((format.Has(ClusterFormat.Ledger) ? op : call.IsToResting ? null : OpRows.InFirstFormat(op)) is not { } readable)
+        {
+            // Silos of version 0.1.0 have no resting buckets.
+            return call.IsToResting ? Answer<TResult>.Stale : Answer<TResult>.Failed(Failure.Of(FailureReason.Upgrading));
+        }
+
+        var bucket = call.IsToResting ? new(Grains.OfResting(call)) : Grains.Find(call);
+        var load = op is AcquireOnceOp { Given: null } ? calls.LoadOf(call.Rule.Id) : null;
+        long startedAt = 0;
+        if (load?.TryBegin(out startedAt) == false)
+        {
+            return await IsSpentAsync(new(bucket, call), calls.Deadline(CancellationToken.None).Token).ConfigureAwait(false)
+                ? await RunAsync(bucket, call, readable, cancellationToken).ConfigureAwait(false)
+                : Answer<TResult>.Failed(calls.ExplainOverload(call.Rule.Id));
+        }
+
+        var answer = Answer<TResult>.Stale;
+        try
+        {
+            return answer = await RunAsync(bucket, call, readable, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            load?.End(startedAt, answer.IsAnswered);
+        }
+    }
+
+    /// <summary>Updates the rules of this process after a bucket has reported that it has others.</summary>
+    /// <returns>Whether the caller's rules are no longer in force, so that it should match its request again.</returns>
+    public async ValueTask<bool> IsOutdatedAsync(BucketCall call, long rulesVersion, CancellationToken cancellationToken)
+    {
+        await rules.EnsureAsync(rulesVersion, cancellationToken).ConfigureAwait(false);
+        return !ReferenceEquals(rules.Current, call.Set);
+    }
+
+    private async ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        var (reply, error) = await calls.CallAsync(
+            bucket, call.Rule.Id, OpWire.From(op), SendAsync, op.IsRepeatable ? CallRepeat.Always : CallRepeat.Never, cancellationToken).ConfigureAwait(false);
+        Notice(call, reply.RulesVersion);
+        if (op is not PrefetchOp)
+        {
+            // The operation may have made permits available.
+            bucket.Supply?.ForgetRefusal();
+        }
+
+        return error is null ? reply.ToAnswer(op) : Answer<TResult>.Failed(error);
+
+        async ValueTask<OpReply> SendAsync(OpWire wire, CancellationToken deadline)
+        {
+            var sent = await bucket.Grain.RunAsync(wire, call.Set.Version, call.Caller, deadline).ConfigureAwait(false);
+            return sent.Status != BucketStatus.Stale || call.IsToResting || await IsOutdatedAsync(call, sent.RulesVersion, deadline).ConfigureAwait(false)
+                ? sent
+                : throw GrainCalls.RulesDiffer();
+        }
+    }
+
+    /// <summary>Makes the unanswered calls to one bucket. Calls in a row by the same plan share a message.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    private async ValueTask AskGrainAsync(BucketAsk first, CancellationToken deadline)
+    {
+        for (var ask = first.FirstOpen; ask is not null; ask = ask.FirstOpen)
+        {
+            if (ask.Return is { } op)
+            {
+                var returned = await RunAsync(ask.Call, op, CancellationToken.None).ConfigureAwait(false);
+                ask.Answer = returned.IsAnswered ? new(returned.Value.Present) : returned.Without<LimiterDecision>();
+                continue;
+            }
+
+            var asks = ask.Next is null ? [ask] : RowOf(ask);
+            var repeat = Array.Exists(asks, static each => each.Repeat == CallRepeat.Never) ? CallRepeat.Never : CallRepeat.AfterLoss;
+            var (_, error) = await calls.CallAsync(
+                ask.Whose, (Self: this, Asks: asks), static (asked, token) => asked.Self.AttemptAsync(asked.Asks, token), repeat, deadline, CancellationToken.None)
+                .ConfigureAwait(false);
+            if (error is not null)
+            {
+                calls.Check(ask.Bucket, error);
+                Fail(OpenOf([ask], static _ => true), error);
+            }
+        }
+
+        static BucketAsk[] RowOf(BucketAsk ask) => OpenOf([ask], other => other.Call.Caller == ask.Call.Caller);
+    }
+
+    /// <summary>Sends one message. The deadline stays here, because a call that takes permits must not be cancelled on its way.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<bool> AttemptAsync(BucketAsk[] asks, CancellationToken deadline)
+    {
+        deadline.ThrowIfCancellationRequested();
+        var replies = asks is [{ MaySpendBalance: false } only]
+            ? [await PendingCall.Until(SendAsync(only), deadline).ConfigureAwait(false)]
+            : await UntilOrGiveBackAsync(asks, deadline).ConfigureAwait(false);
+
+        // The bucket's rules differ for all of these calls, or for none.
+        if (replies[0].Status == BucketStatus.Stale && !await IsOutdatedAsync(asks[0].Call, replies[0].RulesVersion, deadline).ConfigureAwait(false))
+        {
+            throw GrainCalls.RulesDiffer();
+        }
+
+        for (var i = 0; i < asks.Length; i++)
+        {
+            Accept(asks[i], replies[i]);
+        }
+
+        return true;
+    }
+
+    private static ValueTask<BucketReply> SendAsync(BucketAsk ask) => ask.Inline is { } inline
+        ? ((ITokenBucketGrain)ask.Bucket.Grain).AskAsync(inline.Wire, CancellationToken.None)
+        : ask.Bucket.Grain.AcquireAsync(ask.Call.Permits, new TimeSpan(ask.MaxWaitTicks), ask.Call.Set.Version, ask.Call.Caller, CancellationToken.None);
+
+    private static async Task<BucketReply[]> SendAsync(BucketAsk[] asks) => asks[0] switch
+    {
+        var only when asks.Length == 1 => [await SendAsync(only).ConfigureAwait(false)],
+        { Inline: not null, Bucket.Grain: ITokenBucketGrain grain } =>
+            await grain.AskEachAsync(Array.ConvertAll(asks, static ask => ask.Inline!.Value.Wire), CancellationToken.None).ConfigureAwait(false),
+        var first => await first.Bucket.Grain.AcquireEachAsync(
+            Array.ConvertAll(asks, static ask => ask.Call.Permits), first.Call.Set.Version, first.Call.Caller, CancellationToken.None).ConfigureAwait(false),
+    };
+
+    /// <summary>Waits for replies until the deadline. Permits of a balance that are granted later go back, because they never refill.</summary>
+    private async Task<BucketReply[]> UntilOrGiveBackAsync(BucketAsk[] asks, CancellationToken deadline)
+    {
+        var asking = SendAsync(asks);
+        try
+        {
+            return await asking.WaitAsync(deadline).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (asks[0].MaySpendBalance)
+        {
+            GiveBackLateAsync().Ignore();
+            throw;
+        }
+
+        async Task GiveBackLateAsync() => await Task.WhenAll((await asking.ConfigureAwait(false)).Where(static reply => reply.Permits > 0)
+            .Select(reply => RunAsync(asks[0].Call, ReturnOp.Of(reply.ToAnswer().Value), CancellationToken.None).AsTask())).ConfigureAwait(false);
+    }
+
+    /// <summary>Fetches newer rules in the background if a bucket answered by a newer version than the caller's.</summary>
+    private void Notice(in BucketCall call, long rulesVersion)
+    {
+        if (rulesVersion > call.Set?.Version)
+        {
+            rules.Expect(rulesVersion);
+        }
+    }
+}

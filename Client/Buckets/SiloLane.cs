@@ -1,0 +1,88 @@
+using Throttle.Core.Failures;
+using Throttle.Grains.Interfaces;
+
+namespace Throttle.Client.Buckets;
+
+/// <summary>
+/// Lets the calls of concurrent callers to one silo share messages. While a message is under way, new calls collect for the next one, so an idle
+/// lane delays nobody. Each message <see cref="BatchWire.IsImmediate"/>: a bucket that waits for storage holds up no other. Safe for concurrent use.
+/// </summary>
+internal sealed class SiloLane(int silo, BatchCalls batches, GrainCalls calls, ThrottleClientOptions options)
+{
+    private const int EnoughForOneMessage = 1000;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<Part> _parts = [];
+    private bool _isSending;
+    private bool _hasSingle;
+
+    /// <summary>Claims an idle lane for one plain grain call, which needs no second message if the bucket cannot answer at once.</summary>
+    public bool TryGoAlone() => !Volatile.Read(ref _isSending) && !Interlocked.Exchange(ref _hasSingle, true);
+
+    public void EndAlone() => Volatile.Write(ref _hasSingle, false);
+
+    /// <summary>Makes calls in one message, and returns their replies.</summary>
+    public async ValueTask<ArraySegment<BucketReply>> AskAsync(BucketAsk[] asks, CancellationToken deadline)
+    {
+        // The code of one caller must not run before the next caller has its answer.
+        var part = new Part(asks, new(options.IsSingleThreaded ? default : TaskCreationOptions.RunContinuationsAsynchronously), deadline);
+        bool wasSending;
+        lock (_gate)
+        {
+            _parts.Enqueue(part);
+            (wasSending, _isSending) = (_isSending, true);
+        }
+
+        if (!wasSending)
+        {
+            SendAllAsync().Ignore();
+        }
+
+        using var timing = deadline.UnsafeRegister(static state => ((Part)state!).TimeOut(), part);
+        return await part.Replies.Task.ConfigureAwait(false);
+    }
+
+    private async Task SendAllAsync()
+    {
+        while (TakeNext() is { Count: > 0 } parts)
+        {
+            // A lost message must not use up the time of the callers behind it.
+            await SendAsync(parts).WaitAsync(options.Timeout / 16, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private List<Part> TakeNext()
+    {
+        lock (_gate)
+        {
+            var parts = new List<Part>(_parts.Count);
+            for (var count = 0; count < EnoughForOneMessage && _parts.TryDequeue(out var part);)
+            {
+                if (!part.Deadline.IsCancellationRequested)
+                {
+                    parts.Add(part);
+                    count += part.Asks.Length;
+                }
+            }
+
+            _isSending = parts.Count > 0;
+            return parts;
+        }
+    }
+
+    private async Task SendAsync(List<Part> parts)
+    {
+        var replies = await batches.AskAsync([.. parts.SelectMany(static part => part.Asks)], silo, parts[^1].Deadline).ConfigureAwait(false);
+        var next = 0;
+        foreach (var part in parts)
+        {
+            part.Replies.TrySetResult(new(replies, next, part.Asks.Length));
+            next += part.Asks.Length;
+        }
+    }
+
+    private sealed record Part(BucketAsk[] Asks, TaskCompletionSource<ArraySegment<BucketReply>> Replies, CancellationToken Deadline)
+    {
+        public void TimeOut() => Replies.TrySetResult(BatchCalls.Failed(Failure.Of(FailureReason.NoAnswer), Asks.Length));
+    }
+}

@@ -1,0 +1,102 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using Orleans.Metadata;
+
+namespace Throttle.Client;
+
+/// <summary>
+/// Tells which messages and stored formats every silo can read. Ask it before using one that an earlier release lacks. Safe for concurrent use.
+/// </summary>
+/// <remarks>
+/// Each silo names its newest format in its grain manifest, which Orleans passes to all silos and clients. A silo of version 0.1.0 names none.
+/// </remarks>
+/// <param name="log">Learns of each change.</param>
+/// <param name="manifests">The manifests of the active silos; null without an Orleans runtime, in which case there is only this version.</param>
+/// <param name="membership">The members of the cluster; null in a client.</param>
+internal sealed partial class ClusterFormat(
+    ILogger<ClusterFormat> log, IClusterManifestProvider? manifests = null, IClusterMembershipService? membership = null)
+{
+    /// <summary>The format of version 0.1.0.</summary>
+    public const int First = 1;
+
+    /// <summary>Adds resting limits, pages of ids, receipts and the secrets of holds, with their operations and rule fields.</summary>
+    public const int Ledger = 2;
+
+    /// <summary>The newest format that this version reads.</summary>
+    public const int Latest = Ledger;
+
+    /// <summary>The property of the rule grain in which a silo names its format.</summary>
+    public const string Property = "throttle-format";
+
+    /// <summary>The type of the rule grain.</summary>
+    public static readonly GrainType RuleGrain = GrainType.Create("throttle-rules");
+
+    private readonly Lock _looking = new();
+    private volatile Seen _seen = new(null, null, First);
+
+    /// <summary>Whether every silo reads this format.</summary>
+    public bool Has(int format)
+    {
+        if (manifests is null)
+        {
+            return format <= Latest;
+        }
+
+        var seen = _seen;
+        var isCurrent = ReferenceEquals(seen.Manifest, manifests.Current) && ReferenceEquals(seen.Members, membership?.CurrentSnapshot);
+        return format <= (isCurrent ? seen.Format : Look(manifests));
+    }
+
+    /// <summary>Looks at every change of the cluster, so that the format is known when the first question comes while a silo is stopping.</summary>
+    public async Task FollowAsync(CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(FollowAsync(manifests?.Updates), FollowAsync(membership?.MembershipUpdates)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task FollowAsync<T>(IAsyncEnumerable<T>? updates)
+        {
+            await foreach (var _ in (manifests is null || updates is null ? AsyncEnumerable.Empty<T>() : updates).WithCancellation(cancellationToken).ConfigureAwait(false))
+            {
+                Has(Latest);
+            }
+        }
+    }
+
+    /// <summary>Returns the properties in which a silo describes its Throttle; null if it has no grains of Throttle.</summary>
+    public static IReadOnlyDictionary<string, string>? PropertiesOf(GrainManifest silo) => silo.Grains.TryGetValue(RuleGrain, out var grain) ? grain.Properties : null;
+
+    /// <summary>Returns the format of a silo; null if it has no grains of Throttle.</summary>
+    private static int? FormatOf(GrainManifest silo) => PropertiesOf(silo) is not { } properties ? null
+        : int.TryParse(properties.GetValueOrDefault(Property), CultureInfo.InvariantCulture, out var format) ? Math.Min(format, Latest)
+        : First;
+
+    private int Look(IClusterManifestProvider provider)
+    {
+        lock (_looking)
+        {
+            var (manifest, members, before) = (provider.Current, membership?.CurrentSnapshot, _seen.Format);
+            var format = manifest.Silos.Where(silo => !silo.Key.IsClient).Min(silo => FormatOf(silo.Value)) ?? before;
+
+            // A silo that has just joined, or that hands its buckets over, has no manifest here. It may be an old one.
+            if (members?.Members.Values.Any(IsUnknown) == true)
+            {
+                format = Math.Min(format, before);
+            }
+
+            _seen = new(manifest, members, format);
+            if (format < before)
+            {
+                LogOlderSilo(log, format, before);
+            }
+
+            return format;
+
+            bool IsUnknown(ClusterMember member) =>
+                member.Status is SiloStatus.Active or SiloStatus.ShuttingDown or SiloStatus.Stopping && !manifest.Silos.ContainsKey(member.SiloAddress);
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "A silo that reads only format {Format} has joined a cluster that has used format {Before}. It cannot serve the buckets that were stored since. Upgrade it")]
+    private static partial void LogOlderSilo(ILogger log, int format, int before);
+
+    private sealed record Seen(ClusterManifest? Manifest, ClusterMembershipSnapshot? Members, int Format);
+}

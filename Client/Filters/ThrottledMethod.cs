@@ -1,0 +1,103 @@
+using System.Globalization;
+using System.Reflection;
+using Orleans.Serialization.Invocation;
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Client.Filters;
+
+/// <summary>A grain method with its checked <see cref="ThrottleAttribute"/>.</summary>
+internal sealed class ThrottledMethod
+{
+    private readonly ThrottleAttribute _attribute;
+    private readonly int _keyParameter;
+    private readonly TimeSpan _maxWait;
+
+    private ThrottledMethod(Type grain, MethodInfo method, ThrottleAttribute attribute)
+    {
+        (Name, _attribute) = ($"{grain.Name}.{method.Name}", attribute);
+        var parameters = method.GetParameters();
+        _keyParameter = Array.FindIndex(parameters, parameter => parameter.Name == attribute.KeyParameter);
+        var fault = string.IsNullOrWhiteSpace(attribute.Rule) ? "the rule is empty; give the id of a rule."
+            : attribute.Cost is < 1 or > Limits.MaxPermits ? $"Cost is {attribute.Cost}; use 1 to {Limits.MaxPermits}."
+            : new[] { attribute.Key, attribute.KeyParameter, attribute.KeyContext }.Count(source => source is not null) > 1 ? "use only one of Key, KeyParameter and KeyContext."
+            : attribute.KeyParameter is not { } name ? null
+            : _keyParameter < 0 ? $"there is no parameter '{name}'."
+            : IsKey(parameters[_keyParameter].ParameterType) ? null
+            : $"the parameter '{name}' has no text that identifies it; use a string or an IFormattable.";
+        try
+        {
+            _maxWait = attribute.MaxWait is null ? default : Ticks.ToTimeSpan(Durations.Parse(attribute.MaxWait));
+        }
+        catch (FormatException e)
+        {
+            fault ??= $"MaxWait: {e.Message}";
+        }
+
+        if (fault is not null)
+        {
+            throw new OrleansConfigurationException($"[Throttle] on {Name}: {fault}");
+        }
+    }
+
+    /// <summary>The class and the method, for people.</summary>
+    public string Name { get; }
+
+    /// <summary>Returns the limit of a method; null if it has none. Timers, reminders and Orleans' other calls do not count for the limit of a class.</summary>
+    /// <exception cref="OrleansConfigurationException">The attribute is invalid.</exception>
+    public static ThrottledMethod? Find(Type grain, MethodInfo declared)
+    {
+        if (declared.DeclaringType is not { IsInterface: true } contract || !contract.IsAssignableFrom(grain))
+        {
+            return null;
+        }
+
+        var map = grain.GetInterfaceMap(contract);
+        var index = Array.FindIndex(map.InterfaceMethods, declared.HasSameMetadataDefinitionAs);
+        var implementation = map.TargetMethods.ElementAtOrDefault(index) ?? declared;
+        var found = On(implementation, implementation) ?? On(declared, declared);
+        if (found is not null || contract.Namespace is "Orleans" or "Orleans.Runtime" or "Orleans.Streams")
+        {
+            return found;
+        }
+
+        var contracts = grain.GetInterfaces().Where(contract.IsAssignableFrom).Prepend(contract);
+        return On(grain, implementation) ?? contracts.Select(type => On(type, declared)).FirstOrDefault(method => method is not null);
+
+        ThrottledMethod? On(MemberInfo member, MethodInfo method) => member.GetCustomAttribute<ThrottleAttribute>() is { } attribute ? new(grain, method, attribute) : null;
+    }
+
+    /// <summary>Returns the limited methods of a grain class.</summary>
+    /// <exception cref="OrleansConfigurationException">An attribute is invalid.</exception>
+    public static IEnumerable<ThrottledMethod> AllOf(Type grain) => grain.GetInterfaces()
+        .Where(typeof(IAddressable).IsAssignableFrom)
+        .SelectMany(contract => contract.GetMethods(BindingFlags.Instance | BindingFlags.Public))
+        .Select(declared => Find(grain, declared))
+        .OfType<ThrottledMethod>();
+
+    /// <summary>Returns the request that a call makes.</summary>
+    public ThrottleRequest RequestOf(IGrainContext grain, IInvokable call) => new(default, _attribute.Cost, _maxWait)
+    {
+        Rule = _attribute.Rule,
+        Key = BucketKey.Bound(_attribute.Key ?? TextOf(
+            _keyParameter >= 0 ? call.GetArgument(_keyParameter)
+            : _attribute.KeyContext is { } entry ? RequestContext.Get(entry)
+            : KeyOf(grain.GrainInstance, grain.GrainId))),
+    };
+
+    private static bool IsKey(Type type) =>
+        type == typeof(string) || type.IsGenericParameter || typeof(IFormattable).IsAssignableFrom(Nullable.GetUnderlyingType(type) ?? type);
+
+    private static string TextOf(object? value) => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
+
+    /// <summary>Returns a grain's key as the application wrote it. Orleans keeps numbers in hexadecimal.</summary>
+    private static string? KeyOf(object? grain, GrainId id) => grain switch
+    {
+        IGrainWithIntegerKey or IGrainWithIntegerCompoundKey when id.TryGetIntegerKey(out var number, out var extension) => Join(number, extension),
+        IGrainWithGuidKey or IGrainWithGuidCompoundKey when id.TryGetGuidKey(out var guid, out var extension) => Join(guid, extension),
+        _ => id.Key.ToString(),
+    };
+
+    private static string Join(object key, string? extension) => extension is null ? TextOf(key) : BucketKey.Of(TextOf(key), extension);
+}

@@ -1,0 +1,17 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization.Serializers;
+
+namespace Throttle.Client.Rules;
+
+/// <summary>Finds the cached rules of the client or silo that created a grain reference.</summary>
+internal static class CallersRules
+{
+    /// <summary>Returns the rules; null if the host does not follow them, or has not fetched them yet.</summary>
+    public static ClusterRules? Of(IAddressable grain) =>
+        grain is GrainReference reference && CodecsOf(reference).Services.GetService<ClusterRules>() is { Ready.IsCompleted: true } rules ? rules : null;
+
+    // This protected property, which generated proxies use, is a reference's only way to the services of its host.
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CodecProvider")]
+    private static extern CodecProvider CodecsOf(GrainReference reference);
+}

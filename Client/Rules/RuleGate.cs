@@ -1,0 +1,38 @@
+using Throttle.Core.Rules;
+
+namespace Throttle.Client.Rules;
+
+/// <summary>
+/// Refuses edits that a silo of version 0.1.0 could not follow, with an <see cref="InvalidRulesException"/>. The rule grain checks them, and so
+/// does its caller, because the grain itself may live on such a silo.
+/// </summary>
+internal sealed class RuleGate(ClusterFormat format)
+{
+    public void Check(RuleSet set)
+    {
+        for (var i = 0; i < set.Rules.Length && !format.Has(ClusterFormat.Ledger); i++)
+        {
+            Check(set.Rules[i], $"rules[{i}]");
+        }
+    }
+
+    public void Check(KeyOverride value) => Check(new Rule { Id = value.Rule, Limit = value.Limit }, "limit");
+
+    public void CheckPurge() => Require("", "A purge");
+
+    private void Check(Rule rule, string path)
+    {
+        if (RuleFields.PackWithoutExtensions(rule).FirstExtension is { } field)
+        {
+            Require(path, $"Rule '{rule.Id}': the field {field}");
+        }
+    }
+
+    private void Require(string path, string subject)
+    {
+        if (!format.Has(ClusterFormat.Ledger))
+        {
+            throw new InvalidRulesException([new(path, $"{subject} needs version 0.2.0 or later on every silo; finish the upgrade first.")]);
+        }
+    }
+}
