@@ -21,7 +21,7 @@ public sealed class BucketGrainOptions
     /// <summary>
     /// The number of permits that a persisted bucket records as spent before it grants them: 1 to <see cref="Limits.MaxPermits"/>, 100 by default. A
     /// bucket that refills more than this number within <see cref="FlushInterval"/> records as many permits as it refills. A bucket never records
-    /// more than a tenth of its rule's limit, and always at least 1. A larger number means fewer writes, but a crash of the silo loses more permits.
+    /// more than a tenth of its rule's limit, or 1 if that is more. A larger number means fewer writes, but a crash of the silo loses more permits.
     /// No permit is ever granted twice. Algorithms that store each grant's instant (sliding log, spacing) and leases write every grant.
     /// </summary>
     public long BatchPermits { get; set; } = 100;
@@ -33,14 +33,14 @@ public sealed class BucketGrainOptions
     public TimeSpan FlushInterval { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The most calls that one grain handles at once, including callers in its wait queue: 2 to <see cref="MostQueuedCalls"/>, 10,000 by default. The
-    /// rule's <c>on-error</c> decides about any further call at once. The limit applies to every grain of the silo.
+    /// The most calls that one bucket handles at once, including callers in its wait queue: 2 to <see cref="MostQueuedCalls"/>, 10,000 by default. The
+    /// rule's <c>on-error</c> decides about any further call at once.
     /// </summary>
     public int MaxQueuedCalls { get; set; } = 10_000;
 
     /// <summary>
     /// The most buckets in the memory of this silo, 1 or more. By default there are as many as fit into half of the memory that the process may use.
-    /// At the maximum, a bucket that is full again is dropped for each new one. If there is none, the rule's <c>on-error</c> decides. Buckets that are
+    /// At the maximum, a bucket that is full again or stored is dropped for each new one. If there is none, the rule's <c>on-error</c> decides. Buckets that are
     /// in memory are served as before, and so are those that come from other silos. For the share of a single rule, see
     /// <see cref="Core.Local.LocalThrottleOptions.MaxBuckets"/>.
     /// </summary>
@@ -58,7 +58,7 @@ public sealed class BucketGrainOptions
     /// </summary>
     public int MonitoredKeys { get; set; }
 
-    /// <summary>The first rules of a cluster that has none yet; empty by default. A cluster that has rules keeps them.</summary>
+    /// <summary>The first rules of a cluster that has none yet; empty by default. A cluster that has rules keeps them, and warns if these were edited.</summary>
     public RuleSet FirstRules { get; set; } = RuleSet.Empty;
 
     /// <summary>
@@ -76,6 +76,15 @@ public sealed class BucketGrainOptions
     /// <summary>The interval at which the cluster looks for queues of work whose silo is gone, in case it missed an event.</summary>
     internal TimeSpan WakeInterval { get; set; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>Whether to log that edited <see cref="FirstRules"/> have no effect. A server's may be the samples, or a file that it follows.</summary>
+    internal bool WarnsOfIgnoredRules { get; set; } = true;
+
     /// <summary>The seed of the random numbers that spread retries over time; null for a random one.</summary>
     internal int? JitterSeed { get; set; }
+
+    /// <summary>Whether to treat any grain storage as one whose records expire without an activation.</summary>
+    internal bool IsStoreSwept { get; set; }
+
+    /// <summary>The time for which the silos must stay the same before buckets move to a new one.</summary>
+    internal TimeSpan RebalanceInterval { get; set; } = TimeSpan.FromSeconds(5);
 }

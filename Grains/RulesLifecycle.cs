@@ -15,7 +15,7 @@ internal sealed class RulesLifecycle(ClusterRules rules, IOptions<BucketGrainOpt
         observer.Subscribe(
             nameof(RulesLifecycle),
             ServiceLifecycleStage.Active,
-            cancellationToken => rules.StartAsync(options.Value.FirstRules, cancellationToken),
+            cancellationToken => rules.StartInTimeAsync(options.Value.FirstRules, cancellationToken),
             _ => rules.StopAsync());
     }
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Storage;
+using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
@@ -27,9 +28,11 @@ internal sealed partial class SiloContext(
     ILogger<SiloContext> log)
 {
     /// <summary>The name of the grain storage for buckets and rules.</summary>
-    public const string StorageName = "throttle";
+    public const string StorageName = ThrottleProviders.Storage;
 
     public ClusterRules Rules { get; } = rules;
+
+    public ClusterFormat Format { get; } = services.GetRequiredService<ClusterFormat>();
 
     public MonotonicClock Clock { get; } = clock;
 
@@ -64,15 +67,17 @@ internal sealed partial class SiloContext(
     /// </summary>
     public IGrainContextAccessor Current { get; } = current;
 
-    public ILogger Log { get; } = log;
+    public ILogger Log { get; } = new BucketLog(log, TimeProvider.System);
 
     /// <summary>Logs each failure in full. Callers receive only its reason and its id.</summary>
-    public FailureLog Failures { get; } = new((failure, whose, thrown) => LogFailed(log, thrown, whose, failure.Id), TimeProvider.System);
+    public FailureLog Failures { get; } = new((failure, whose, thrown) => LogFailed(new BucketLog(log, TimeProvider.System), thrown, whose, failure.Id), TimeProvider.System);
 
     public MeasuredStorage Storage { get; } = new(
-        services.GetKeyedService<IGrainStorage>(StorageName) ?? throw new InvalidOperationException(
-            $"The silo has no grain storage named '{StorageName}', which Throttle's grains need for rules and buckets; add it, "
-            + $"for example with AddMemoryGrainStorage(\"{StorageName}\") or AddRedisGrainStorage(\"{StorageName}\", …)."),
+        SafeKeyStorage.Around(
+            services.GetKeyedService<IGrainStorage>(StorageName) ?? throw new InvalidOperationException(
+                $"The silo has no grain storage named '{StorageName}', which Throttle's grains need for rules and buckets; add it, "
+                + $"for example with AddMemoryGrainStorage(\"{StorageName}\") or AddRedisGrainStorage(\"{StorageName}\", …)."),
+            () => services.GetRequiredService<ClusterFormat>().Has(ClusterFormat.Ledger)),
         new(clock, realTime));
 
     [LoggerMessage(41, LogLevel.Warning, "{Whose} could not be prepared or stored (failure {Id})")]

@@ -3,6 +3,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Metadata;
+using Orleans.Runtime.GrainDirectory;
+using Orleans.Serialization.Configuration;
+using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Engine;
 using Throttle.Core.Local;
@@ -12,10 +16,13 @@ using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 using Throttle.Grains.Buckets;
-using Throttle.Grains.Interfaces;
+using Throttle.Grains.Hosting;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
+using Throttle.Grains.Reports;
+using Throttle.Grains.Routing;
+using Throttle.Grains.Rules;
 
 namespace Throttle.Grains;
 
@@ -23,12 +30,13 @@ namespace Throttle.Grains;
 public static class ThrottleSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds the grains for buckets and rules, and the services that they need. The caller must add the grain storage named <c>throttle</c>; a silo
-    /// without this storage does not start. Call this method on every silo of a cluster, with the same options.
+    /// Adds the grains for buckets and rules, and the services that they need. The caller must add the grain storage named
+    /// <see cref="ThrottleProviders.Storage"/>. Only silos that call this method host the grains; give them the same options. Calling it again only
+    /// adds options.
     /// </summary>
     /// <remarks>
-    /// The method also turns on Orleans' strongly consistent grain directory, limits the concurrent calls of each grain, and registers the silo's
-    /// <see cref="ClusterRules"/> as its <see cref="IRules"/>. The grains use the registered <see cref="TimeProvider"/>, or else the system's clock.
+    /// The method changes nothing for the application's own grains. It registers the silo's <see cref="ClusterRules"/> as its <see cref="IRules"/>.
+    /// Buckets use the <see cref="TimeProvider"/> of the silo's grains; register a fake one with the key <see cref="TimeProviderNames.Grains"/>.
     /// Rules of the algorithm <c>queue</c> use every registered <see cref="IWorkProcessor"/>.
     /// </remarks>
     /// <param name="silo">The silo.</param>
@@ -44,36 +52,14 @@ public static class ThrottleSiloBuilderExtensions
             options.Configure(configure);
         }
 
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<BucketGrainOptions>, BucketGrainOptionsValidator>());
+        if (services.Any(service => service.ServiceType == typeof(SiloContext)))
+        {
+            return silo;
+        }
 
-        // Orleans refuses a call when more calls than its limit already exist, and it reads 0 as "no limit".
-        services.AddOptions<SiloMessagingOptions>().Configure<IOptions<BucketGrainOptions>>(
-            (messaging, buckets) => messaging.MaxEnqueuedRequestsHardLimit = buckets.Value.MaxQueuedCalls - 1);
-
-        services.TryAddSingleton(TimeProvider.System);
-        services.TryAddSingleton(provider => new MonotonicClock(
-            provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains)));
-        services.AddClusterRules();
-        services.TryAddSingleton(CreateInstruments);
-        services.TryAddSingleton<BucketRoom>();
-        services.TryAddSingleton<OwnedBuckets>();
-        services.TryAddSingleton<IOwnedBuckets>(provider => provider.GetRequiredService<OwnedBuckets>());
-        services.TryAddSingleton<BatchAnswers>();
-        services.TryAddSingleton<SiloContext>();
-        services.TryAddSingleton<BucketContext>();
-        services.TryAddSingleton<IBucketList, ClusterBucketList>();
-        services.TryAddSingleton<SiloReports>();
-        services.TryAddSingleton<INodes, ClusterNodes>();
-
-        // There is no such service if the silo does not remember decisions.
-        services.TryAddSingleton<IRecentDecisions>(provider => provider.GetRequiredService<SiloReports>().Monitor is null
-            ? null!
-            : ActivatorUtilities.CreateInstance<ClusterRecentDecisions>(provider));
-        AddMembership(services);
-        AddToLifecycle<RulesLifecycle>(services);
-        AddToLifecycle<WorkWaker>(services);
-        AddToLifecycle<RegionReporter>(services);
-        return silo.AddGrainService<SiloAgent>().AddDistributedGrainDirectory();
+        AddHosting(silo);
+        AddServices(services);
+        return silo.AddGrainService<SiloAgent>();
     }
 
     /// <summary>
@@ -88,24 +74,70 @@ public static class ThrottleSiloBuilderExtensions
         return services;
     }
 
+    /// <summary>Fits the grains into the application's silo.</summary>
+    private static void AddHosting(ISiloBuilder silo)
+    {
+        var services = silo.Services;
+        services.PostConfigure<TypeManifestOptions>(GrainClasses.AddTo);
+        services.PostConfigure<GrainCollectionOptions>(CollectionAges.Fit);
+        services.AddSingleton<IGrainPropertiesProvider, CollectionAges>();
+        DirectorySetup.AddTo(silo);
+        AddToLifecycle<ThrottleDirectory>(services);
+        services.AddSingleton<IGrainDirectoryResolver>(provider => provider.GetRequiredService<ThrottleDirectory>());
+        AddToLifecycle<FirstRulesCheck>(services);
+        AddToLifecycle<CallFilterCheck>(services);
+    }
+
+    private static void AddServices(IServiceCollection services)
+    {
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<BucketGrainOptions>, BucketGrainOptionsValidator>());
+        services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton(provider => new MonotonicClock(
+            provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains)));
+        services.AddClusterRules();
+        services.TryAddSingleton(CreateInstruments);
+        services.AddOwnership();
+        services.TryAddSingleton(CreateOverHosts<SiloContext>);
+        services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<RuleRollout>(provider, provider.GetService<ContactClock>()?.Time ?? TimeProvider.System));
+        services.TryAddSingleton<BucketContext>();
+        services.TryAddSingleton<IBucketList, ClusterBucketList>();
+        services.TryAddSingleton<SiloReports>();
+        services.TryAddSingleton<INodes>(CreateOverHosts<ClusterNodes>);
+
+        // There is no such service if the silo does not remember decisions.
+        services.TryAddSingleton<IRecentDecisions>(provider => provider.GetRequiredService<SiloReports>().Monitor is null
+            ? null!
+            : ActivatorUtilities.CreateInstance<ClusterRecentDecisions>(provider));
+        AddMembership(services);
+        AddToLifecycle<RulesLifecycle>(services);
+        AddToLifecycle<WorkWaker>(services);
+        AddToLifecycle<RegionReporter>(services);
+    }
+
     /// <summary>Adds what a silo needs to know about the others.</summary>
     private static void AddMembership(IServiceCollection services)
     {
-        // The directory gives up the entries of a lost silo at once. Otherwise its buckets would stay unreachable for some time after it was found.
-        services.Configure<GrainDirectoryOptions>(directory => directory.RangeLeaseDuration = TimeSpan.Zero);
+        services.TryAddSingleton<HostMembership>();
+        services.TryAddSingleton<FirstHost>();
         services.TryAddSingleton<ClusterLosses>();
         services.TryAddSingleton<SiloAgentReferences>();
         services.TryAddSingleton<Func<SiloAddress, ISiloAgent>>(provider => provider.GetRequiredService<SiloAgentReferences>().Find);
-        services.TryAddSingleton<SiloAgents>();
+        services.TryAddSingleton(CreateOverHosts<SiloAgents>);
         services.TryAddSingleton<IRuleVersions>(provider => provider.GetRequiredService<SiloAgents>());
         AddToLifecycle<FailedStart>(services);
         AddToLifecycle<SiloDrain>(services);
+        services.TryAddSingleton(new SiloFormat(ClusterFormat.Latest));
+        services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<SiloFormat>());
+        AddToLifecycle<FormatWatch>(services);
         AddToLifecycle<ClockWatch>(services);
         services.TryAddSingleton<IMachineClock>(provider => provider.GetRequiredService<ClockWatch>());
         AddToLifecycle<LossWatch>(services);
         AddToLifecycle<ClusterContact>(services);
         services.TryAddSingleton<IClusterContact>(provider => provider.GetRequiredService<ClusterContact>());
     }
+
+    /// <summary>Creates a service for which the cluster consists of the silos that host Throttle.</summary>
+    private static T CreateOverHosts<T>(IServiceProvider services) => ActivatorUtilities.CreateInstance<T>(services, services.GetRequiredService<HostMembership>());
 
     private static ThrottleInstruments CreateInstruments(IServiceProvider services)
     {

@@ -9,7 +9,8 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Buckets;
 
 /// <summary>
-/// Answers calls for a prepared bucket. A caller receives permits only when storage covers them, and other regions then learn of them.
+/// Answers calls for a prepared bucket. Each call decides in memory, lets <see cref="DurableBucket.ConfirmAsync"/> store, undo or count the change,
+/// and only then answers.
 /// </summary>
 /// <remarks>No method awaits between reading the bucket and taking permits.</remarks>
 internal readonly struct BucketAnswers(BucketGrain grain)
@@ -18,33 +19,15 @@ internal readonly struct BucketAnswers(BucketGrain grain)
     public ValueTask<BucketReply> Acquire(long permits, long maxWaitTicks, CancellationToken cancellationToken)
     {
         var now = grain.Now;
-        var decision = Take(permits, now, maxWaitTicks);
-        if (IsTaken(decision))
-        {
-            if (!grain.Persistence.IsDurable(now))
-            {
-                return AnswerWhenDurableAsync(decision, cancellationToken);
-            }
-
-            grain.Region.CountGranted(grain.Rule, decision, now);
-        }
-
-        grain.Lend();
-        return new(new BucketReply(decision, grain.RulesVersion, grain.Context.Silo.Owner));
+        return Answer(Take(permits, now, maxWaitTicks), now, cancellationToken);
     }
 
     public async ValueTask<BucketReply[]> AcquireEachAsync(long[] permits, CancellationToken cancellationToken)
     {
-        var (self, now, version, owner) = (this, grain.Now, grain.RulesVersion, grain.Context.Silo.Owner);
+        var (self, bucket, now, version, owner) = (this, grain.Bucket!, grain.Now, grain.RulesVersion, grain.Context.Silo.Owner);
         var decisions = Array.ConvertAll(permits, each => self.Take(each, now, maxWaitTicks: 0));
-        PendingTake[] takes = grain.Persistence.IsDurable(now) ? [] : [.. decisions.Where(d => IsTaken(d)).Select(d => new PendingTake(d.Grant))];
-        var error = takes.Length > 0 ? await grain.Persistence.EnsureDurableAsync(takes, cancellationToken) : null;
-        foreach (var decision in decisions.Where(_ => error is null))
-        {
-            grain.Region.CountGranted(grain.Rule, decision, now);
-        }
-
-        grain.Lend();
+        var error = await grain.Persistence.ConfirmAsync(
+            grain.Persistence.MustConfirm(now) ? [.. decisions.Where(d => IsTaken(d)).Select(d => PendingChange.Of(bucket, d.Grant))] : [], cancellationToken);
         return Array.ConvertAll(
             decisions, d => error is not null && IsTaken(d) ? BucketReply.Failed(error, version) : new(d, version, owner));
     }
@@ -56,24 +39,9 @@ internal readonly struct BucketAnswers(BucketGrain grain)
         var now = grain.Now;
         var waiter = grain.Bucket!.Wait(permits, now, maxWaitTicks);
         var decision = waiter.Decision;
-        if (decision.IsAllowed)
-        {
-            grain.DelayDeactivationWhileOwing(now, decision.ResetAfterTicks);
-        }
-
+        grain.KeepTaken(decision.Grant.Permits, now, decision.ResetAfterTicks);
         grain.Touch();
-        if (decision is { IsAllowed: true, DelayTicks: > 0 } || waiter.IsInLine)
-        {
-            return (default, waiter);
-        }
-
-        if (IsTaken(decision) && !grain.Persistence.IsDurable(now))
-        {
-            return (await AnswerWhenDurableAsync(decision, cancellationToken), null);
-        }
-
-        grain.Region.CountGranted(grain.Rule, decision, now);
-        return (new(decision, grain.RulesVersion, grain.Context.Silo.Owner), null);
+        return decision is { IsAllowed: true, DelayTicks: > 0 } || waiter.IsInLine ? (default, waiter) : (await Answer(decision, now, cancellationToken), null);
     }
 
     /// <summary>Runs an operation. If a loss must not undo it, it is stored before the answer.</summary>
@@ -81,21 +49,14 @@ internal readonly struct BucketAnswers(BucketGrain grain)
     {
         var (now, version) = (grain.Now, grain.RulesVersion);
         var result = new PackWriter();
-        var (effect, returned) = op.Run(grain.Bucket!, now, result);
-        grain.Region.CountReturned(grain.Rule, grain.Bucket!, returned, now);
+        var (effect, returned) = op.Run(grain.Bucket!, now, result, out var undo);
         if (effect != OpEffect.None)
         {
             grain.UpdateDeactivation(now);
             grain.Touch();
         }
 
-        var error = effect switch
-        {
-            OpEffect.SaveFirst when !grain.Persistence.IsDurable(now) => await grain.Persistence.EnsureDurableAsync([], cancellationToken),
-            OpEffect.SaveExactlyFirst => await grain.Persistence.StoreAsync(),
-            _ => null,
-        };
-        grain.Lend();
+        var error = await grain.Persistence.ConfirmAsync([PendingChange.Of(effect, returned, undo)], cancellationToken);
         return error is null ? new(result, version) : OpReply.FromUnasked(BucketReply.Failed(error, version));
     }
 
@@ -109,8 +70,16 @@ internal readonly struct BucketAnswers(BucketGrain grain)
     }
 
     /// <summary>Clears the record of a bucket that could not be prepared for a reset, because this version of Throttle cannot read the record.</summary>
-    public async ValueTask<OpReply> ResetUnreadableAsync(OpReply reply, CancellationToken cancellationToken)
+    public async ValueTask<OpReply> ResetUnreadableAsync(ReceivedOp op, OpReply reply, CancellationToken cancellationToken)
     {
+        if (reply.Status == BucketStatus.Failed && grain.Context.Stored is { } stored && await stored.RemoveUnreadableAsync(grain.GrainId))
+        {
+            // The reset itself must still run, so that the bucket remembers its id.
+            var self = this;
+            reply = await grain.Binding.WhenReadyAsync(grain.RulesVersion, () => self.RunAsync(op, cancellationToken), OpReply.FromUnasked, cancellationToken);
+            return reply.Status is BucketStatus.Failed or BucketStatus.Stale ? reply : WasUsed(op);
+        }
+
         if (reply.Status != BucketStatus.Failed || grain.Bucket is not null || grain.Persistence.Storage is not { } storage)
         {
             return reply;
@@ -118,36 +87,35 @@ internal readonly struct BucketAnswers(BucketGrain grain)
 
         return await storage.ClearAsync().InTimeAsync(grain.Context.Silo, cancellationToken) is { } error
             ? OpReply.FromUnasked(BucketReply.Failed(error, grain.RulesVersion))
-            : OpReply.Of(new ResetOp(), true, grain.RulesVersion);
+            : WasUsed(op);
     }
+
+    private OpReply WasUsed(ReceivedOp reset) =>
+        reset.Op is ResetOnceOp once ? OpReply.Of(once, (true, false), grain.RulesVersion) : OpReply.Of(new ResetOp(), true, grain.RulesVersion);
 
     private static bool IsTaken(in LimiterDecision decision) => decision is { IsAllowed: true, Grant.Permits: > 0 };
 
     private LimiterDecision Take(long permits, long now, long maxWaitTicks)
     {
-        var decision = grain.Bucket!.Acquire(permits, now, maxWaitTicks);
-        if (IsTaken(decision))
-        {
-            grain.DelayDeactivationWhileOwing(now, decision.ResetAfterTicks);
-            if (grain.Persistence.Storage is not null)
-            {
-                grain.Touch();
-            }
-        }
-
+        var decision = grain.Take(permits, now, maxWaitTicks);
+        grain.KeepTaken(decision.Grant.Permits, now, decision.ResetAfterTicks);
         return decision;
     }
 
-    private async ValueTask<BucketReply> AnswerWhenDurableAsync(LimiterDecision decision, CancellationToken cancellationToken)
+    private ValueTask<BucketReply> Answer(in LimiterDecision decision, long now, CancellationToken cancellationToken)
     {
-        var version = grain.RulesVersion;
-        if (await grain.Persistence.EnsureDurableAsync([new(decision.Grant)], cancellationToken) is { } error)
+        var reply = new BucketReply(decision, grain.RulesVersion, grain.Context.Silo.Owner);
+        if (IsTaken(decision) && grain.Persistence.MustConfirm(now))
         {
-            return BucketReply.Failed(error, version);
+            return AnswerWhenConfirmedAsync(reply, decision.Grant, cancellationToken);
         }
 
-        grain.Region.CountGranted(grain.Rule, decision, grain.Now);
         grain.Lend();
-        return new(decision, version, grain.Context.Silo.Owner);
+        return new(reply);
     }
+
+    private async ValueTask<BucketReply> AnswerWhenConfirmedAsync(BucketReply reply, Grant grant, CancellationToken cancellationToken) =>
+        await grain.Persistence.ConfirmAsync([PendingChange.Of(grain.Bucket!, grant)], cancellationToken) is { } error
+            ? BucketReply.Failed(error, reply.RulesVersion)
+            : reply;
 }

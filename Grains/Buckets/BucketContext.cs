@@ -7,7 +7,9 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Regions;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
 using Throttle.Grains.Regions;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
 
@@ -23,6 +25,9 @@ internal sealed class BucketContext(
     /// <summary>The limits that come with calls. Equal limits are the same object.</summary>
     public CheckedLimits<LimiterSpec> InlineLimits { get; } = new(limit => limit);
 
+    /// <summary>Whether records expire without an activation. In any other store, only the bucket's grain can delete its record.</summary>
+    public bool IsStoreSwept { get; } = silo.Options.IsStoreSwept || services.GetService<Storage.IRecords>() is not null;
+
     public ClusterLosses Losses { get; } = losses;
 
     /// <summary>Counts permits for other regions; null if the cluster has no region.</summary>
@@ -37,6 +42,9 @@ internal sealed class BucketContext(
 
     /// <summary>The buckets on this silo.</summary>
     public OwnedBuckets Owned { get; } = owned;
+
+    /// <summary>The buckets in the store; null if it cannot be read without their grains.</summary>
+    public IStoredBuckets? Stored { get; } = services.GetService<IStoredBuckets>();
 
     /// <summary>Registers a bucket with waiting callers, or removes it. A registered bucket receives new rules at once, not only with its next call.</summary>
     public void SetWaitedFor(BucketGrain bucket, bool isWaitedFor)

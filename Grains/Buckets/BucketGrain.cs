@@ -7,7 +7,6 @@ using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
-using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
 
@@ -17,19 +16,17 @@ namespace Throttle.Grains.Buckets;
 /// </summary>
 /// <remarks>
 /// <para>Reentrant, because calls stay open while their callers wait. No code awaits between reading the bucket and taking permits.</para>
-/// <para>The hash of its key decides the silo of a new bucket. Silos that need the same new bucket at the same time therefore choose the
+/// <para>The hash of its client key decides the silo of a new bucket. Silos that need the same new bucket at the same time therefore choose the
 /// same silo without a message, and buckets are spread evenly, wherever their callers are. A stopping silo is never chosen, so its buckets
 /// move to others.</para>
 /// </remarks>
 [Reentrant]
 [HashBasedPlacement]
 [CollectionAgeLimit(Minutes = 2)]
-internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IBucketGrain
+internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationParticipant, IBucketGrain
 {
-    private const string MigrationKey = "throttle.bucket";
     private WakeTimer? _timer;
     private ActivationHold _hold;
-    private bool _isCountedAsLeaving;
     private bool _isEnding;
 
     protected BucketGrain(BucketContext context)
@@ -104,13 +101,17 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
     {
         ArgumentNullException.ThrowIfNull(op);
         var received = op.ToOp();
+        if (Repayment.Is(received))
+        {
+            return await new Repayment(this, received).RunAsync(rulesVersion, caller, cancellationToken);
+        }
 
         // A look changes nothing, so the bucket also keeps its limit.
         var reply = received.Op is PeekOp && caller is not null
             ? await Binding.WhenReadyAsync(rulesVersion, () => new ValueTask<OpReply>(Answers.Peek(received, caller)), OpReply.FromUnasked, cancellationToken)
             : await Binding.WhenReadyAsync(
                 rulesVersion, () => Answers.RunAsync(received, cancellationToken), OpReply.FromUnasked, cancellationToken, caller);
-        return received.Op is ResetOp ? await Answers.ResetUnreadableAsync(reply, cancellationToken) : reply;
+        return received.Op is ResetOp or ResetOnceOp ? await Answers.ResetUnreadableAsync(received, reply, cancellationToken) : reply;
     }
 
     public ValueTask<WaitReply> WaitAsync(
@@ -134,47 +135,24 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
     public ValueTask<bool> LeaveAsync(Guid ticket, CancellationToken cancellationToken = default) =>
         new(Room?.Find(ticket) is { } place && Room.Leave(place));
 
-    public async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    /// <summary>Decides about a request, and takes its permits in memory. The bucket is prepared.</summary>
+    public abstract LimiterDecision Take(long permits, long now, long maxWaitTicks);
+
+    /// <summary>Keeps the bucket until granted permits have refilled, and notes that its record is no longer exact.</summary>
+    public void KeepTaken(long permits, long now, long resetAfterTicks)
     {
-        _isEnding = true;
-        Persistence.TakeBack();
-        Context.Owned.Remove(GrainKey, Persistence);
-        Room?.Close();
-
-        // After a kill, an error or a second activation, the state in memory may be wrong, or there is no time to store it.
-        var isTrusted = !cancellationToken.IsCancellationRequested
-            && reason.ReasonCode is not (DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation);
-        await OnEndAsync(isTrusted, reason);
-        if (!isTrusted)
+        if (permits > 0)
         {
-            return;
-        }
-
-        await Persistence.SettleAsync();
-        var mayStay = Persistence.Storage is not null && reason.ReasonCode == DeactivationReasonCode.ActivationIdle;
-        if (Bucket is { } bucket && (HasMore || !bucket.IsFresh(Now)) && !mayStay)
-        {
-            MoveAway(reason);
-        }
-    }
-
-    public virtual void OnDehydrate(IDehydrationContext dehydrationContext)
-    {
-        if (Persistence.Pack() is { } moved)
-        {
-            dehydrationContext.TryAddValue(MigrationKey, moved);
-            if (_isCountedAsLeaving)
+            DelayDeactivationWhileOwing(now, resetAfterTicks);
+            if (Persistence.Storage is { } storage)
             {
-                Context.Losses.PackHandOver();
+                // A write that must come first may be exact, and then leaves nothing for the timer.
+                storage.Touch(now, permits);
+                if (Persistence.IsDurable(now) || _timer is not null)
+                {
+                    Arm();
+                }
             }
-        }
-    }
-
-    public virtual void OnRehydrate(IRehydrationContext rehydrationContext)
-    {
-        if (rehydrationContext.TryGetValue<MovedBucket>(MigrationKey, out var moved))
-        {
-            Persistence.Arrive(moved!);
         }
     }
 
@@ -291,12 +269,27 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         }
     }
 
-    /// <summary>Drops the bucket, its record and its waiting callers, because no rule of this kind of grain applies to it.</summary>
-    public void DropState()
+    /// <summary>
+    /// Sends the waiting callers away, because no rule of this kind of grain applies to the bucket. A balance or a quota stays for the return of its
+    /// rule, and so does a record that was not read. Any other bucket is dropped.
+    /// </summary>
+    public void LoseRule()
     {
         Room?.SendLineAway();
+        var bucket = Bucket;
+        if (bucket is not null && (bucket.IsBalance || KeyLimit.IsLasting(bucket, Now)))
+        {
+            Binding.Forget();
+            Room?.Close();
+            return;
+        }
+
         Forget();
-        Persistence.DropRecord();
+        if (bucket is not null)
+        {
+            Persistence.DropRecord();
+        }
+
         AllowDeactivation();
     }
 
@@ -340,7 +333,15 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
             return Task.CompletedTask;
         }
 
+        var hadIds = Bucket?.Noted is not null;
         Bucket?.Serve(now);
+        if (hadIds && Bucket is { Noted: null })
+        {
+            // The activation was kept for late settlements, and none can come any more.
+            AllowDeactivation();
+            UpdateDeactivation(now);
+        }
+
         Room?.GiveUpUnasked();
         if (Persistence.Storage is { } storage && storage.FlushAt <= now)
         {
@@ -365,19 +366,5 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         Binding.Forget();
         Room?.Close();
         Arm();
-    }
-
-    private void MoveAway(DeactivationReason reason)
-    {
-        if (Persistence.Storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown)
-        {
-            _isCountedAsLeaving = true;
-            Context.Losses.BeginHandOver();
-        }
-
-        if (Context.Silo.HasOtherSilos)
-        {
-            this.MigrateOnIdle();
-        }
     }
 }

@@ -1,7 +1,7 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
-using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;
 
@@ -18,6 +18,7 @@ internal sealed partial class DurableBucket : IOwnedBucket
     private object? _lentUnder;
     private long _lentUntil;
     private bool _isRenewing;
+    private bool _isUsed;
 
     /// <summary>The bucket; null if there is none at the moment. Only calls of the grain may use this property, which ends the loan.</summary>
     public Bucket? Bucket
@@ -61,11 +62,14 @@ internal sealed partial class DurableBucket : IOwnedBucket
         }
     }
 
-    public bool TryEnd(long now)
+    public bool TryEnd(long now, bool isUrgent)
     {
         lock (this)
         {
-            if (_lentUnder is null || !_bucket!.IsFresh(now))
+            // A spent bucket stays if it can, because it refuses without a read, also while calls are shed.
+            (var wasUsed, _isUsed) = (_isUsed, false);
+            if ((_lentUnder is null && !HasArrived) || !CanLeave(_lentUnder is null ? null : _bucket, now)
+                || (!isUrgent && _lentUnder is not null && (wasUsed || _bucket!.Peek(0, now).Remaining == 0)))
             {
                 return false;
             }
@@ -73,50 +77,61 @@ internal sealed partial class DurableBucket : IOwnedBucket
             _lentUnder = null;
         }
 
-        grain.GrainContext.Scheduler.QueueAction(grain.End);
+        grain.GrainContext.Scheduler.QueueAction(grain.LeaveMemory);
         return true;
     }
+
+    public Task MoveAsync(SiloAddress silo) => grain.MoveAsync(silo);
+
+    /// <summary>Whether the next activation would find the same bucket.</summary>
+    /// <param name="bucket">The bucket; null if it has arrived from another silo, and was not used yet.</param>
+    /// <param name="now">The current instant in ticks.</param>
+    public bool CanLeave(Bucket? bucket, long now) => !grain.HasMore
+        && (bucket is null ? _arrived is { IsPersisted: true, IsStored: true, Own: null } : bucket.IsFresh(now) || Storage?.IsDurable(bucket, now) == true);
 
     public bool TryAcquire(object terms, long permits, long now, out LimiterDecision decision)
     {
-        bool mustRenew;
         lock (this)
         {
-            if (now > _lentUntil || !(ReferenceEquals(_lentUnder, terms) || (terms is LimiterSpec && terms.Equals(_lentUnder))))
-            {
-                decision = default;
-                return false;
-            }
-
-            if (Storage is null)
-            {
-                // The bucket may now need more time to refill than the activation is kept in memory.
-                decision = _bucket!.Acquire(permits, now);
-                mustRenew = Ticks.Add(now, Math.Min(decision.ResetAfterTicks, ActivationHold.Longest)) > _lentUntil;
-            }
-            else if (_bucket!.TryAcquireDurable(permits, now, out decision))
-            {
-                // The grain must set its timer to write the exact state later.
-                mustRenew = decision.Grant.Permits > 0 && !Storage.IsDirty;
-                if (decision.Grant.Permits > 0)
-                {
-                    Storage.Touch(now);
-                }
-            }
-            else
+            decision = default;
+            if (Storage is null ? !IsLent(terms, now) : !TryPeek(terms, permits, now, out decision))
             {
                 return false;
             }
 
-            mustRenew &= !_isRenewing;
-            _isRenewing |= mustRenew;
+            decision = Storage is null || decision.IsAllowed ? Take(permits, now) : decision;
+            return true;
+        }
+    }
+
+    public bool TryPeek(object terms, long permits, long now, out LimiterDecision decision)
+    {
+        decision = default;
+        return IsLent(terms, now) && _bucket!.TryPeek(permits, now, mustBeDurable: Storage is not null, out decision);
+    }
+
+    public LimiterDecision Take(long permits, long now)
+    {
+        var decision = permits == 0 && Storage is not null ? _bucket!.Peek(0, now) : _bucket!.Acquire(permits, now);
+        if (decision.Grant.Permits == 0)
+        {
+            return decision;
         }
 
-        if (mustRenew)
+        // The activation may now have to stay for longer, and the grain must set its timer to write the exact state later.
+        var mustRenew = Ticks.Add(now, Math.Min(decision.ResetAfterTicks, Storage is null ? ActivationHold.Longest : ActivationHold.OfStored)) > _lentUntil
+            || (Storage is not null && (!Storage.IsDirty || decision.Remaining == 0));
+        _isUsed = true;
+        Storage?.Touch(now, decision.Grant.Permits);
+        if (mustRenew && !_isRenewing)
         {
+            _isRenewing = true;
             grain.Renew();
         }
 
-        return true;
+        return decision;
     }
+
+    private bool IsLent(object terms, long now) =>
+        now <= _lentUntil && (ReferenceEquals(_lentUnder, terms) || (terms is LimiterSpec && terms.Equals(_lentUnder)));
 }

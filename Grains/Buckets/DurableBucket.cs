@@ -3,7 +3,6 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
@@ -34,6 +33,8 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
 
     GrainId IStoredBucket.GrainId => grain.GrainId;
 
+    bool IStoredBucket.IsInCluster => grain.Context.Owned.IsOpen;
+
     long IStoredBucket.BucketVersion => grain.Binding.BucketVersion;
 
     HeardCountWire[]? IStoredBucket.Heard => grain.Region.Heard;
@@ -41,17 +42,50 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
     /// <summary>Whether storage covers the permits that the bucket has granted. Always true for a bucket in memory.</summary>
     public bool IsDurable(long now) => Storage is null || Storage.IsDurable(Bucket!, now);
 
-    /// <summary>Waits until storage covers the granted permits. If this fails, the bucket takes these permits back.</summary>
+    /// <summary>Whether granted permits need <see cref="ConfirmAsync"/>. Most need neither a write nor a count.</summary>
+    public bool MustConfirm(long now) => !IsDurable(now) || grain.Rule is { AcrossRegions: true };
+
+    /// <summary>
+    /// Completes changes that were just made in memory: it stores them, undoes them if that fails, and counts them for other regions. Every call
+    /// that changes the bucket is answered after this.
+    /// </summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public Task<Failure?> EnsureDurableAsync(PendingTake[] takes, CancellationToken cancellationToken) => Storage!.EnsureDurableAsync(takes, cancellationToken);
+    public async ValueTask<Failure?> ConfirmAsync(PendingChange[] changes, CancellationToken cancellationToken)
+    {
+        var (now, error) = (grain.Now, (Failure?)null);
+        if (Storage is { } storage && !Array.TrueForAll(changes, change => storage.Covers(change, Bucket!, now)))
+        {
+            error = await storage.CommitAsync(changes, cancellationToken);
+            DropUnneededRecord();
+            grain.Arm();
+        }
+        else
+        {
+            Count(changes);
+        }
+
+        grain.Lend();
+        return error;
+    }
+
+    public void Count(IEnumerable<PendingChange> changes)
+    {
+        if (grain.Rule is { AcrossRegions: true } rule && Bucket is { } bucket)
+        {
+            foreach (var change in changes)
+            {
+                grain.Region.CountReturned(rule, bucket, -change.Taken, grain.Now);
+            }
+        }
+    }
 
     /// <summary>Waits until storage covers the granted permits.</summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public Task<Failure?> EnsureDurableAsync() => IsDurable(grain.Now) ? Task.FromResult<Failure?>(null) : EnsureDurableAsync([], CancellationToken.None);
+    public Task<Failure?> EnsureDurableAsync() => IsDurable(grain.Now) ? Task.FromResult<Failure?>(null) : Storage!.CommitAsync([], CancellationToken.None);
 
     /// <summary>Writes the exact state, if the bucket is stored.</summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public Task<Failure?> StoreAsync() =>
+    private Task<Failure?> StoreAsync() =>
         Storage is null ? Task.FromResult<Failure?>(null) : Storage.FlushAsync().InTimeAsync(grain.Context.Silo, CancellationToken.None);
 
     /// <summary>Writes the exact state in the background. After a failure, the record stays unchanged until the next attempt.</summary>
@@ -60,9 +94,11 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         if (Storage is { } storage && await storage.FlushAsync() is not null)
         {
             storage.Touch(grain.Now);
+            grain.DelayDeactivation(grain.Now, grain.Context.Silo.Options.FlushInterval.Ticks);
         }
 
         grain.Arm();
+        grain.Lend();
     }
 
     /// <summary>Prepares the bucket for its rule. Only one preparation runs at a time. Other callers wait for it, and then check again.</summary>
@@ -85,99 +121,38 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         if (Bucket is null && _arrived is { } arrived)
         {
             _arrived = null;
-            Bucket = Unpack(arrived, limit, isPersisted);
+            Bucket = Unpack(arrived, limit, isPersisted || arrived.IsPersisted);
             IsRestored = Bucket is not null;
         }
 
-        if (Bucket is null && isPersisted)
+        if (Bucket is null && (isPersisted || Storage is not null))
         {
             var storage = Storage ?? OpenStorage();
             var record = await storage.ReadAsync();
-            IsRestored = record is { Limit: not null, State: not null };
+            var stored = await storage.Records.RestoreAsync(record, limit);
+            (IsRestored, _isUnread) = (stored is not null, false);
             grain.Region.Restore(record?.Heard);
             grain.Binding.BucketVersion = record?.RulesVersion ?? grain.Binding.Version;
-            Bucket = record is { Limit: { } wire, State: { } state }
-                ? SinceWritten(Restore(wire, limit, state), record.WrittenAt)
-                : Bucket.Create(limit, grain.Now);
+            Bucket = stored is null ? Bucket.Create(limit, grain.Now) : SinceWritten(stored, record!.WrittenAt);
         }
 
         if (Bucket is null)
         {
             await grain.Context.Losses.CatchUpAsync(grain.GrainContext.Address.MembershipVersion);
             (Bucket, grain.Binding.BucketVersion) = (CreateAfterLosses(limit), grain.Binding.Version);
+            _isUnread = true;
+        }
+
+        if (MustRead)
+        {
+            await MergeRecordAsync(limit);
         }
 
         var now = grain.Now;
-        if (!Bucket.IsFresh(now))
+        if (Bucket?.IsFresh(now) == false)
         {
-            grain.DelayDeactivation(now, Bucket.FreshAfter(now));
+            grain.DelayDeactivationWhileOwing(now, Bucket.FreshAfter(now));
         }
-    }
-
-    /// <summary>Adapts the bucket to its current rule.</summary>
-    public void Adapt(Rule rule)
-    {
-        if (!rule.IsPersisted())
-        {
-            DropRecord();
-        }
-        else if (Storage is null)
-        {
-            OpenStorage();
-            grain.Touch();
-        }
-
-        var now = grain.Now;
-        var (onChange, isOutdated) = grain.Binding.ChangeOf(Bucket!, now);
-        if (isOutdated && Bucket!.Spec == rule.Limit)
-        {
-            Bucket.Run(new ResetOp(), now);
-            grain.Touch();
-        }
-
-        // Replace an equal limit, too, so that all buckets of a rule share one object.
-        if (!ReferenceEquals(Bucket!.Spec, rule.Limit))
-        {
-            Replace(Bucket.ChangeTo(rule.Limit, onChange, now), now);
-        }
-
-        grain.Binding.BucketVersion = grain.Binding.Version;
-    }
-
-    /// <summary>Changes the bucket to the limit of a caller.</summary>
-    public void Follow(Rule rule)
-    {
-        var (bucket, now) = (Bucket!, grain.Now);
-        if (bucket.Spec == rule.Limit)
-        {
-            // The same numbers for another member of a group: nothing changes that must be stored.
-            Bucket = bucket.Follow(rule.Limit, rule.OnChange, now);
-            return;
-        }
-
-        Replace(bucket.Follow(rule.Limit, rule.OnChange, now), now);
-        grain.Touch();
-    }
-
-    /// <summary>
-    /// Takes what a new bucket would not have either, because it may have been used before the loss of a silo. A bucket that was created after a loss
-    /// only knows how much the limit of its first caller allowed. The next caller may bring a larger one.
-    /// </summary>
-    public void TakeWhatMayBeLost()
-    {
-        var now = grain.Now;
-        if (Storage is null && grain.Region.IsPresumed
-            && Bucket!.Peek(0, now).Remaining - CreateAfterLosses(Bucket.Spec).Peek(0, now).Remaining is > 0 and var excess)
-        {
-            Bucket.Acquire(excess, now);
-        }
-    }
-
-    private void Replace(Bucket changed, long now)
-    {
-        Bucket = changed;
-        grain.DelayDeactivation(now, Bucket.FreshAfter(now));
-        grain.Arm();
     }
 
     /// <summary>
@@ -203,36 +178,60 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         {
             LogUnflushed(grain.Context.Silo.Log, grain.GrainId, error);
         }
+        else if (Storage?.Records.Deleting is { IsCompleted: false } deleting)
+        {
+            await DeletedAsync(deleting).InTimeAsync(grain.Context.Silo, CancellationToken.None);
+        }
+
+        static async Task<Failure?> DeletedAsync(Task deleting)
+        {
+            await deleting;
+            return null;
+        }
     }
 
     /// <summary>Returns the state to move to another silo; null if there is none.</summary>
-    public MovedBucket? Pack() => Bucket is null ? null : new()
+    public MovedBucket? Pack()
     {
-        Limit = LimitWire.From(Bucket.Spec),
-        State = Bucket.Save(),
-        ResetAfterTicks = Bucket.FreshAfter(grain.Now),
-        IsPersisted = Storage is not null,
-        Etag = Storage?.Etag,
-        HasRecord = Storage?.HasRecord ?? false,
-        Heard = grain.Region.Heard,
-        Own = grain.Region.Own,
-        IsPresumed = grain.Region.IsPresumed,
-        RulesVersion = grain.Binding.BucketVersion,
-        IsStored = IsDurable(grain.Now),
-    };
+        if (Bucket is not { } bucket)
+        {
+            return null;
+        }
+
+        var (records, (state, whole)) = (Storage?.Records, BucketRecords.ForEverySilo(grain.Context.Silo.Format, bucket));
+        return new()
+        {
+            Limit = LimitWire.From(bucket.Spec),
+            State = state,
+            WholeState = whole,
+            ResetAfterTicks = bucket.FreshAfter(grain.Now),
+            IsPersisted = records is not null,
+            Etag = records?.Etag,
+            HasRecord = records?.HasRecord ?? false,
+            Pages = records?.Pages,
+            Sequence = records?.Sequence ?? 0,
+            WrittenAt = records?.WrittenAt ?? 0,
+            Heard = grain.Region.Heard,
+            Own = grain.Region.Own,
+            IsPresumed = grain.Region.IsPresumed,
+            RulesVersion = grain.Binding.BucketVersion,
+            IsStored = IsDurable(grain.Now),
+        };
+    }
 
     /// <summary>Receives a bucket from another silo. Its rule is not known yet.</summary>
     public void Arrive(MovedBucket moved)
     {
         _arrived = moved;
         grain.Region.Adopt(moved);
-        grain.DelayDeactivation(grain.Now, moved.ResetAfterTicks);
+        var mayLeave = grain.Context.IsStoreSwept && grain is TokenBucketGrain && CanLeave(null, grain.Now);
+        grain.DelayDeactivation(grain.Now, mayLeave ? ActivationHold.OfStored : moved.ResetAfterTicks);
     }
 
     /// <summary>Drops the state in memory.</summary>
     public void Forget()
     {
-        (Bucket, IsRestored) = (null, false);
+        (Bucket, IsRestored, _usedUnread) = (null, false, -1);
         grain.Region.Forget();
     }
 
@@ -267,12 +266,6 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
 
     void IStoredBucket.Touch() => grain.Touch();
 
-    private static Bucket Restore(LimitWire wire, LimiterSpec limit, byte[] state)
-    {
-        var spec = wire.ToSpec();
-        return Bucket.Restore(spec == limit ? limit : spec, state);
-    }
-
     /// <summary>
     /// Continues a bucket whose record comes from the future, because the clock was set back while all silos were stopped. Otherwise the bucket would
     /// not refill until the clock shows that instant again. Leases and credits stay as they are, because their holders still need their ids.
@@ -289,6 +282,7 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         var missing = stored.Run(new MissingOp(), writtenAt);
         var bucket = Bucket.CreateWith(stored.Spec, limit - missing, now);
         bucket.Run(new ChargeOp(Math.Max(0, missing - limit)), now);
+        bucket.Keep(stored.Noted, stored.Resting);
         IsRestored = false;
         return bucket;
     }
@@ -312,21 +306,20 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
 
     private Bucket? Unpack(MovedBucket arrived, LimiterSpec limit, bool isPersisted)
     {
+        _isUnread = !arrived.IsPersisted;
         if (arrived.IsPersisted)
         {
-            Storage = new(grain.Context.Silo, this, arrived.Etag, arrived.HasRecord);
-            if (!isPersisted)
-            {
-                DropRecord();
-            }
+            Storage = new(grain.Context.Silo, this);
+            Storage.Records.Learn(arrived);
         }
 
         try
         {
-            var bucket = Restore(arrived.Limit, limit, arrived.State);
+            var bucket = BucketRecords.Restore(arrived.Limit, limit, arrived.WholeState ?? arrived.State);
             if (!arrived.IsStored)
             {
                 bucket.ReportStored(null);
+                Storage?.Touch(grain.Now);
             }
 
             grain.Region.Restore(arrived.Heard);

@@ -112,7 +112,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         var counts = work.TakeCounts();
         if (!counts.IsEmpty)
         {
-            grain.Context.Instruments.Count(BucketGrainKey.Parse(GrainKey).RuleId, counts);
+            grain.Context.Instruments.Count(grain.Rule?.Id ?? BucketGrainKey.Parse(GrainKey).RuleId, counts);
             if (!counts.ChangesNothing)
             {
                 _storage?.Touch();
@@ -161,6 +161,18 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         if (HasMore && _storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && !_silo.HasOtherSilos)
         {
             LogLost(_silo.Log, Queue?.Length ?? 0, grain.GrainId);
+        }
+    }
+
+    /// <summary>Drops all work at once, and then deletes its record and its entry in the index.</summary>
+    public async Task EraseAsync()
+    {
+        var storage = _dropped = _storage ?? _dropped ?? new(_silo, this);
+        (Queue, _storage, _arrived, _isInIndex, _hasForgotten) = (null, null, null, false, false);
+        await storage.ReadAsync();
+        if ((await storage.ClearAsync() ?? await TryAsync(() => Index.RemoveAsync(GrainKey))) is { } error)
+        {
+            throw new FailureException(error);
         }
     }
 

@@ -90,6 +90,9 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
         }
     }
 
+    /// <summary>Reserves the caller's turn in the same line as the queued work.</summary>
+    public override LimiterDecision Take(long permits, long now, long maxWaitTicks) => Bucket!.Acquire(permits, now, maxWaitTicks);
+
     public override bool Serves(LimiterSpec limit) => limit is QueueSpec;
 
     public override bool HasStateFor(Rule rule) => _work.IsPrepared(rule);
@@ -99,6 +102,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     protected override void OnWake() => _line.Wake();
 
     protected override void OnForget() => _work.Forget();
+
+    protected override Task EraseMoreAsync() => _work.EraseAsync();
 
     public override void OnRules()
     {
@@ -204,18 +209,18 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
         cancellationToken);
 
     private ValueTask<WorkReply> UseAsync(
-        long rulesVersion, Func<Rule, WorkQueue, ValueTask<WorkReply>> use, CancellationToken cancellationToken) => Binding.WhenReadyAsync(
+        long rulesVersion, Func<Rule, WorkQueue, ValueTask<WorkReply>> use, CancellationToken cancellationToken) => IsFull ? throw Overload() : Track(Binding.WhenReadyAsync(
             rulesVersion,
             () => _line.Usable() is var (rule, queue) ? use(rule, queue) : new(new WorkReply { Outcome = _line.WhyNot, RulesVersion = RulesVersion }),
             reply => new() { Outcome = OutcomeOf(reply), Reason = reply.Error, RulesVersion = reply.RulesVersion },
-            cancellationToken);
+            cancellationToken));
 
     private ValueTask<QueueReply> LookAsync(
-        long rulesVersion, Func<WorkQueue, QueueReply> look, CancellationToken cancellationToken) => Binding.WhenReadyAsync<QueueReply>(
+        long rulesVersion, Func<WorkQueue, QueueReply> look, CancellationToken cancellationToken) => IsFull ? throw Overload() : Track(Binding.WhenReadyAsync<QueueReply>(
             rulesVersion,
             () => new(_line.Usable() is var (_, queue) ? look(queue) : new QueueReply { Outcome = _line.WhyNot, RulesVersion = RulesVersion }),
             reply => new() { Outcome = OutcomeOf(reply), Reason = reply.Error, RulesVersion = reply.RulesVersion },
-            cancellationToken);
+            cancellationToken));
 
     private static WorkOutcome OutcomeOf(in BucketReply reply) =>
         reply.Status == BucketStatus.Stale ? WorkOutcome.Stale : WorkOutcome.Failed;

@@ -50,7 +50,7 @@ internal sealed class RuleBinding(BucketGrain grain)
         }
 
         Follow(caller);
-        return true;
+        return _isPrepared;
     }
 
     /// <summary>Whether the bucket follows the silo's current rules, and these are at least as new as the caller's.</summary>
@@ -69,7 +69,7 @@ internal sealed class RuleBinding(BucketGrain grain)
     {
         if (!grain.Context.Owned.IsOpen)
         {
-            throw new SiloUnavailableException("The silo has lost its place in the cluster, so other silos may own its buckets.");
+            throw new SiloUnavailableException(Client.Buckets.CallFailures.NotTheOwner);
         }
 
         var rules = grain.Context.Silo.Rules;
@@ -124,9 +124,8 @@ internal sealed class RuleBinding(BucketGrain grain)
         }
         else
         {
-            // No caller needs the old state, because a rule that starts or stops using a queue gets new buckets.
             Rule = null;
-            grain.DropState();
+            grain.LoseRule();
         }
 
         grain.OnRules();
@@ -152,25 +151,34 @@ internal sealed class RuleBinding(BucketGrain grain)
     /// <summary>Returns the bucket, or a copy of it with the limit of another caller.</summary>
     public Bucket BucketFor(string caller, long now)
     {
-        var (bucket, rule) = (grain.Bucket!, Find(caller)!);
-        return ReferenceEquals(bucket.Spec, rule.Limit) ? bucket : bucket.Copy().Follow(rule.Limit, rule.OnChange, now);
+        var (bucket, rule) = (grain.Bucket!, Find(CallerText.PlanOf(caller) is null ? _caller : caller)!);
+        bucket = ReferenceEquals(bucket.Spec, rule.Limit) ? bucket : KeyLimit.Follow(bucket.CopyToLookAt(now), rule.Limit, rule.OnChange, now);
+        return KeyLimit.WithCycle(bucket, caller, now);
     }
+
+    /// <summary>Whether the buckets of the rule were purged after a version of the rules.</summary>
+    public bool IsPurgedAfter(long version) => _set!.PurgedAt(Rule!.BucketsId) > version && !BucketGrainKey.IsInline(grain.GrainKey);
 
     /// <summary>
     /// Returns how to adapt the bucket to its rule. The bucket may have missed several edits since its last call, including one that resets it.
     /// </summary>
     /// <param name="bucket">The bucket with its previous limit.</param>
+    /// <param name="version">The version of the rules that last applied to it.</param>
     /// <param name="now">The current instant in ticks.</param>
     /// <returns>The kind of change, and whether the bucket missed an edit that resets it.</returns>
-    public (OnChange OnChange, bool IsOutdated) ChangeOf(Bucket bucket, long now)
+    public (OnChange OnChange, bool IsOutdated) ChangeOf(Bucket bucket, long version, long now) =>
+        ChangeOf(grain.Context.Silo.Rules.WireOf(_set!, Rule!.Id), Rule, bucket, version, now);
+
+    /// <summary>The same for a bucket without an activation.</summary>
+    public static (OnChange OnChange, bool IsOutdated) ChangeOf(RuleWire? wire, Rule rule, Bucket bucket, long version, long now)
     {
-        var since = grain.Context.Silo.Rules.BucketsSince(_set!, Rule!.Id);
-        var isOutdated = since > BucketVersion;
+        // Quotas outlive a time without their rule, so only an edit that asks for it resets them.
+        var isOutdated = wire?.BucketsSince > version && (!(wire.QuotasSince <= version) || !KeyLimit.IsLasting(bucket, now));
 
         // Orleans could have collected a full bucket. With another algorithm, it therefore continues as a new one would.
-        var onChange = isOutdated || (bucket.Spec.Kind != Rule.Limit.Kind && bucket.IsFresh(now)) ? OnChange.Reset
-            : since is not null && Rule is { OnChange: OnChange.Reset, Override: null } ? OnChange.CarryOver
-            : Rule.OnChange;
+        var onChange = isOutdated || (bucket.Spec.Kind != rule.Limit.Kind && bucket.IsFresh(now)) ? OnChange.Reset
+            : wire is not null && rule is { OnChange: OnChange.Reset, Override: null } ? OnChange.CarryOver
+            : rule.OnChange;
         return (onChange, isOutdated);
     }
 
@@ -184,7 +192,7 @@ internal sealed class RuleBinding(BucketGrain grain)
             await grain.PrepareAsync(rule);
 
             // The rules may have changed in the meantime. The next check then prepares the bucket again.
-            _isPrepared = ReferenceEquals(Rule, rule) && grain.Bucket is not null && grain.HasStateFor(rule);
+            _isPrepared = ReferenceEquals(Rule, rule) && grain.Bucket is not null && !grain.Persistence.MustRead && grain.HasStateFor(rule);
         }
     }
 
@@ -198,9 +206,14 @@ internal sealed class RuleBinding(BucketGrain grain)
         }
 
         var id = RuleId();
-        throw new ArgumentException(grain.FindRule() is { } other
-            ? $"Rule '{id}' is a {other.Limit.Algorithm}, which needs another kind of grain."
-            : $"There is no rule '{id}' in version {Version} of the rules.");
+        throw new ArgumentException(grain.FindRule() switch
+        {
+            { Limit: QueueSpec } => $"Rule '{id}' is a queue, which lives in an ILeakyBucketGrain; call GetLeakyBucket(\"{id}\", key).",
+            { } other => $"Rule '{id}' is a {other.Limit.Algorithm}, which counts permits and holds no work; call GetTokenBucket(\"{id}\", key).AcquireAsync(). "
+                + "ILeakyBucketGrain needs a rule from LimitBy.Queue.",
+            _ when _set!.IndexOf(id) is >= 0 and var index => $"Rule '{id}' keeps its buckets under the id '{_set.Rules[index].BucketsId}'; use that id in the grain's key.",
+            _ => $"There is no rule '{id}' in version {Version} of the rules.",
+        });
     }
 
     private Rule? Find(string? caller)
@@ -211,7 +224,7 @@ internal sealed class RuleBinding(BucketGrain grain)
         }
 
         var (id, key) = BucketGrainKey.Parse(grain.GrainKey);
-        var index = _set!.IndexOf(id);
+        var index = _set!.IndexOfBuckets(id);
         if (index < 0)
         {
             return null;
@@ -227,6 +240,16 @@ internal sealed class RuleBinding(BucketGrain grain)
     /// limit as it is.
     /// </summary>
     private void Follow(string? caller)
+    {
+        var hasCycle = CallerText.HasCycle(caller);
+        FollowLimit(hasCycle && CallerText.PlanOf(caller) is null ? null : caller);
+        if (hasCycle && grain.Bucket is { } bucket)
+        {
+            KeyLimit.WithCycle(bucket, caller, grain.Now);
+        }
+    }
+
+    private void FollowLimit(string? caller)
     {
         var overridden = FindOverridden();
         var isSame = ReferenceEquals(overridden, _overridden);
@@ -260,14 +283,14 @@ internal sealed class RuleBinding(BucketGrain grain)
         }
 
         var (id, key) = BucketGrainKey.Parse(grain.GrainKey);
-        return _set!.IndexOf(id) is >= 0 and var index && overrides.Find(_set.Rules[index], key, grain.Now) is { Limit.HasBuckets: true } rule ? rule : null;
+        return _set!.IndexOfBuckets(id) is >= 0 and var index && overrides.Find(_set.Rules[index], key, grain.Now) is { Limit.HasBuckets: true } rule ? rule : null;
     }
 
     /// <summary>Recognizes the caller of a restored bucket by the limit. The next caller may have another one, which the bucket then follows.</summary>
     private Rule RecallCaller(Rule rule)
     {
-        if (ReferenceEquals(Rule, rule) && rule.Plans is { } plans && grain.Bucket is { } bucket && bucket.Spec != rule.Limit
-            && plans.All.Select(plan => plan.Value).Prepend("").FirstOrDefault(caller => Find(caller)!.Limit == bucket.Spec) is { } last)
+        if (ReferenceEquals(Rule, rule) && rule.Plans is not null && grain.Bucket is { } bucket && bucket.Spec != rule.Limit
+            && KeyLimit.PlanOf(_set!.Rules[_set.IndexOf(rule.Id)], bucket) is { } last)
         {
             _caller = last;
             Rule = rule = Find()!;

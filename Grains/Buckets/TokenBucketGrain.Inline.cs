@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
@@ -188,7 +189,11 @@ internal sealed partial class TokenBucketGrain
         {
             Touch();
         }
-        else if (taken.Permits > 0 || asked.Action is not (InlineAction.Take or InlineAction.Look))
+        else if (taken.Permits > 0)
+        {
+            KeepTaken(taken.Permits, now, decision.ResetAfterTicks);
+        }
+        else if (asked.Action is not (InlineAction.Take or InlineAction.Look))
         {
             DelayDeactivationWhileOwing(now, decision.ResetAfterTicks);
             Touch();
@@ -205,15 +210,9 @@ internal sealed partial class TokenBucketGrain
     private async Task<BucketReply[]> StoreAndAnswerAsync(InlineResult[] done, CancellationToken cancellationToken)
     {
         var version = RulesVersion;
-        PendingTake[] takes = [.. done.Where(d => d.Taken.Permits > 0).Select(d => new PendingTake(d.Taken))];
-        var error = takes.Length == 0 || Persistence.IsDurable(Now) ? null : await Persistence.EnsureDurableAsync(takes, cancellationToken);
-        if (error is null && Array.Exists(done, d => d.IsReset) && (error = await Persistence.StoreAsync()) is not null)
-        {
-            Array.ForEach(takes, take => take.Undo(Bucket!, Now));
-            Touch();
-        }
-
-        Lend();
+        var resets = done.Where(d => d.IsReset).Select(_ => PendingChange.Of(OpEffect.SaveExactlyFirst));
+        var takes = done.Where(d => d.Taken.Permits > 0).Select(d => PendingChange.Of(Bucket!, d.Taken));
+        var error = await Persistence.ConfirmAsync([.. resets, .. takes], cancellationToken);
         return Array.ConvertAll(
             done, d => error is not null && (d.IsReset || d.Taken.Permits > 0) ? BucketReply.Failed(error, version) : new(d.Decision, version));
     }

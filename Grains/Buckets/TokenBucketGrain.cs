@@ -1,44 +1,27 @@
-using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Failures;
+using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Buckets;
 
-/// <inheritdoc cref="ITokenBucketGrain"/>
+/// <summary>Holds the authoritative state of one client key under one rule. Orleans keeps at most one activation of it in the cluster.</summary>
+/// <remarks>
+/// An acquire has three steps. <see cref="RuleBinding"/> loads the state and gives it the key's present limit. <see cref="Take"/> refills it and
+/// decides. <see cref="DurableBucket.ConfirmAsync"/> stores the change if the rule is persisted, or undoes it, before the caller gets the answer.
+/// </remarks>
 [GrainType("throttle-token-bucket")]
 internal sealed partial class TokenBucketGrain(BucketContext context)
     : BucketGrain(context), ITokenBucketGrain
 {
-    public ValueTask<long?> ChargeAsync(ChargeWire[] charges, long rulesVersion = 0, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(charges);
-        return Binding.WhenReadyAsync<long?>(
-            rulesVersion,
-            () => ChargeAsync(charges, cancellationToken),
-            reply => reply.Status != BucketStatus.Stale ? throw new InvalidOperationException(reply.Error)
-                : reply.RulesVersion >= rulesVersion ? null
-                : throw new InvalidOperationException(Failure.Of(FailureReason.RulesDiffer).ToString()),
-            cancellationToken);
-    }
+    /// <summary>The state. For a token bucket it is a <see cref="TokenBucketState"/>: a level, and the instant at which the bucket had it.</summary>
+    private Bucket State => Persistence.Bucket!;
 
-    private async ValueTask<long?> ChargeAsync(ChargeWire[] charges, CancellationToken cancellationToken)
-    {
-        if (Rule is not { AcrossRegions: true })
-        {
-            return null;
-        }
+    /// <summary>
+    /// Refills the bucket lazily, and takes all of the permits or none. No timer adds permits: the level is min(capacity, level + rate × the time
+    /// since the last call), as <see cref="SteadyRate.TryTake"/> computes it. Nothing is awaited, so no other call comes between refill and take.
+    /// </summary>
+    public override LimiterDecision Take(long permits, long now, long maxWaitTicks) => State.Acquire(permits, now, maxWaitTicks);
 
-        var (now, bucket) = (Now, Bucket!);
-        Region.Charge(bucket, charges, now);
-        DelayDeactivation(now, bucket.FreshAfter(now));
-        Touch();
-
-        // After a failure the charge stays in memory. The region repeats it, and the bucket then recognizes it and stores it.
-        return Persistence.IsDurable(now) || await Persistence.EnsureDurableAsync([], cancellationToken) is not { } error
-            ? (Bucket ?? bucket).Run(new MissingOp(), Now)
-            : throw new InvalidOperationException(error.ToString());
-    }
-
+    /// <summary>Every algorithm runs here, so an edit of the algorithm moves no state. Only queued work needs a <see cref="LeakyBucketGrain"/>.</summary>
     public override bool Serves(LimiterSpec limit) => limit is not QueueSpec || BucketGrainKey.IsInline(GrainKey);
 }

@@ -202,7 +202,7 @@ internal sealed class WaitingRoom(BucketGrain grain)
     private async Task<BucketReply> AnswerAsync(WaitPlace place)
     {
         var waiter = place.Waiter;
-        if (!waiter.IsInLine && !grain.Persistence.IsDurable(grain.Now) && await grain.Persistence.EnsureDurableAsync([new(waiter.Decision.Grant, waiter)], default) is { } refusal)
+        if (!waiter.IsInLine && await grain.Persistence.ConfirmAsync([PendingChange.Of(grain.Bucket!, waiter.Decision.Grant, waiter)], default) is { } refusal)
         {
             return BucketReply.Failed(refusal, grain.RulesVersion);
         }
@@ -232,7 +232,7 @@ internal sealed class WaitingRoom(BucketGrain grain)
         var now = grain.Now;
         grain.DelayDeactivation(now, lease.ResetAfterTicks);
         grain.Touch();
-        return grain.Bucket is null || grain.Persistence.IsDurable(now) ? null : await grain.Persistence.EnsureDurableAsync([new PendingTake(lease.Grant)], default);
+        return grain.Bucket is { } bucket ? await grain.Persistence.ConfirmAsync([PendingChange.Of(bucket, lease.Grant)], default) : null;
     }
 
     private WaitReply StillWaiting(WaitPlace place)

@@ -115,6 +115,9 @@ internal sealed class WorkLine(BucketGrain grain, DurableBucket kept, DurableWor
 
     private async Task DeliverAsync(Rule rule, WorkQueue queue, WorkItem item)
     {
+        // Any call can start a delivery, even that of another tenant. Its context ends here, and returns when this method yields.
+        RequestContext.Clear();
+
         // Slots that replace others must be stored before they are used.
         var attempt = grain.Context.Attempt;
         var key = BucketGrainKey.Parse(grain.GrainKey).Key;

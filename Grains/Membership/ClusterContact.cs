@@ -4,24 +4,29 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Throttle.Core.Time;
+using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Membership;
 
 /// <summary>
 /// Reads the list of members again and again, so that a silo soon learns that the others have declared it dead. A silo that can read it no longer
-/// asks other silos instead. If none of them answers either, the silo closes its buckets.
+/// asks other silos instead. If none of them answers either, the silo closes its buckets. So does a silo that is missing from the list.
 /// </summary>
 internal sealed partial class ClusterContact(
     IClusterMembershipService membership,
+    IMembershipTable table,
     SiloAgents agents,
     OwnedBuckets owned,
     ILocalSiloDetails self,
     IOptions<ClusterMembershipOptions> options,
-    [FromKeyedServices(TimeProviderNames.Membership)] TimeProvider time,
     [FromKeyedServices(TimeProviderNames.Grains)] TimeProvider bucketTime,
-    ILogger<ClusterContact> log) : IClusterContact, ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    ILogger<ClusterContact> log,
+    ContactClock? clock = null) : IClusterContact, ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private const int MostAsked = 5;
+
+    // Contact is about machines. A test that advances the silo's TimeProvider has not cut the silo off.
+    private readonly TimeProvider _time = clock?.Time ?? TimeProvider.System;
 
     // Other silos need twice this long to declare a silo dead whose connections stay open.
     private readonly TimeSpan _longest = options.Value.MaxProbeTimeout * options.Value.NumMissedProbesLimit / 2;
@@ -30,33 +35,39 @@ internal sealed partial class ClusterContact(
     private Task _watching = Task.CompletedTask;
     private long _lastContact;
     private volatile bool _isLost;
+    private volatile bool _isUnlisted;
 
-    public TimeSpan? LostFor => _isLost ? time.GetElapsedTime(Volatile.Read(ref _lastContact)) : null;
+    /// <summary>Whether the stored list lacked this silo when it was last read. Other silos may then be a cluster without it.</summary>
+    public bool IsUnlisted => _isUnlisted;
 
-    public void Participate(ISiloLifecycle observer) => observer.Subscribe(
-        nameof(ClusterContact),
-        ServiceLifecycleStage.Active,
-        _ =>
+    public TimeSpan? LostFor => _isLost ? _time.GetElapsedTime(Volatile.Read(ref _lastContact)) : null;
+
+    public void Participate(ISiloLifecycle observer)
+    {
+        observer.Subscribe(nameof(ClusterContact), ServiceLifecycleStage.Active, _ =>
         {
             _watching = WatchAsync();
             return Task.CompletedTask;
-        },
-        async _ =>
+        });
+
+        // Buckets answer until they are handed over, however long that takes.
+        observer.Subscribe(nameof(ClusterContact), ServiceLifecycleStage.GrainDirectoryShutdown - 1, _ => Task.CompletedTask, async _ =>
         {
             await _stopping.CancelAsync().ConfigureAwait(false);
             await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
+    }
 
     public void Dispose() => _stopping.Dispose();
 
     private async Task WatchAsync()
     {
-        Volatile.Write(ref _lastContact, time.GetTimestamp());
-        using var timer = new PeriodicTimer(_interval, time);
+        Volatile.Write(ref _lastContact, _time.GetTimestamp());
+        using var timer = new PeriodicTimer(_interval, _time);
         while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
         {
-            var start = time.GetTimestamp();
-            if (await IsListReadableAsync().ConfigureAwait(false) || await IsAnyoneThereAsync().ConfigureAwait(false))
+            var start = _time.GetTimestamp();
+            if (await IsListReadableAsync().ConfigureAwait(false) || (!_isUnlisted && await IsAnyoneThereAsync().ConfigureAwait(false)))
             {
                 Volatile.Write(ref _lastContact, start);
             }
@@ -69,9 +80,9 @@ internal sealed partial class ClusterContact(
     {
         // In this order: if the process is paused in between, the buckets close too early, not too late.
         var now = owned.Clock.Now;
-        var elapsed = time.GetElapsedTime(Volatile.Read(ref _lastContact));
-        var isLost = elapsed > _longest;
-        if (isLost && !_isLost)
+        var elapsed = _time.GetElapsedTime(Volatile.Read(ref _lastContact));
+        var isLost = _isUnlisted || elapsed > _longest;
+        if (isLost && !_isLost && !_isUnlisted)
         {
             LogLost(log, (long)elapsed.TotalSeconds);
         }
@@ -82,21 +93,35 @@ internal sealed partial class ClusterContact(
 
         // If buckets have a clock of their own, as in tests, it says nothing about the contact.
         _isLost = isLost;
-        owned.OpenUntil = isLost ? 0 : ReferenceEquals(time, bucketTime) ? Ticks.Add(now, (_longest - elapsed).Ticks) : Ticks.Never;
+        owned.OpenUntil = isLost ? 0 : ReferenceEquals(_time, bucketTime) ? Ticks.Add(now, (_longest - elapsed).Ticks) : Ticks.Never;
     }
 
     private async Task<bool> IsListReadableAsync()
     {
         try
         {
-            // If the list says that this silo is dead, Orleans ends the process.
-            await membership.Refresh(default, _stopping.Token).AsTask().WaitAsync(_interval, time, _stopping.Token).ConfigureAwait(false);
-            return !ClusterLosses.IsLost(membership.CurrentSnapshot.GetSiloStatus(self.SiloAddress));
+            return await IsListedAsync().WaitAsync(_interval, _time, _stopping.Token).ConfigureAwait(false);
         }
         catch (Exception) when (!_stopping.IsCancellationRequested)
         {
             return false;
         }
+    }
+
+    private async Task<bool> IsListedAsync()
+    {
+        // If the list says that this silo is dead, Orleans ends the process.
+        await membership.Refresh(default, _stopping.Token).ConfigureAwait(false);
+
+        // Orleans ignores a list that is older than its own, so only the stored list shows that the store has lost this silo.
+        var isUnlisted = (await table.ReadAllAsync(_stopping.Token).ConfigureAwait(false)).TryGet(self.SiloAddress) is null;
+        if (isUnlisted && !_isUnlisted)
+        {
+            LogUnlisted(log);
+        }
+
+        _isUnlisted = isUnlisted;
+        return !isUnlisted && !ClusterLosses.IsLost(membership.CurrentSnapshot.GetSiloStatus(self.SiloAddress));
     }
 
     /// <summary>Asks some other silos whether they answer. A silo without others needs no contact, because none can take over its buckets.</summary>
@@ -114,4 +139,7 @@ internal sealed partial class ClusterContact(
 
     [LoggerMessage(2, LogLevel.Information, "This silo reaches the cluster again, and its buckets answer")]
     private static partial void LogBack(ILogger log);
+
+    [LoggerMessage(3, LogLevel.Error, "This silo is missing from the membership table, so the store has lost data. It grants no permits, because other silos may form a cluster without it. Restart it")]
+    private static partial void LogUnlisted(ILogger log);
 }

@@ -5,10 +5,10 @@ namespace Throttle.Grains.Membership;
 
 /// <summary>
 /// Knows when the cluster last lost a silo together with the buckets that it kept in memory. A silo counts as lost if it dies or stops without
-/// handing over all buckets and saying goodbye. Safe for concurrent use.
+/// handing over all buckets and saying goodbye. A silo without Throttle needs no goodbye. Safe for concurrent use.
 /// </summary>
 internal sealed partial class ClusterLosses(
-    IClusterMembershipService membership, MonotonicClock clock, ILogger<ClusterLosses> log)
+    IClusterMembershipService membership, HostMembership hosts, MonotonicClock clock, ILogger<ClusterLosses> log)
 {
     private const int MostGoodbyes = 1000;
     private readonly Lock _gate = new();
@@ -96,12 +96,12 @@ internal sealed partial class ClusterLosses(
         }
     }
 
-    /// <summary>Whether this silo has heard another silo's goodbye.</summary>
+    /// <summary>Whether this silo has heard another silo's goodbye, or needs none.</summary>
     public bool SaidGoodbye(SiloAddress silo)
     {
         lock (_gate)
         {
-            return _goodbyes.Contains(silo);
+            return _goodbyes.Contains(silo) || hosts.Outsiders.Contains(silo);
         }
     }
 
@@ -122,7 +122,7 @@ internal sealed partial class ClusterLosses(
         var latest = LatestLoss;
         lock (_gate)
         {
-            return new(latest == 0 ? null : Ticks.ToTimeSpan(clock.Now - latest), [.. _goodbyes]);
+            return new(latest == 0 ? null : Ticks.ToTimeSpan(clock.Now - latest), [.. _goodbyes.Union(hosts.Outsiders)]);
         }
     }
 
@@ -133,7 +133,7 @@ internal sealed partial class ClusterLosses(
         if (IsLost(change.Status)
             && change.Status != before
             && before is not (SiloStatus.Created or SiloStatus.Joining or SiloStatus.Dead)
-            && !_goodbyes.Contains(change.SiloAddress))
+            && !SaidGoodbye(change.SiloAddress))
         {
             _latest = clock.Now;
             LogLost(log, change.SiloAddress);

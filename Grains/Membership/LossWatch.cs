@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Membership;
 
@@ -13,6 +14,7 @@ internal sealed partial class LossWatch(
     ClusterLosses losses,
     OwnedBuckets owned,
     SiloAgents agents,
+    FirstHost first,
     IClusterMembershipService membership,
     IMembershipTable table,
     ILocalSiloDetails self,
@@ -40,6 +42,11 @@ internal sealed partial class LossWatch(
 
     private async Task JoinAsync(CancellationToken cancellationToken)
     {
+        foreach (var silo in await first.FindPredecessorsAsync(cancellationToken).ConfigureAwait(false))
+        {
+            losses.HearGoodbye(silo);
+        }
+
         // Note the silos that are dead already, so that a death during the questions to the others is not missed.
         losses.Observe(membership.CurrentSnapshot);
         _following = FollowAsync();

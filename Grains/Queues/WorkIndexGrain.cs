@@ -48,7 +48,7 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
         return _queues.Add(queue) || _isUnsaved ? SaveAsync() : Task.CompletedTask;
     }
 
-    public Task RemoveAsync(string queue) => _queues.Remove(queue) ? SaveAsync() : Task.CompletedTask;
+    public Task RemoveAsync(string queue) => _queues.Remove(queue) || _isUnsaved ? SaveAsync() : Task.CompletedTask;
 
     public Task<bool> WakeAsync() => _waking is { IsCompleted: false } waking ? waking : _waking = WakeAllAsync();
 
@@ -133,7 +133,7 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
 
     /// <summary>Whether a queue has a rule. The index keeps queues without one, in case their rule comes back.</summary>
     private static bool IsQueue(RuleSet rules, string queue) =>
-        rules.IndexOf(BucketGrainKey.Parse(queue).RuleId) is >= 0 and var index && rules.Rules[index].Limit is QueueSpec;
+        rules.IndexOfBuckets(BucketGrainKey.Parse(queue).RuleId) is >= 0 and var index && rules.Rules[index].Limit is QueueSpec;
 
     [LoggerMessage(30, LogLevel.Debug, "The index could not reach the queue {Queue}")]
     private static partial void LogAsleep(ILogger log, Exception reason, string queue);

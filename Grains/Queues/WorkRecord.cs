@@ -1,12 +1,13 @@
 using Throttle.Core.Queues;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Queues;
 
 /// <summary>A work queue in storage, or on its way to another silo.</summary>
 [GenerateSerializer]
 [Alias("throttle.WorkRecord")]
-public sealed class WorkRecord
+public sealed class WorkRecord : IKeyedRecord
 {
     /// <summary>The waiting work, in order.</summary>
     [Id(0)]
@@ -27,6 +28,10 @@ public sealed class WorkRecord
     /// <summary>A new value for each write, which tells records apart.</summary>
     [Id(4)]
     public Guid Stamp { get; set; }
+
+    /// <summary>The key of the grain, if the storage provider might not keep it as it is; otherwise null.</summary>
+    [Id(5)]
+    public string? GrainKey { get; set; }
 
     /// <summary>Creates the record of a queue.</summary>
     public static WorkRecord From(SavedWork saved)

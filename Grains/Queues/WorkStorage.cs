@@ -20,6 +20,9 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
     private bool _isDirty;
     private bool _isClearing;
 
+    // Whether the record holds only the ids of finished work, so that the sweep may delete it.
+    private bool _mayExpire;
+
     /// <summary>Whether storage holds the current state of the queue.</summary>
     public bool IsSaved => !_isDirty && !_isBusy && !_isClearing;
 
@@ -35,7 +38,9 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
         }
 
         _isClearing = false;
-        return await _record.ReadAsync();
+        var record = await _record.ReadAsync();
+        _mayExpire = record is { Items: [], Failed: [] };
+        return record;
     }
 
     /// <summary>Writes the queue if it has changed, or clears its record if the queue is empty.</summary>
@@ -101,7 +106,7 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
             }
             else if (wasDirty)
             {
-                await _record.WriteAsync(WorkRecord.From(work.Save()));
+                await WriteAsync(WorkRecord.From(work.Save()));
             }
 
             return null;
@@ -119,6 +124,25 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
             _isDirty |= wasDirty;
             return context.Failures.Tell(FailureReason.Storage, owner.GrainId.ToString(), e);
         }
+    }
+
+    private async Task WriteAsync(WorkRecord record)
+    {
+        try
+        {
+            await _record.WriteAsync(record);
+        }
+        catch (InconsistentStateException) when (_mayExpire)
+        {
+            if (await _record.ReadAsync() is not null)
+            {
+                throw;
+            }
+
+            await _record.WriteAsync(record);
+        }
+
+        _mayExpire = record is { Items: [], Failed: [] };
     }
 
     [LoggerMessage(20, LogLevel.Warning, "Another activation has changed the stored work of {Bucket}, so this activation ends")]

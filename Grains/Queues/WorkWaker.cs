@@ -7,14 +7,14 @@ using Throttle.Grains.Membership;
 namespace Throttle.Grains.Queues;
 
 /// <summary>
-/// Resumes queues of work whose silo is gone. Only one silo of the cluster does this: the first in the order of addresses. It does so at
+/// Resumes queues of work whose silo is gone. Only one silo of the cluster does this: the first host in the order of addresses. It does so at
 /// its start, after a change of the members or the rules, and every few minutes in case it missed an event.
 /// </summary>
 internal sealed partial class WorkWaker(
     SiloContext context,
     ClusterRules rules,
     SiloAgents agents,
-    IClusterMembershipService membership,
+    HostMembership membership,
     ILocalSiloDetails self,
     ILogger<WorkWaker> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {

@@ -8,7 +8,7 @@ internal static class SharedRules
 {
     /// <summary>The rate at which a shared rule's buckets refill; null if no shared rule has this id.</summary>
     public static Rate? RateOf(RuleSet rules, string id) =>
-        rules.IndexOf(id) is >= 0 and var index && rules.Rules[index] is { AcrossRegions: true, Limit: TokenBucketSpec { Bandwidths: [var bandwidth] } }
+        rules.IndexOfBuckets(id) is >= 0 and var index && rules.Rules[index] is { AcrossRegions: true, Limit: TokenBucketSpec { Bandwidths: [var bandwidth] } }
             ? bandwidth.Refill
             : null;
 

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
+using Throttle.Client.Rules;
+using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -18,21 +20,31 @@ namespace Throttle.Grains.Rules;
 [GrainType("throttle-rules")]
 internal sealed partial class RuleGrain(
     IGrainContext grainContext,
-    [PersistentState("rules", SiloContext.StorageName)] IPersistentState<RulesRecord> stored,
+    [PersistentState(RuleGrain.StateName, SiloContext.StorageName)] IPersistentState<RulesRecord> stored,
     SiloContext context,
-    ILogger<RuleGrain> log) : IGrainBase, IRuleGrain, IDisposable
+    RuleRollout rollout,
+    ILogger<RuleGrain> log) : IGrainBase, IRuleGrain, IPurgeGrain, IIncomingGrainCallFilter, IDisposable
 {
+    /// <summary>The name of the record with the current rules.</summary>
+    public const string StateName = "rules";
+
     // Orleans logs a warning for calls that take 20 seconds.
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(15);
     private static readonly RuleSetWire None = new(0, []);
     private readonly SemaphoreSlim _editing = new(1);
     private readonly StoredRuleHistory _history = new(context.Storage, grainContext.GrainId);
     private readonly StoredOverrides _overrides = new(context.Storage, grainContext.GrainId);
+    private readonly RuleGate _gate = new(context.Format);
     private RuleSetWire _current = None;
     private RuleVersionRecord? _latest;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public IGrainContext GrainContext => grainContext;
+
+    /// <summary>Refuses calls under any other key, because no silo would follow those rules.</summary>
+    Task IIncomingGrainCallFilter.Invoke(IIncomingGrainCallContext call) => grainContext.GrainId.Key.ToString() is not IRuleGrain.Key and var key
+        ? throw new ArgumentException($"The only rule grain has the key '{IRuleGrain.Key}', not '{ShownText.Of(key!)}'; get it with GetRules(), and call SetAsync(rule).")
+        : call.Invoke();
 
     public Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -79,11 +91,29 @@ internal sealed partial class RuleGrain(
         return _current;
     }
 
-    public async ValueTask<RuleEditReply> ReplaceAsync(
+    public ValueTask<RuleEditReply> ReplaceAsync(
         RuleWire[] rules, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(rules);
+        return EditAsync(() => Check(rules, _current.Version + 1), expectedVersion, author, comment, cancellationToken);
+    }
+
+    public ValueTask<RuleEditReply> PurgeAsync(string ruleId, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken = default)
+    {
+        Pass(_gate.CheckPurge);
+        return EditAsync(() => _current.ToRuleSet().Purged(ruleId), expectedVersion, author, comment, cancellationToken);
+    }
+
+    private async ValueTask<RuleEditReply> EditAsync(Func<RuleSet> next, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken)
+    {
         ArgumentNullException.ThrowIfNull(author);
+        var reply = await StoreAsync(next, expectedVersion, new(author, comment), cancellationToken);
+        await rollout.AwaitAsync(reply.Rules.Version);
+        return reply;
+    }
+
+    private async Task<RuleEditReply> StoreAsync(Func<RuleSet> next, long? expectedVersion, EditNote note, CancellationToken cancellationToken)
+    {
         await _editing.WaitAsync(cancellationToken);
         try
         {
@@ -92,8 +122,9 @@ internal sealed partial class RuleGrain(
                 return new(IsConflict: true, _current);
             }
 
-            var set = Check(rules, _current.Version + 1);
-            await PutInForceAsync(_current.Follow(set), set, new(author, comment));
+            var set = next();
+            Pass(() => _gate.Check(set));
+            await PutInForceAsync(_current.Follow(set), set, note);
             return new(IsConflict: false, _current);
         }
         finally
@@ -104,8 +135,15 @@ internal sealed partial class RuleGrain(
 
     public ValueTask<OverridePagesWire> GetOverridesAsync(long after, CancellationToken cancellationToken = default) => _overrides.GetAsync(after);
 
-    public async ValueTask<OverrideWire?> SetOverrideAsync(string rule, string key, OverrideWire? value, CancellationToken cancellationToken = default) =>
-        await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, context.Clock.Now));
+    public async ValueTask<OverrideWire?> SetOverrideAsync(string rule, string key, OverrideWire? value, CancellationToken cancellationToken = default)
+    {
+        if (value is not null)
+        {
+            Pass(() => _gate.Check(value.ToOverride()));
+        }
+
+        return await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, context.Clock.Now));
+    }
 
     public async ValueTask OfferOverridesAsync(OverridePageWire[] pages, CancellationToken cancellationToken = default) =>
         await ChangeOverridesAsync(() => _overrides.OfferAsync(pages));
@@ -137,6 +175,19 @@ internal sealed partial class RuleGrain(
         _editing.Dispose();
         _history.Dispose();
         _overrides.Dispose();
+    }
+
+    /// <summary>Reports a refusal of the gate with an exception that every caller can deserialize.</summary>
+    private static void Pass(Action edit)
+    {
+        try
+        {
+            edit();
+        }
+        catch (InvalidRulesException e)
+        {
+            throw new ArgumentException(e.Message, nameof(edit));
+        }
     }
 
     private static RuleSet Check(RuleWire[] rules, long version)

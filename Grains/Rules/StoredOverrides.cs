@@ -10,13 +10,12 @@ namespace Throttle.Grains.Rules;
 /// </summary>
 internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : IDisposable
 {
-    private const int PageCount = 128;
+    public const int PageCount = 128;
 
     // An answer with all overrides would be 20 MB long.
     private const int MaxInAnswer = 10_000;
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly RecordStore<OverrideRecord>[] _stores = [.. Enumerable.Range(0, PageCount).Select(number =>
-        new RecordStore<OverrideRecord>(storage, $"overrides-{number}", owner, (record, attempted) => record?.Page?.Version == attempted?.Page?.Version))];
+    private readonly RecordStore<OverrideRecord>[] _stores = [.. Enumerable.Range(0, PageCount).Select(number => StoreOf(storage, owner, number))];
 
     // Null until they are read, and after a failed write.
     private OverridePageWire[]? _pages;
@@ -66,7 +65,40 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : ID
         return true;
     });
 
+    /// <summary>Stores the pages again that storage has lost.</summary>
+    /// <returns>Whether it had lost any.</returns>
+    public Task<bool> WriteBackAsync() => InTurnAsync(async () =>
+    {
+        // A store loses its latest writes first. So the newest page tells of any loss, provided that it is written back last.
+        OverridePageWire[] pages = [.. (_pages ?? []).Where(page => page.Version > 0).OrderBy(page => page.Version)];
+        if (pages.Length == 0 || await FindLostAsync(pages[^1]) is null)
+        {
+            return false;
+        }
+
+        foreach (var page in pages)
+        {
+            if (await FindLostAsync(page) is { } store)
+            {
+                await store.WriteAsync(new() { Page = page });
+                _stores[page.Number] = store;
+            }
+        }
+
+        return true;
+    });
+
     public void Dispose() => _turn.Dispose();
+
+    private static RecordStore<OverrideRecord> StoreOf(IGrainStorage storage, GrainId owner, int number) =>
+        new(storage, $"overrides-{number}", owner, (record, attempted) => record?.Page?.Version == attempted?.Page?.Version);
+
+    /// <summary>Returns the record of a page if it is older than the page; otherwise null.</summary>
+    private async Task<RecordStore<OverrideRecord>?> FindLostAsync(OverridePageWire page)
+    {
+        var store = StoreOf(storage, owner, page.Number);
+        return (await store.ReadAsync())?.Page?.Version >= page.Version ? null : store;
+    }
 
     private async Task<T> InTurnAsync<T>(Func<Task<T>> run)
     {

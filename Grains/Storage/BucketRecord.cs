@@ -5,7 +5,7 @@ namespace Throttle.Grains.Storage;
 /// <summary>A bucket in storage.</summary>
 [GenerateSerializer]
 [Alias("throttle.BucketRecord")]
-public sealed class BucketRecord
+public sealed class BucketRecord : IKeyedRecord
 {
     /// <summary>The algorithm and the limits that the state belongs to.</summary>
     [Id(0)]
@@ -26,4 +26,28 @@ public sealed class BucketRecord
     /// <summary>The instant of the write in ticks, by the writer's time.</summary>
     [Id(4)]
     public long WrittenAt { get; set; }
+
+    /// <summary>The whole state, if <see cref="State"/> holds only the part that older silos of the cluster can read; otherwise null.</summary>
+    [Id(5)]
+    public byte[]? WholeState { get; set; }
+
+    /// <summary>The pages with the bucket's earlier ids, the oldest first, as pairs of a first number and a count; null for none.</summary>
+    [Id(6)]
+    public long[]? Pages { get; set; }
+
+    /// <summary>The pages that are no longer needed and may still exist, in the same form; null for none.</summary>
+    [Id(7)]
+    public long[]? DroppedPages { get; set; }
+
+    /// <summary>A number that identifies the activation that wrote the record.</summary>
+    [Id(8)]
+    public long Writer { get; set; }
+
+    /// <summary>A number that grows with each write of the record.</summary>
+    [Id(9)]
+    public long Sequence { get; set; }
+
+    /// <summary>The key of the grain, if the storage provider might not keep it as it is; otherwise null.</summary>
+    [Id(10)]
+    public string? GrainKey { get; set; }
 }

@@ -3,7 +3,6 @@ using Orleans.Storage;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
-using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Storage;
 
@@ -16,20 +15,15 @@ namespace Throttle.Grains.Storage;
 /// </remarks>
 internal sealed partial class BucketStorage(SiloContext context, IStoredBucket owner)
 {
-    private const string StateName = "bucket";
-    private readonly RecordStore<BucketRecord> _record = new(context.Storage, StateName, owner.GrainId, IsSame);
+    private WriteAhead _ahead;
     private Commit? _next;
+    private Commit? _writing;
     private TaskCompletionSource<Failure?>? _flush;
     private TaskCompletionSource<Failure?>? _clear;
     private bool _isBusy;
 
-    /// <summary>Continues with a record that another silo has read or written.</summary>
-    public BucketStorage(SiloContext context, IStoredBucket owner, string? etag, bool hasRecord)
-        : this(context, owner) => _record.Learn(etag, hasRecord);
-
-    public string? Etag => _record.Etag;
-
-    public bool HasRecord => _record.HasRecord;
+    /// <summary>The records in storage.</summary>
+    public BucketRecords Records { get; } = new(context, owner);
 
     /// <summary>Whether an operation is running. It may read the bucket between two calls of the grain.</summary>
     public bool IsBusy => _isBusy;
@@ -48,11 +42,26 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
     /// <summary>Records that the bucket has changed.</summary>
     public void Touch(long now) => (IsDirty, ChangedAt) = (true, now);
 
+    /// <summary>Records that the bucket has granted permits.</summary>
+    public void Touch(long now, long permits)
+    {
+        Touch(now);
+        _ahead.Count(permits, now, context.Options);
+    }
+
     /// <summary>
     /// Whether storage covers the permits that the bucket has granted. During a write the answer is always false, because storage may hold
     /// either the old or the new record.
     /// </summary>
     public bool IsDurable(Bucket bucket, long now) => !_isBusy && bucket.IsDurable(now);
+
+    /// <summary>Whether a change may be answered without a write.</summary>
+    public bool Covers(PendingChange change, Bucket bucket, long now) => change.Effect switch
+    {
+        OpEffect.SaveExactlyFirst => false,
+        OpEffect.SaveFirst => !_isBusy && (change.IsPlain ? bucket.IsDurable(now) : bucket.IsStoredClosely(now)),
+        _ => true,
+    };
 
     /// <summary>Waits for the current operation, and reads the record; null if there is none.</summary>
     public async Task<BucketRecord?> ReadAsync()
@@ -62,36 +71,35 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
             await FlushAsync();
         }
 
-        return await _record.ReadAsync();
+        return await Records.ReadAsync();
     }
 
-    /// <summary>
-    /// Waits until storage covers permits that were taken. If the write fails or takes too long, the bucket takes them back.
-    /// </summary>
+    /// <summary>Waits until storage covers changes. If the write fails, the bucket takes them back.</summary>
+    /// <param name="changes">The changes; none to store the permits that the bucket has granted, without taking any back.</param>
+    /// <param name="cancellationToken">Ends the wait. As after a wait that takes too long, plain requests are then taken back in any case.</param>
     /// <returns>The reason for a failure, or null.</returns>
-    /// <exception cref="OperationCanceledException">The caller gave up. The bucket takes the permits back when the write has ended.</exception>
-    public async Task<Failure?> EnsureDurableAsync(PendingTake[] takes, CancellationToken cancellationToken)
+    /// <exception cref="OperationCanceledException">The caller gave up.</exception>
+    public async Task<Failure?> CommitAsync(PendingChange[] changes, CancellationToken cancellationToken)
     {
         var commit = _next ??= new();
-        commit.Takes.AddRange(takes);
+        commit.Changes.AddRange(changes);
+        commit.IsAhead |= changes.Length == 0 || Array.Exists(changes, change => change.IsPlain);
         Pump();
-        Failure? error;
+        var isConfirmed = false;
         try
         {
-            error = await commit.Ended.Task.InTimeAsync(context, cancellationToken);
+            var error = await commit.Ended.Task.InTimeAsync(context, cancellationToken);
+            isConfirmed = error is null;
+            owner.Count(changes.Where(change => isConfirmed && change.IsPlain));
+            return error;
         }
-        catch (OperationCanceledException)
+        finally
         {
-            GiveUp(commit, takes);
-            throw;
+            if (!isConfirmed)
+            {
+                GiveUp(commit, Array.FindAll(changes, change => change.IsPlain));
+            }
         }
-
-        if (error is not null)
-        {
-            GiveUp(commit, takes);
-        }
-
-        return error;
     }
 
     /// <summary>Writes the exact state if it has changed, or clears the record if the bucket is full again.</summary>
@@ -119,24 +127,23 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
         _clear = null;
     }
 
-    private static bool IsSame(BucketRecord? record, BucketRecord? attempted) => attempted is null
-        ? record is null
-        : record?.State is { } state && attempted.State.AsSpan().SequenceEqual(state);
+    /// <summary>Records that a purge has ended the state which the unanswered changes belong to.</summary>
+    public void DisownChanges()
+    {
+        _writing?.Changes.ForEach(change => change.IsPurged = true);
+        _next?.Changes.ForEach(change => change.IsPurged = true);
+    }
 
     private static TaskCompletionSource<Failure?> NewSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void GiveUp(Commit commit, PendingTake[] takes)
+    private void GiveUp(Commit commit, PendingChange[] takes)
     {
-        var hasEnded = commit.Ended.Task.IsCompleted;
-        foreach (var take in takes)
-        {
-            take.IsAbandoned = true;
-        }
+        Array.ForEach(takes, take => take.IsAbandoned = true);
 
         // After a failed write, End has already given the permits back.
-        if (hasEnded && commit.Ended.Task.Result is null && owner.Bucket is { } bucket)
+        if (commit.Ended.Task is { IsCompleted: true, Result: null })
         {
-            Undo(takes, bucket);
+            UndoStored(takes);
         }
     }
 
@@ -158,8 +165,9 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
             {
                 if (_next is { } commit)
                 {
-                    _next = null;
-                    End(commit, await CommitAsync());
+                    (_next, _writing) = (null, commit);
+                    End(commit, await TryAsync(() => WriteAsync(commit)));
+                    _writing = null;
                 }
                 else if (_clear is { } clear)
                 {
@@ -185,51 +193,63 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
 
     private void End(Commit commit, Failure? error)
     {
-        if (owner.Bucket is { } bucket)
+        if (error is null)
         {
-            // Undo the newest first, so that reservations are taken back exactly.
-            commit.Takes.Reverse();
-            Undo(commit.Takes.Where(take => error is not null || take.IsAbandoned), bucket);
+            UndoStored([.. commit.Changes.Where(change => change.IsAbandoned)]);
+            owner.Count(commit.Changes.Where(change => !change.IsPlain));
+        }
+        else
+        {
+            // Later callers may have been answered from a change that is now undone, such as a credit.
+            if (_next is { } later && commit.Changes.Exists(change => change.IsReliedOn))
+            {
+                _next = null;
+                End(later, error);
+            }
+
+            Undo(commit.Changes);
+            owner.Count(commit.Changes.Where(change => change.Stays));
         }
 
         commit.Ended.SetResult(error);
     }
 
-    private void Undo(IEnumerable<PendingTake> takes, Bucket bucket)
+    /// <summary>Takes back changes that storage already holds, and corrects the record.</summary>
+    private void UndoStored(PendingChange[] changes)
     {
-        var now = context.Clock.Now;
-        foreach (var take in takes)
+        if (changes.Length > 0 && owner.Bucket is not null)
         {
-            take.Undo(bucket, now);
+            Undo(changes);
+            FlushAsync().Ignore();
         }
-
-        owner.Touch();
     }
 
-    private Task<Failure?> CommitAsync() => TryAsync(async () =>
+    private void Undo(IEnumerable<PendingChange> changes)
     {
-        if (owner.Bucket is not { } bucket)
+        if (owner.Bucket is { } bucket)
         {
-            throw new InvalidOperationException("the grain no longer has the bucket");
-        }
+            // The newest first, so that reservations are taken back exactly.
+            var now = context.Clock.Now;
+            foreach (var change in changes.Where(change => !change.IsPurged).Reverse())
+            {
+                change.Undo(bucket, now);
+            }
 
-        // The write before this one may already cover these permits.
-        if (!bucket.IsDurable(context.Clock.Now))
-        {
-            await WriteAsync(bucket, AheadOf(bucket));
+            owner.Touch();
         }
-    });
+    }
 
-    /// <summary>
-    /// Returns the number of permits that a write reserves. A reservation loses its value as permits refill, because a stored bucket that
-    /// is full covers nothing. A bucket that refills fast therefore reserves as many permits as refill before the next write of its exact
-    /// state.
-    /// </summary>
-    private long AheadOf(Bucket bucket)
+    private async Task WriteAsync(Commit commit)
     {
-        var limit = bucket.Peek(0, context.Clock.Now).Limit;
-        var refilled = (Int128)limit * context.Options.FlushInterval.Ticks / Math.Max(1, bucket.Spec.RefillTicks);
-        return Math.Max(1, (long)Int128.Min(Int128.Max(context.Options.BatchPermits, refilled), limit / 10));
+        var (bucket, now) = (owner.Bucket ?? throw new InvalidOperationException("the grain no longer has the bucket"), context.Clock.Now);
+        var isExact = commit.Changes.Exists(change => change.Effect == OpEffect.SaveExactlyFirst);
+
+        // The write before this one may already cover these changes.
+        if (isExact || !bucket.IsStoredClosely(now))
+        {
+            IsDirty = true;
+            await (commit.IsAhead && !isExact && _ahead.PermitsFor(bucket, now, context.Options) is > 0 and var ahead ? Records.StoreAsync(ahead) : FlushNowAsync());
+        }
     }
 
     private async Task FlushNowAsync()
@@ -249,7 +269,7 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
             }
             else if (wasDirty)
             {
-                await WriteAsync(bucket, permits: 0);
+                await Records.StoreAsync(ahead: 0);
             }
         }
         catch
@@ -259,28 +279,7 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
         }
     }
 
-    private async Task WriteAsync(Bucket bucket, long permits)
-    {
-        await _record.KnowAsync();
-        var now = context.Clock.Now;
-        var saved = bucket.SaveAhead(permits, now);
-        var (spec, heard, version) = (bucket.Spec, owner.Heard, owner.BucketVersion);
-        bucket.ReportStored(null);
-        await _record.WriteAsync(new() { Limit = LimitWire.From(spec), State = saved.Bytes, Heard = heard, RulesVersion = version, WrittenAt = now });
-
-        // After a change of the limits, the record says nothing about the current bucket.
-        if (ReferenceEquals(bucket, owner.Bucket) && bucket.Spec == spec)
-        {
-            bucket.ReportStored(saved);
-        }
-    }
-
-    private async Task ClearNowAsync()
-    {
-        await _record.KnowAsync();
-        owner.Bucket?.ReportStored(null);
-        await _record.ClearAsync();
-    }
+    private Task ClearNowAsync() => Records.StoreAsync(ahead: null);
 
     /// <returns>The reason for a failure, or null.</returns>
     private async Task<Failure?> TryAsync(Func<Task> operation)
@@ -293,7 +292,6 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
         catch (InconsistentStateException e)
         {
             LogConflict(context.Log, e, owner.GrainId);
-            _record.Unlearn();
             owner.Forget(this);
             return context.Failures.Tell(FailureReason.Storage, owner.GrainId.ToString(), e);
         }
@@ -306,10 +304,13 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
     [LoggerMessage(10, LogLevel.Warning, "Another activation has changed the stored record of {Bucket}, so this activation ends. Its waiting callers receive a failure")]
     private static partial void LogConflict(ILogger log, Exception reason, GrainId bucket);
 
-    /// <summary>Callers whose permits the next write covers: all of them, or none if it fails.</summary>
+    /// <summary>Callers whose changes the next write covers: all of them, or none if it fails.</summary>
     private sealed class Commit
     {
-        public List<PendingTake> Takes { get; } = [];
+        public List<PendingChange> Changes { get; } = [];
+
+        /// <summary>Whether reserving permits would spare later callers a write. Each request with an id needs its own.</summary>
+        public bool IsAhead { get; set; }
 
         public TaskCompletionSource<Failure?> Ended { get; } = NewSource();
     }

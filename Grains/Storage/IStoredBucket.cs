@@ -10,6 +10,9 @@ internal interface IStoredBucket
 
     GrainId GrainId { get; }
 
+    /// <summary>Whether the silo is sure of its place in the cluster, so that no other silo was given its buckets.</summary>
+    bool IsInCluster { get; }
+
     /// <summary>The version of the rules that applies to the bucket.</summary>
     long BucketVersion { get; }
 
@@ -25,4 +28,7 @@ internal interface IStoredBucket
 
     /// <summary>Records that permits were given back outside a call of the grain.</summary>
     void Touch();
+
+    /// <summary>Tells other regions of changes that can no longer be undone.</summary>
+    void Count(IEnumerable<PendingChange> changes);
 }

@@ -10,8 +10,17 @@ namespace Throttle.Grains.Storage;
 /// <param name="writes">Receives how long each write took, and whether it succeeded.</param>
 internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : IGrainStorage
 {
+    /// <summary>Raised for each read of a damaged record.</summary>
+    public event Action<RecordName>? Damaged;
+
+    /// <summary>Asks grains of this silo to store again what the store has lost.</summary>
+    public event Func<Task>? WritingBack;
+
     /// <summary>How long the writes took.</summary>
     public LatencyLog Writes => writes;
+
+    /// <summary>Raises <see cref="WritingBack"/>, and waits for all grains.</summary>
+    public Task WriteBackAsync() => Task.WhenAll((WritingBack?.GetInvocationList() ?? []).Cast<Func<Task>>().Select(writeBack => writeBack()));
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         TraceAsync("read", stateName, () => inner.ReadStateAsync(stateName, grainId, grainState));
@@ -22,7 +31,7 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : 
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         TraceAsync("clear", stateName, () => inner.ClearStateAsync(stateName, grainId, grainState), writes);
 
-    private static async Task TraceAsync(string name, string record, Func<Task> operation, LatencyLog? log = null)
+    private async Task TraceAsync(string name, string record, Func<Task> operation, LatencyLog? log = null)
     {
         using var span = ThrottleTraces.StartStorage(name, record);
         var startedAt = log?.Start() ?? 0;
@@ -31,6 +40,11 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : 
         {
             await operation();
             isSuccess = true;
+        }
+        catch (DamagedRecordException e)
+        {
+            Damaged?.Invoke(e.Name);
+            throw;
         }
         finally
         {

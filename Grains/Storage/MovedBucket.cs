@@ -51,4 +51,20 @@ internal sealed record MovedBucket
     /// <summary>Whether the record covers all permits that the bucket has granted. It may not if storage is slow or fails.</summary>
     [Id(10)]
     public bool IsStored { get; init; }
+
+    /// <inheritdoc cref="BucketRecord.WholeState"/>
+    [Id(11)]
+    public byte[]? WholeState { get; init; }
+
+    /// <summary>All pages of ids that storage may hold; see <see cref="BucketRecord.Pages"/>. The state has their ids, too.</summary>
+    [Id(12)]
+    public long[]? Pages { get; init; }
+
+    /// <summary>The <see cref="BucketRecord.Sequence"/> of the last write.</summary>
+    [Id(13)]
+    public long Sequence { get; init; }
+
+    /// <summary>The instant of the last write, in ticks.</summary>
+    [Id(14)]
+    public long WrittenAt { get; init; }
 }

@@ -31,10 +31,21 @@ internal sealed class RecordStore<TRecord>(
     public void Unlearn() => (_isKnown, _isDoubtful, _attempted) = (false, false, null);
 
     /// <summary>Reads the record; null if there is none.</summary>
+    /// <exception cref="DamagedRecordException">The record is damaged. Its tag is then known, so it can be cleared or replaced.</exception>
     public async Task<TRecord?> ReadAsync()
     {
         var state = new GrainState<TRecord>(new());
-        await storage.ReadStateAsync(stateName, grainId, state, CancellationToken.None);
+        try
+        {
+            await storage.ReadStateAsync(stateName, grainId, state, CancellationToken.None);
+        }
+        catch (DamagedRecordException e)
+        {
+            Unlearn();
+            Learn(e.Tag, hasRecord: true);
+            throw;
+        }
+
         Learn(state.ETag, state.RecordExists);
         (_isDoubtful, _attempted) = (false, null);
         return state.RecordExists ? state.State : null;

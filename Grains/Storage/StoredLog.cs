@@ -71,6 +71,32 @@ internal sealed class StoredLog<TRecord, TItem>(IGrainStorage storage, GrainId o
 
     public void Dispose() => _turn.Dispose();
 
+    /// <summary>Replaces each saved item, and writes the records in which one differs.</summary>
+    public async Task RewriteAsync(Func<TItem, TItem> replace)
+    {
+        await SaveAsync();
+        await _turn.WaitAsync();
+        try
+        {
+            for (var number = 0; number < recordCount; number++)
+            {
+                var isLast = number == _last.First / recordSize % recordCount;
+                var store = isLast ? _store! : StoreOf(number);
+                if ((isLast ? _last : await store.ReadAsync()) is { } old && old.Items.Select(replace).ToArray() is var items && !Enumerable.SequenceEqual(items, old.Items))
+                {
+                    var record = new TRecord { First = old.First, Items = items, Stamp = Guid.NewGuid() };
+                    await store.KnowAsync();
+                    await store.WriteAsync(record);
+                    _last = isLast ? record : _last;
+                }
+            }
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
     private async Task<(List<TItem> Items, long? Next)> ReadAsync(long start, long end, bool hasMore)
     {
         var first = start / recordSize;

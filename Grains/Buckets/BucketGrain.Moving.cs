@@ -1,0 +1,105 @@
+using Orleans.Runtime.Placement;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Buckets;
+
+/// <content>The end of an activation, which stores the bucket or moves it to another silo.</content>
+internal abstract partial class BucketGrain
+{
+    private const string MigrationKey = "throttle.bucket";
+    private bool _isCountedAsLeaving;
+
+    /// <summary>Lists a bucket that has come from another silo, so that it is counted and can move again before anybody asks it.</summary>
+    public virtual Task OnActivateAsync(CancellationToken token)
+    {
+        _ = Persistence.HasArrived ? Context.Owned.Add(GrainKey, Persistence, isMoved: true) : null;
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Ends the activation to make room, unless a call has used the bucket since it was chosen.</summary>
+    public void LeaveMemory()
+    {
+        if (Room is null && Persistence.CanLeave(Bucket, Now))
+        {
+            GrainContext.Deactivate(new(DeactivationReasonCode.ActivationIdle, "The silo needs room for other buckets."), CancellationToken.None);
+        }
+        else if (!_isEnding)
+        {
+            Context.Owned.Add(GrainKey, Persistence, isMoved: true);
+        }
+    }
+
+    /// <inheritdoc cref="Ownership.IOwnedBucket.MoveAsync"/>
+    public Task MoveAsync(SiloAddress silo)
+    {
+        var moving = new TaskCompletionSource<Task>();
+        GrainContext.Scheduler.QueueAction(() =>
+        {
+            var mayMove = !_isEnding && Room is null && this is TokenBucketGrain;
+            moving.SetResult(mayMove ? GrainContext.Deactivated : Task.CompletedTask);
+            if (mayMove)
+            {
+                GrainContext.Migrate(new(StringComparer.Ordinal) { [IPlacementDirector.PlacementHintKey] = silo }, CancellationToken.None);
+            }
+        });
+        return moving.Task.Unwrap();
+    }
+
+    public async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        _isEnding = true;
+        Persistence.TakeBack();
+        Context.Owned.Remove(GrainKey, Persistence);
+        Room?.Close();
+
+        // After a kill, an error or a second activation, the state in memory may be wrong, or there is no time to store it.
+        var isTrusted = !cancellationToken.IsCancellationRequested
+            && reason.ReasonCode is not (DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation);
+        await OnEndAsync(isTrusted, reason);
+        if (!isTrusted)
+        {
+            return;
+        }
+
+        await Persistence.SettleAsync();
+        var mayStay = Persistence.Storage is not null && reason.ReasonCode == DeactivationReasonCode.ActivationIdle;
+        if (Bucket is { } bucket && (HasMore || !bucket.IsFresh(Now)) && !mayStay)
+        {
+            MoveAway(reason);
+        }
+    }
+
+    public virtual void OnDehydrate(IDehydrationContext dehydrationContext)
+    {
+        if (Persistence.Pack() is { } moved)
+        {
+            dehydrationContext.TryAddValue(MigrationKey, moved);
+            if (_isCountedAsLeaving)
+            {
+                Context.Losses.PackHandOver();
+            }
+        }
+    }
+
+    public virtual void OnRehydrate(IRehydrationContext rehydrationContext)
+    {
+        if (rehydrationContext.TryGetValue<MovedBucket>(MigrationKey, out var moved))
+        {
+            Persistence.Arrive(moved!);
+        }
+    }
+
+    private void MoveAway(DeactivationReason reason)
+    {
+        if (Persistence.Storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown)
+        {
+            _isCountedAsLeaving = true;
+            Context.Losses.BeginHandOver();
+        }
+
+        if (Context.Silo.HasOtherSilos)
+        {
+            this.MigrateOnIdle();
+        }
+    }
+}

@@ -1,0 +1,166 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Inline;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+
+namespace Throttle.Grains.Buckets;
+
+/// <content>Changes of the bucket's limit, which may move the bucket into storage or out of it.</content>
+internal sealed partial class DurableBucket
+{
+    // Whether the bucket began in memory. Storage may then still hold a balance or a quota from an earlier limit of the rule.
+    private bool _isUnread;
+
+    // The permits that such a bucket had used when its rule began to need that record; -1 while the rule does not.
+    private long _usedUnread = -1;
+
+    /// <summary>Whether the bucket must read its record before it answers.</summary>
+    public bool MustRead => _usedUnread >= 0;
+
+    private bool IsInline => BucketGrainKey.IsInline(grain.GrainKey);
+
+    /// <summary>Adapts the bucket to its current rule.</summary>
+    public void Adapt(Rule rule)
+    {
+        var (bucket, now) = (Bucket!, grain.Now);
+        if (grain.Binding.IsPurgedAfter(grain.Binding.BucketVersion))
+        {
+            Storage?.DisownChanges();
+            KeyLimit.Purge(bucket, now);
+            _usedUnread = -1;
+            grain.Touch();
+        }
+
+        CheckForRecord(rule, now);
+        var (onChange, isOutdated) = grain.Binding.ChangeOf(bucket, grain.Binding.BucketVersion, now);
+        if (isOutdated)
+        {
+            KeyLimit.ForgetUse(bucket, now);
+            grain.Touch();
+        }
+
+        // Replace an equal limit, too, so that all buckets of a rule share one object.
+        if (!ReferenceEquals(bucket.Spec, rule.Limit))
+        {
+            Replace(IsInline ? ChangeInline(bucket, rule.Limit, onChange, now) : KeyLimit.Change(bucket, rule.Limit, onChange, now), now);
+        }
+
+        // A silo whose rules lag must not date the state back, or the same purge would hit it twice.
+        grain.Binding.BucketVersion = Math.Max(grain.Binding.BucketVersion, grain.Binding.Version);
+        DropUnneededRecord();
+        if (Storage is null && !MustRead && rule.IsPersisted())
+        {
+            OpenStorage();
+            grain.Touch();
+        }
+    }
+
+    /// <summary>Changes the bucket to the limit of a caller or an override.</summary>
+    public void Follow(Rule rule)
+    {
+        var (bucket, now) = (Bucket!, grain.Now);
+        if (bucket.Spec == rule.Limit)
+        {
+            // The same numbers for another member of a group: nothing changes that must be stored.
+            Bucket = bucket.ChangeTo(rule.Limit, rule.OnChange, now);
+            return;
+        }
+
+        CheckForRecord(rule, now);
+        Replace(KeyLimit.Follow(bucket, rule.Limit, rule.OnChange, now), now);
+        grain.Touch();
+    }
+
+    /// <summary>
+    /// Takes what a new bucket would not have either, because it may have been used before the loss of a silo. A bucket that was created after a loss
+    /// only knows how much the limit of its first caller allowed. The next caller may bring a larger one.
+    /// </summary>
+    public void TakeWhatMayBeLost()
+    {
+        var now = grain.Now;
+        if (Storage is null && grain.Region.IsPresumed
+            && Bucket!.Peek(0, now).Remaining - CreateAfterLosses(Bucket.Spec).Peek(0, now).Remaining is > 0 and var excess)
+        {
+            Bucket.Acquire(excess, now);
+        }
+    }
+
+    private Bucket ChangeInline(Bucket bucket, LimiterSpec limit, OnChange onChange, long now) => onChange == OnChange.Reset
+        ? bucket.ChangeTo(limit, onChange, now)
+        : InlineChange.Apply(BucketGrainKey.Parse(grain.GrainKey).RuleId[1..], bucket, limit, now);
+
+    private void Replace(Bucket changed, long now)
+    {
+        Bucket = changed;
+        grain.DelayDeactivationWhileOwing(now, Bucket.FreshAfter(now));
+        grain.Arm();
+    }
+
+    /// <summary>Makes the next call read the record, even if the rule keeps its buckets in memory.</summary>
+    /// <returns>Whether the bucket has not read it yet.</returns>
+    public bool AskForRecord()
+    {
+        CheckForRecord(grain.Rule!, grain.Now, isWanted: true);
+        return MustRead;
+    }
+
+    /// <summary>Makes the next call read the record, if the rule would continue or overwrite a record that the bucket has not seen.</summary>
+    private void CheckForRecord(Rule rule, long now, bool isWanted = false)
+    {
+        if (!_isUnread || !(isWanted || rule.IsPersisted()) || rule.Limit is QueueSpec || IsInline)
+        {
+            _usedUnread = -1;
+            return;
+        }
+
+        _usedUnread = MustRead ? _usedUnread : KeyLimit.CountsUse(Bucket!.Spec) ? Math.Max(0, Bucket.Run(new MissingOp(), now)) : 0;
+        grain.Binding.Forget();
+    }
+
+    /// <summary>Adds the balance and the quotas of the record to a bucket that began in memory.</summary>
+    private async Task MergeRecordAsync(LimiterSpec limit)
+    {
+        var storage = _dropped ??= new(grain.Context.Silo, this);
+        var record = await storage.ReadAsync();
+        var earlier = await storage.Records.RestoreAsync(record, limit);
+        if (!MustRead || Bucket is not { } bucket || grain.Rule is null)
+        {
+            return;
+        }
+
+        (var now, var used, _isUnread, _usedUnread) = (grain.Now, _usedUnread, false, -1);
+        if (earlier is not null)
+        {
+            var (onChange, isOutdated) = grain.Binding.ChangeOf(earlier, record!.RulesVersion, now);
+            if (isOutdated)
+            {
+                KeyLimit.ForgetUse(earlier, now);
+            }
+
+            if (grain.Binding.IsPurgedAfter(record.RulesVersion))
+            {
+                KeyLimit.Purge(earlier, now);
+            }
+
+            OpenStorage();
+            if (KeyLimit.IsLasting(earlier, now))
+            {
+                KeyLimit.Merge(bucket, earlier, used, onChange, now);
+            }
+
+            grain.Touch();
+        }
+    }
+
+    /// <summary>Leaves storage if the rule keeps its buckets in memory. A bucket stays there while a balance or a quota rests in it.</summary>
+    private void DropUnneededRecord()
+    {
+        if (Storage is not null && Bucket is { IsBalance: false, Resting: null } && grain.Rule?.IsPersisted() == false)
+        {
+            DropRecord();
+            grain.UpdateDeactivation(grain.Now);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using Microsoft.Extensions.Logging;
+using Throttle.Core.Rules;
+using Throttle.Core.Usage;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+using Throttle.Grains.Reports;
+using Throttle.Grains.Routing;
+
+namespace Throttle.Grains.Hosting;
+
+/// <summary>Answers the calls of other silos.</summary>
+internal sealed class SiloAgent(
+    GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, IRules rules, OwnedBuckets buckets, BatchAnswers answers, Rebalancer rebalancer, SiloReports reports)
+    : GrainService(grainId, silo, loggerFactory), ISiloAgent
+{
+    public Task GoodbyeAsync(SiloAddress silo)
+    {
+        losses.HearGoodbye(silo);
+        return Task.CompletedTask;
+    }
+
+    public Task<bool> ExcludeAsync(SiloAddress silo) => rebalancer.ExcludeAsync(silo);
+
+    public Task<LossReport> GetLossesAsync() => Task.FromResult(losses.Report());
+
+    public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
+
+    public Task<long> GetRulesVersionAsync() => Task.FromResult(rules.Current.Version);
+
+    public Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit) =>
+        Task.FromResult(buckets.KeysOf(ruleId, after, Math.Clamp(limit, 1, Core.Local.IBucketList.MaxPage)));
+
+    public ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience) => answers.AskAsync(batch, patience);
+
+    public Task<SiloDetailsWire?> GetDetailsAsync() => Task.FromResult<SiloDetailsWire?>(reports.Describe());
+
+    public Task<SeriesWire?> GetSeriesAsync(string? ruleId, int slotSeconds, long first, int count) =>
+        Task.FromResult(reports.ReadSeries(new(ruleId, slotSeconds, first, count)));
+
+    public Task<TopWire?> GetTopAsync(string? ruleId, int outcome, int most) => Task.FromResult(reports.ReadTop(ruleId, (UsageOutcome)outcome, most));
+
+    public Task<RefusalsWire?> GetRefusalsAsync(string? ruleId, string? key, long second) => Task.FromResult(reports.ReadRefusals(ruleId, key, second));
+
+    public Task<DecisionWire[]?> WatchAsync(string ruleId, string key) => Task.FromResult(reports.Watch(ruleId, key));
+
+    public Task<string[]> FindCustomerAsync(string value, string? attribute) => SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute));
+
+    public Task ForgetCustomerAsync(string value, string? attribute)
+    {
+        reports.Monitor?.Erase(new CustomerKeys(rules.Current, value, attribute).Has);
+        return Task.CompletedTask;
+    }
+}

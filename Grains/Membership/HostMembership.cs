@@ -1,0 +1,123 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Orleans.Metadata;
+using Throttle.Client;
+
+namespace Throttle.Grains.Membership;
+
+/// <summary>The members of the cluster without the silos that lack Throttle's grains. Safe for concurrent use.</summary>
+/// <remarks>
+/// A silo's grain manifest tells whether it is a host. Orleans has manifests only of active silos, so this class remembers them until the silo
+/// leaves the membership table.
+/// </remarks>
+/// <param name="members">All members.</param>
+/// <param name="self">This silo.</param>
+/// <param name="manifests">The manifests of the active silos; null without an Orleans runtime, in which case every silo is a host.</param>
+internal sealed class HostMembership(IClusterMembershipService members, ILocalSiloDetails self, IClusterManifestProvider? manifests = null)
+    : IClusterMembershipService
+{
+    private readonly Lock _learning = new();
+    private volatile ImmutableDictionary<SiloAddress, bool> _isHost = ImmutableDictionary<SiloAddress, bool>.Empty;
+    private volatile Seen? _seen;
+
+    // Orleans announces a manifest before its provider returns it as the current one.
+    private volatile ClusterManifest? _newest;
+
+    /// <summary>Whether the cluster can have silos without Throttle.</summary>
+    public bool MayBeMixed => manifests is not null;
+
+    /// <summary>The latest members. A silo whose manifest is not known yet counts as a host.</summary>
+    public ClusterMembershipSnapshot CurrentSnapshot
+    {
+        get
+        {
+            var (all, manifest, seen) = (members.CurrentSnapshot, manifests?.Current, _seen);
+            if (manifest is null)
+            {
+                return all;
+            }
+
+            if (seen is null || !ReferenceEquals(seen.All, all) || !ReferenceEquals(seen.Manifest, manifest))
+            {
+                _seen = seen = new(all, manifest, Narrow(all, Learn(manifest)));
+            }
+
+            return seen.Hosts;
+        }
+    }
+
+    /// <summary>
+    /// The versions of the members, each as soon as the manifests of its active silos are known. All hosts therefore see the same active silos in a
+    /// version. A version is skipped if one of its silos leaves before that.
+    /// </summary>
+    public IAsyncEnumerable<ClusterMembershipSnapshot> MembershipUpdates => MayBeMixed ? FollowAsync(CancellationToken.None) : members.MembershipUpdates;
+
+    /// <summary>The silos that are known to lack Throttle's grains, including dead ones.</summary>
+    public IEnumerable<SiloAddress> Outsiders => OutsidersOf(_isHost);
+
+    /// <summary>The hosts in the newest manifest that this class has seen, with the properties by which they describe themselves.</summary>
+    public IEnumerable<(SiloAddress Silo, IReadOnlyDictionary<string, string> Properties)> ActiveHosts =>
+        from silo in _newest?.Silos ?? ImmutableDictionary<SiloAddress, GrainManifest>.Empty
+        let properties = ClusterFormat.PropertiesOf(silo.Value)
+        where properties is not null
+        select (silo.Key, (IReadOnlyDictionary<string, string>)properties);
+
+    public ValueTask Refresh(MembershipVersion minimumVersion = default, CancellationToken cancellationToken = default) =>
+        members.Refresh(minimumVersion, cancellationToken);
+
+    public Task<bool> TryKill(SiloAddress siloAddress) => members.TryKill(siloAddress);
+
+    /// <summary>Completes when each silo that is active now has a known manifest, or is no longer active.</summary>
+    public Task IdentifyAsync(CancellationToken cancellationToken) => IdentifyAsync(members.CurrentSnapshot, cancellationToken);
+
+    private static IEnumerable<SiloAddress> OutsidersOf(ImmutableDictionary<SiloAddress, bool> isHost) =>
+        isHost.Where(silo => !silo.Value).Select(silo => silo.Key);
+
+    private static ClusterMembershipSnapshot Narrow(ClusterMembershipSnapshot all, ImmutableDictionary<SiloAddress, bool> isHost) =>
+        isHost.ContainsValue(false) ? new(all.Members.RemoveRange(OutsidersOf(isHost)), all.Version) : all;
+
+    private async Task IdentifyAsync(ClusterMembershipSnapshot snapshot, CancellationToken cancellationToken)
+    {
+        if (manifests is null || IsSettled(manifests.Current))
+        {
+            return;
+        }
+
+        // Orleans publishes a manifest for each version of the members, so the death of a silent silo also ends the wait.
+        await manifests.Updates.AnyAsync(IsSettled, cancellationToken).ConfigureAwait(false);
+
+        bool IsSettled(ClusterManifest manifest) =>
+            Unknown(snapshot, Learn(manifest)).All(silo => members.CurrentSnapshot.GetSiloStatus(silo) != SiloStatus.Active);
+    }
+
+    private async IAsyncEnumerable<ClusterMembershipSnapshot> FollowAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var snapshot in members.MembershipUpdates.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            await IdentifyAsync(snapshot, cancellationToken).ConfigureAwait(false);
+            var isHost = _isHost;
+            if (!Unknown(snapshot, isHost).Any())
+            {
+                yield return Narrow(snapshot, isHost);
+            }
+        }
+    }
+
+    private IEnumerable<SiloAddress> Unknown(ClusterMembershipSnapshot snapshot, ImmutableDictionary<SiloAddress, bool> isHost) => snapshot.Members
+        .Where(member => member.Value.Status == SiloStatus.Active && !member.Key.Equals(self.SiloAddress) && !isHost.ContainsKey(member.Key))
+        .Select(member => member.Key);
+
+    private ImmutableDictionary<SiloAddress, bool> Learn(ClusterManifest manifest)
+    {
+        lock (_learning)
+        {
+            _newest = _newest is { } newest && newest.Version > manifest.Version ? newest : manifest;
+            var listed = members.CurrentSnapshot.Members;
+            return _isHost = _isHost
+                .RemoveRange(_isHost.Keys.Where(silo => !listed.ContainsKey(silo)))
+                .SetItems(manifest.Silos.Select(silo => KeyValuePair.Create(silo.Key, ClusterFormat.PropertiesOf(silo.Value) is not null)));
+        }
+    }
+
+    private sealed record Seen(ClusterMembershipSnapshot All, ClusterManifest Manifest, ClusterMembershipSnapshot Hosts);
+}

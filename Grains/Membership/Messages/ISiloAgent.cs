@@ -1,0 +1,72 @@
+using Orleans.Services;
+using Throttle.Core.Usage;
+using Throttle.Grains.Interfaces;
+
+namespace Throttle.Grains.Membership;
+
+/// <summary>The calls that silos make to one another. The interface's full name is part of its address on the wire.</summary>
+[Alias("throttle.ISiloAgent")]
+internal interface ISiloAgent : IGrainService
+{
+    /// <summary>Tells this silo that another one leaves and has handed over all buckets that it kept in memory.</summary>
+    [Alias("Goodbye")]
+    Task GoodbyeAsync(SiloAddress silo);
+
+    /// <inheritdoc cref="Routing.Rebalancer.ExcludeAsync"/>
+    [Alias("Exclude")]
+    Task<bool> ExcludeAsync(SiloAddress silo);
+
+    /// <summary>Returns what this silo knows about silos that left.</summary>
+    [Alias("GetLosses")]
+    Task<LossReport> GetLossesAsync();
+
+    /// <summary>Returns the time on this silo.</summary>
+    [Alias("GetTime")]
+    Task<SiloTime> GetTimeAsync();
+
+    /// <summary>Returns the version of the rules that this silo applies.</summary>
+    [Alias("GetRulesVersion")]
+    Task<long> GetRulesVersionAsync();
+
+    /// <summary>Returns the first keys of a rule's buckets on this silo, in order.</summary>
+    /// <param name="ruleId">The rule's id.</param>
+    /// <param name="after">Only keys after this one are returned; null starts at the first key.</param>
+    /// <param name="limit">The most keys to return, 1 to <see cref="Core.Local.IBucketList.MaxPage"/>.</param>
+    [Alias("ListBuckets")]
+    Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit);
+
+    /// <summary>Asks buckets that are expected on this silo; see <see cref="IBatchGrain.AskEachAsync"/>.</summary>
+    [Alias("AskEach")]
+    ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience);
+
+    /// <summary>Tells how this silo works.</summary>
+    [Alias("GetDetails")]
+    Task<SiloDetailsWire?> GetDetailsAsync();
+
+    /// <summary>Returns the decisions of this silo over time; null if it does not remember them. See <see cref="SeriesQuery"/>.</summary>
+    [Alias("GetSeries")]
+    Task<SeriesWire?> GetSeriesAsync(string? ruleId, int slotSeconds, long first, int count);
+
+    /// <summary>Returns the keys with the most decisions of one kind; null if the silo does not remember them.</summary>
+    /// <param name="ruleId">Only this rule; null for all.</param>
+    /// <param name="outcome">A <see cref="UsageOutcome"/>.</param>
+    /// <param name="most">The most keys of each rule, 1 or more.</param>
+    [Alias("GetTop")]
+    Task<TopWire?> GetTopAsync(string? ruleId, int outcome, int most);
+
+    /// <summary>Returns refusals of one second; null if the silo does not remember them. See <see cref="DecisionMonitor.ReadRefusals"/>.</summary>
+    [Alias("GetRefusals")]
+    Task<RefusalsWire?> GetRefusalsAsync(string? ruleId, string? key, long second);
+
+    /// <summary>Watches a key, and returns its last decisions on this silo; null if the silo does not remember them.</summary>
+    [Alias("Watch")]
+    Task<DecisionWire[]?> WatchAsync(string ruleId, string key);
+
+    /// <summary>Returns the grain keys of a customer's buckets on this silo; see <see cref="Core.Rules.CustomerKeys"/>.</summary>
+    [Alias("FindCustomer")]
+    Task<string[]> FindCustomerAsync(string value, string? attribute);
+
+    /// <summary>Removes a customer's keys from this silo's recent decisions.</summary>
+    [Alias("ForgetCustomer")]
+    Task ForgetCustomerAsync(string value, string? attribute);
+}

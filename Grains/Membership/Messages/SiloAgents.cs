@@ -1,0 +1,74 @@
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+
+namespace Throttle.Grains.Membership;
+
+/// <summary>Calls the other silos.</summary>
+/// <param name="find">Returns the reference of a silo's agent.</param>
+/// <param name="membership">The members of the cluster that host Throttle.</param>
+/// <param name="time">Measures time-outs.</param>
+internal sealed class SiloAgents(
+    Func<SiloAddress, ISiloAgent> find, IClusterMembershipService membership, [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time)
+    : IRuleVersions
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private Seen? _seen;
+
+    /// <summary>The active silos that host Throttle, in order. Do not change the array.</summary>
+    public SiloAddress[] ActiveSilos
+    {
+        get
+        {
+            var (snapshot, seen) = (membership.CurrentSnapshot, Volatile.Read(ref _seen));
+            if (!ReferenceEquals(snapshot, seen?.Snapshot))
+            {
+                seen = new(snapshot, [.. snapshot.Members.Values.Where(m => m.Status == SiloStatus.Active).Select(m => m.SiloAddress).Order()]);
+                Volatile.Write(ref _seen, seen);
+            }
+
+            return seen!.Active;
+        }
+    }
+
+    /// <summary>Asks buckets of one silo; see <see cref="ISiloAgent.AskEachAsync"/>.</summary>
+    public ValueTask<BucketReply[]> AskEachAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) =>
+        find(silo).AskEachAsync(batch, patience);
+
+    /// <summary>Asks all of these silos at once.</summary>
+    /// <returns>The answers in the order of the silos; null for a silo that failed or took longer than a second, and after a cancellation.</returns>
+    public Task<TResult?[]> AskAsync<TResult>(
+        IEnumerable<SiloAddress> silos, Func<ISiloAgent, Task<TResult?>> ask, CancellationToken cancellationToken) =>
+        Task.WhenAll(silos.Select(silo => AskAsync(silo, ask, cancellationToken)));
+
+    public async ValueTask<IReadOnlyList<NodeRules>> GetAsync(CancellationToken cancellationToken = default)
+    {
+        var silos = ActiveSilos;
+        var versions = await AskAsync<long?>(
+            silos, async agent => await agent.GetRulesVersionAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        return
+        [
+            .. silos.Select((silo, i) => new NodeRules(silo.ToParsableString(), versions[i]))
+                .OrderBy(node => node.Node, StringComparer.Ordinal),
+        ];
+    }
+
+    private async Task<TResult?> AskAsync<TResult>(
+        SiloAddress silo, Func<ISiloAgent, Task<TResult?>> ask, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // The time-out is in real time, because it is about a machine, not about a rule.
+            return await ask(find(silo))
+                .WaitAsync(Patience, time, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            return default;
+        }
+    }
+
+    private sealed record Seen(ClusterMembershipSnapshot Snapshot, SiloAddress[] Active);
+}

@@ -1,0 +1,98 @@
+using Throttle.Client;
+using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Failures;
+using Throttle.Core.Local;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Reports;
+
+/// <summary>Lists the buckets of a cluster. A bucket in memory reports its own state, and any other is read from its record.</summary>
+internal sealed class ClusterBucketList(SiloAgents agents, SiloContext context, IStoredBuckets? stored = null) : IBucketList, IKeyList
+{
+    // The number of buckets to ask at once.
+    private const int AskedTogether = 100;
+
+    // The last key of a page comes back in a URL, where a character can take nine bytes. So a page ends with a short key if it has one.
+    private const int ShortKeyLength = 800;
+
+    /// <inheritdoc/>
+    /// <remarks>
+    /// Pages follow the order of the keys. A bucket that moves to another silo or to storage between two pages is therefore neither missing nor
+    /// listed twice. If the store cannot be scanned, the list leaves out buckets that exist only there.
+    /// </remarks>
+    public async ValueTask<BucketPage?> ListAsync(string ruleId, string? after, int limit, CancellationToken cancellationToken = default)
+    {
+        IBucketList.Check(ruleId, limit);
+        var set = context.Rules.Current;
+        try
+        {
+            return set.IndexOf(ruleId) is >= 0 and var index ? await ListAsync(set, set.Rules[index], after, limit, cancellationToken).ConfigureAwait(false) : null;
+        }
+        catch (IOException e)
+        {
+            throw new FailureException(context.Failures.Tell(FailureReason.Storage, ruleId, e));
+        }
+    }
+
+    public async Task<(string[] Keys, string? Next, bool IsWhole)> ListKeysAsync(Rule rule, string? after, CancellationToken cancellationToken)
+    {
+        var (keys, _, silent) = await KeysAsync(rule, after, IBucketList.MaxPage, cancellationToken).ConfigureAwait(false);
+        return (keys, keys.Length < IBucketList.MaxPage ? null : keys[^1], silent.Length == 0);
+    }
+
+    private async Task<(string[] Keys, HashSet<string> Live, string[] Silent)> KeysAsync(Rule rule, string? after, int limit, CancellationToken cancellationToken)
+    {
+        var kept = stored is null ? [] : await stored.KeysAsync(rule, after, limit, cancellationToken).ConfigureAwait(false);
+        var silos = agents.ActiveSilos;
+        var answers = await agents.AskAsync<string[]>(
+            silos, async agent => await agent.ListBucketsAsync(rule.BucketsId, after, limit), cancellationToken).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        var live = answers.SelectMany(answer => answer ?? []).ToHashSet(StringComparer.Ordinal);
+        var keys = live.Union(kept, StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(limit).ToArray();
+        return (keys, live, [.. silos.Zip(answers).Where(pair => pair.Second is null).Select(pair => pair.First.ToParsableString())]);
+    }
+
+    private async Task<BucketPage> ListAsync(RuleSet set, Rule rule, string? after, int limit, CancellationToken cancellationToken)
+    {
+        var (keys, live, silent) = await KeysAsync(rule, after, limit, cancellationToken).ConfigureAwait(false);
+        var next = keys.Length < limit ? null : Array.FindLast(keys, key => key.Length <= ShortKeyLength) ?? keys[^1];
+        keys = next is null ? keys : keys[..(Array.IndexOf(keys, next) + 1)];
+        var rows = new List<(RuleDecision Shown, long? Balance)>(keys.Length);
+        foreach (var some in keys.Chunk(AskedTogether))
+        {
+            var found = await Task.WhenAll(some.Select(key => ShowAsync(set, rule, key, live.Contains(key), cancellationToken))).ConfigureAwait(false);
+            rows.AddRange(found.Where(row => row.Balance is not null || row.Shown.Error is not null || row.Shown.Limiter.ResetAfterTicks > 0));
+        }
+
+        return new(rows.ConvertAll(row => row.Shown), next)
+        {
+            Silent = silent,
+            Balances = rows.ToDictionary(row => row.Shown.Key, row => row.Balance, StringComparer.Ordinal),
+        };
+    }
+
+    /// <summary>The record of a quota in memory is written ahead, so only its owner knows the use. The record of a balance is exact.</summary>
+    private async Task<(RuleDecision Shown, long? Balance)> ShowAsync(RuleSet set, Rule rule, string key, bool isLive, CancellationToken cancellationToken)
+    {
+        var row = (stored is null ? null : await stored.ShowAsync(set, rule, key).ConfigureAwait(false)) ?? default;
+        return isLive ? (await AskAsync(rule, key, cancellationToken).ConfigureAwait(false), row.Balance) : row;
+    }
+
+    private async Task<RuleDecision> AskAsync(Rule rule, string key, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var answer = await context.Grains.GetBucketGrain(rule.Limit, rule.BucketsId, key)
+                .RunAsync(new PeekOp(0), cancellationToken: cancellationToken).ConfigureAwait(false);
+            return answer.Error is { } error ? new(rule, key, error) : new(rule, key, answer.Value);
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            return new(rule, key, context.Failures.Tell(FailureReason.OwnerUnreachable, rule.Id, e));
+        }
+    }
+}

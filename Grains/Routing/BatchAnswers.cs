@@ -1,0 +1,175 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Throttle.Client.Buckets;
+using Throttle.Client.Rules;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Engine;
+using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Ownership;
+
+namespace Throttle.Grains.Routing;
+
+/// <summary>
+/// Answers a batch of calls for buckets of this silo. It calls each bucket directly if possible, and the other buckets' grains all at once.
+/// </summary>
+internal sealed partial class BatchAnswers(
+    OwnedBuckets owned,
+    ClusterRules rules,
+    IGrainFactory grains,
+    ILocalSiloDetails self,
+    [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time,
+    ILogger<BatchAnswers> log)
+{
+    private readonly int _owner = self.SiloAddress.GetConsistentHashCode();
+    private readonly TokenBucketReferences _references = new(grains);
+    private readonly FailureLog _failures = new((failure, whose, thrown) => LogUnanswered(log, thrown, whose, failure.Id), TimeProvider.System);
+
+    /// <summary>Asks every bucket of the batch, on any silo. Each bucket of another silo costs one message.</summary>
+    public async ValueTask<BucketReply[]> AskAsync(BatchWire batch, TimeSpan patience)
+    {
+        var replies = new BucketReply[batch.Keys.Length];
+        var rest = AskOwned(batch, replies);
+        if (batch.IsImmediate)
+        {
+            rest.ForEach(i => replies[i] = new() { Status = BucketStatus.Unasked });
+        }
+        else if (rest.Count > 0)
+        {
+            await AskGrainsAsync(batch, rest, replies, patience).ConfigureAwait(false);
+        }
+
+        return replies;
+    }
+
+    /// <summary>Asks those buckets of this silo that can answer directly.</summary>
+    /// <returns>The indexes of the remaining calls, in order.</returns>
+    public List<int> AskOwned(BatchWire batch, BucketReply[] replies)
+    {
+        var rest = new List<int>();
+        if (!rules.Ready.IsCompleted || batch.Returns is not null)
+        {
+            rest.AddRange(Enumerable.Range(0, replies.Length));
+            return rest;
+        }
+
+        var set = rules.Current;
+        var ask = batch.InlineCalls.Length > 0 ? ByTheirLimits(batch) : ByRules(batch, set);
+        var unasked = new HashSet<(int, string)>();
+        for (var i = 0; i < replies.Length; i++)
+        {
+            // Once one call to a bucket must go through its grain, all later calls to this bucket do, too. This keeps their order.
+            var bucket = (batch.OwnerOf[i], batch.Keys[i]);
+            if ((unasked.Count == 0 || !unasked.Contains(bucket)) && ask(i) is { } decision)
+            {
+                replies[i] = new(decision, set.Version, _owner);
+            }
+            else
+            {
+                unasked.Add(bucket);
+                rest.Add(i);
+            }
+        }
+
+        return rest;
+    }
+
+    /// <summary>Asks the grains of the buckets at these indexes. Each grain receives all calls for its bucket in one message.</summary>
+    private Task AskGrainsAsync(BatchWire batch, IEnumerable<int> places, BucketReply[] replies, TimeSpan patience) => Task.WhenAll(
+        places.GroupBy(i => (batch.OwnerOf[i], batch.Keys[i], batch.CallerOf(i), batch.Returns is null ? 0 : i)).Select(async bucket =>
+        {
+            int[] calls = [.. bucket];
+            var answers = await TryAsync(
+                batch.Owners[bucket.Key.Item1], batch, calls.Length, () => AskGrainAsync(batch, calls), patience).ConfigureAwait(false);
+            for (var i = 0; i < calls.Length; i++)
+            {
+                replies[calls[i]] = answers[i];
+            }
+        }));
+
+    /// <summary>Makes several calls, and turns a failure into an answer for each of them.</summary>
+    /// <param name="whose">The callee's name for the log.</param>
+    /// <param name="batch">The batch that the calls belong to.</param>
+    /// <param name="count">The number of calls.</param>
+    /// <param name="ask">Makes the calls.</param>
+    /// <param name="patience">The longest time that the calls may take, in real time.</param>
+    public async Task<BucketReply[]> TryAsync(object whose, BatchWire batch, int count, Func<ValueTask<BucketReply[]>> ask, TimeSpan patience)
+    {
+        BucketReply reply;
+        try
+        {
+            return await ask().AsTask().WaitAsync(patience, time).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is TimeoutException or OperationCanceledException)
+        {
+            // The bucket may have taken the permits. In this case they are lost, but never granted twice.
+            reply = BucketReply.Failed(_failures.Tell(FailureReason.NoAnswer, $"{whose}", e), rulesVersion: 0);
+        }
+        catch (Exception e) when (batch.Returns is not null && CallFailures.Of(e) != CallFailure.NotDelivered)
+        {
+            // Permits must not be returned twice.
+            reply = BucketReply.Failed(_failures.Tell(CallFailures.ReasonOf(CallFailures.Of(e)), $"{whose}", e), rulesVersion: 0);
+        }
+        catch (Exception)
+        {
+            // The caller then asks the grain itself, which reports the reason, and the caller handles it.
+            reply = new() { Status = BucketStatus.Unasked };
+        }
+
+        return [.. Enumerable.Repeat(reply, count)];
+    }
+
+    /// <summary>Returns a function that asks for the call at an index directly, if the bucket can answer directly.</summary>
+    private Func<int, LimiterDecision?> ByRules(BatchWire batch, RuleSet set)
+    {
+        var indices = Array.ConvertAll(batch.Owners, owner => batch.RulesVersion <= set.Version ? set.IndexOfBuckets(owner) : -1);
+        return i => indices[batch.OwnerOf[i]] is >= 0 and var index
+            && IsInRange(batch.Permits[i])
+            && owned.TryAcquire(
+                new BucketCall(set, index, batch.Keys[i], batch.Permits[i]).By(batch.CallerOf(i)).With(rules.Overrides, owned.Clock), out var decision)
+            ? decision
+            : null;
+    }
+
+    /// <inheritdoc cref="ByRules"/>
+    private Func<int, LimiterDecision?> ByTheirLimits(BatchWire batch)
+    {
+        // Most calls of a batch carry the same limit object, so this converts it once.
+        var (wire, limit) = ((LimitWire?)null, (LimiterSpec?)null);
+        var spaces = Array.ConvertAll(batch.Owners, owner => owner[1..]);
+        return i =>
+        {
+            var call = batch.InlineCalls[i];
+            if (call is not { Action: null, Limit: { } named } || !IsInRange(call.Permits))
+            {
+                return null;
+            }
+
+            (wire, limit) = ReferenceEquals(wire, named) ? (wire, limit) : (named, named.ToSpec());
+            return owned.TryAsk(new(spaces[batch.OwnerOf[i]], batch.Keys[i], limit, call.Permits), out var decision) ? decision : null;
+        };
+    }
+
+    private static bool IsInRange(long permits) => permits is >= 0 and <= Limits.MaxPermits;
+
+    private async ValueTask<BucketReply[]> AskGrainAsync(BatchWire batch, int[] calls)
+    {
+        var grain = _references.Create(batch.GrainKey(calls[0]));
+        if (batch.Returns is { } returns)
+        {
+            var reply = await grain.RunAsync(returns[calls[0]], batch.RulesVersion, batch.CallerOf(calls[0]), CancellationToken.None).ConfigureAwait(false);
+            return [reply.Status == BucketStatus.Answered
+                ? new(reply.ToAnswer(new ReturnOp(default)).Value.Present, reply.RulesVersion)
+                : new() { Status = reply.Status, Error = reply.Error, RulesVersion = reply.RulesVersion }];
+        }
+
+        return batch.InlineCalls.Length > 0
+            ? await grain.AskEachAsync(Array.ConvertAll(calls, i => batch.InlineCalls[i]), CancellationToken.None).ConfigureAwait(false)
+            : await grain.AcquireEachAsync(Array.ConvertAll(calls, i => batch.Permits[i]), batch.RulesVersion, batch.CallerOf(calls[0]), CancellationToken.None).ConfigureAwait(false);
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "{Whose} did not answer a part of a batch in time (failure {Id})")]
+    private static partial void LogUnanswered(ILogger log, Exception reason, string whose, string? id);
+}

@@ -1,0 +1,50 @@
+using Throttle.Client.Buckets;
+using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+
+namespace Throttle.Grains.Routing;
+
+/// <summary>Answers a batch for the buckets of this silo, and asks each other silo once for all of its buckets.</summary>
+internal sealed class BatchRouter(OwnedBuckets owned, BatchAnswers answers, SiloAgents agents, ILocalSiloDetails self) : ILocalSilo
+{
+    // The share of the caller's time-out that other silos get. The rest is for the way back.
+    private const double PatienceElsewhere = 0.75;
+
+    private readonly int _owner = self.SiloAddress.GetConsistentHashCode();
+
+    public bool Is(int owner) => owner == _owner || (agents.ActiveSilos is [var only] && only.Equals(self.SiloAddress));
+
+    public bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers, bool withShadows) =>
+        owned.TryAcquireAll(calls, answers, withShadows);
+
+    public async ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience)
+    {
+        var silos = agents.ActiveSilos is { Length: > 0 } active ? active : [self.SiloAddress];
+        if (Array.Find(silos, silo => silo.GetConsistentHashCode() == batch.Silo) is { } named)
+        {
+            return await AskSiloAsync(named, batch, patience).ConfigureAwait(false);
+        }
+
+        // A bucket may not have moved to its home yet. That silo then asks the bucket's grain.
+        var replies = new BucketReply[batch.Keys.Length];
+        var parts = answers.AskOwned(batch, replies).GroupBy(i => BucketPlacement.HomeOf(batch.Owners[batch.OwnerOf[i]], batch.Keys[i], silos));
+        await Task.WhenAll(parts.Select(async part =>
+        {
+            int[] places = [.. part];
+            var theirs = await AskSiloAsync(part.Key, batch.Only(places), patience).ConfigureAwait(false);
+            for (var i = 0; i < places.Length; i++)
+            {
+                replies[places[i]] = theirs[i];
+            }
+        })).ConfigureAwait(false);
+        return replies;
+    }
+
+    private ValueTask<BucketReply[]> AskSiloAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) => silo.Equals(self.SiloAddress)
+        ? answers.AskAsync(batch, patience)
+        : new(answers.TryAsync(silo, batch, batch.Keys.Length, () => agents.AskEachAsync(silo, batch, patience * PatienceElsewhere), patience));
+}

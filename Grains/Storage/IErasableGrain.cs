@@ -1,0 +1,13 @@
+namespace Throttle.Grains.Storage;
+
+/// <summary>A grain with data about customers. Silos of version 0.1.0 lack this interface.</summary>
+[Alias("throttle.IErasableGrain")]
+internal interface IErasableGrain : IGrainWithStringKey
+{
+    /// <summary>Removes a customer from memory and storage. A bucket belongs to one customer, and is erased whole.</summary>
+    /// <param name="value">See <see cref="Core.Rules.CustomerKeys.Value"/>.</param>
+    /// <param name="attribute">See <see cref="Core.Rules.CustomerKeys.Attribute"/>.</param>
+    /// <exception cref="InvalidOperationException">Storage has failed. The message is that of the failure.</exception>
+    [Alias("Erase")]
+    Task EraseAsync(string value, string? attribute);
+}

@@ -1,0 +1,8 @@
+namespace Throttle.Grains.Storage;
+
+/// <summary>The state of the server's store. A silo with a provider of its own has no such service.</summary>
+internal interface IStoreHealth
+{
+    /// <summary>A sentence that says why the store fails, without keys or secrets; null while it works.</summary>
+    string? Problem { get; }
+}

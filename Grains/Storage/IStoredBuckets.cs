@@ -1,0 +1,18 @@
+using Throttle.Core;
+using Throttle.Core.Rules;
+
+namespace Throttle.Grains.Storage;
+
+/// <summary>Reaches stored buckets without activating them. Only a silo with <see cref="IRecords"/> has this service.</summary>
+internal interface IStoredBuckets
+{
+    /// <summary>Returns the first stored keys of a rule after a key, in the order of their UTF-16 units.</summary>
+    Task<string[]> KeysAsync(Rule rule, string? after, int limit, CancellationToken cancellationToken);
+
+    /// <summary>Returns what the owner would show after reading the record, and the key's balance if it has one; null if no record counts.</summary>
+    Task<(RuleDecision Shown, long? Balance)?> ShowAsync(RuleSet set, Rule rule, string key);
+
+    /// <summary>Deletes the state and the queued work of a bucket, as far as they are unreadable.</summary>
+    /// <returns>Whether a record was deleted. False if the store fails.</returns>
+    Task<bool> RemoveUnreadableAsync(GrainId bucket);
+}

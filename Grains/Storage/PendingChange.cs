@@ -1,0 +1,62 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
+
+namespace Throttle.Grains.Storage;
+
+/// <summary>A change of a bucket in memory whose caller still waits for the answer.</summary>
+internal sealed class PendingChange
+{
+    private Grant _grant;
+    private bool _isOfBalance;
+    private BucketWaiter? _waiter;
+    private IBucketOp<bool>? _undo;
+
+    private PendingChange()
+    {
+    }
+
+    /// <summary>The kind of write that must come before the answer.</summary>
+    public OpEffect Effect { get; private init; } = OpEffect.SaveFirst;
+
+    /// <summary>The permits that other regions must learn of as taken; negative if they came back.</summary>
+    public long Taken { get; private init; }
+
+    /// <summary>Whether the change took permits for a request without an id. Nobody can ask for them again, so an abandoned one is undone.</summary>
+    public bool IsPlain => _grant.Permits > 0;
+
+    /// <summary>Whether later calls may rely on the change, as the repetition of an id does, although a failed write undoes it.</summary>
+    public bool IsReliedOn => _undo is not null;
+
+    /// <summary>Whether the caller gave up while it waited for the write.</summary>
+    public bool IsAbandoned { get; set; }
+
+    /// <summary>Whether a purge has ended the changed state. Undoing the change would then bring a part of that state back.</summary>
+    public bool IsPurged { get; set; }
+
+    /// <summary>Whether the change stays in memory if its write fails.</summary>
+    public bool Stays => !IsPlain && !IsReliedOn;
+
+    /// <summary>Permits that a bucket has granted. Those of a waiting caller are counted for other regions when it is served.</summary>
+    public static PendingChange Of(Bucket bucket, in Grant grant, BucketWaiter? waiter = null) =>
+        new() { _grant = grant, _isOfBalance = bucket.IsBalance, _waiter = waiter, Taken = waiter is null ? grant.Permits : 0 };
+
+    /// <summary>The effect of an operation.</summary>
+    public static PendingChange Of(OpEffect effect, long returned = 0, IBucketOp<bool>? undo = null) => new() { Effect = effect, Taken = -returned, _undo = undo };
+
+    /// <summary>Takes the change back, except for permits that may have refilled since.</summary>
+    public void Undo(Bucket bucket, long now)
+    {
+        if (_undo is not null)
+        {
+            bucket.Run(_undo, now);
+        }
+        else if (_waiter is not null)
+        {
+            bucket.Leave(_waiter, now);
+        }
+        else if (IsPlain)
+        {
+            bucket.Undo(_grant, _isOfBalance, now);
+        }
+    }
+}

@@ -1,0 +1,6 @@
+namespace Throttle.Grains.Storage;
+
+/// <summary>One page of a scan.</summary>
+/// <param name="Records">The records.</param>
+/// <param name="Next">The cursor of the next page, which is safe in a URL and valid in every process; null after the last page.</param>
+internal sealed record RecordPage(IReadOnlyList<RawRecord> Records, string? Next);

@@ -1,0 +1,99 @@
+using Throttle.Client;
+using Throttle.Core.Audit;
+using Throttle.Core.Failures;
+using Throttle.Core.Inline;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+using Throttle.Grains.Queues;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Upkeep;
+
+/// <summary>Erases a customer from a cluster. It searches the silos and the store, and lets the owner of each record delete it.</summary>
+internal sealed class ClusterErasure(
+    SiloContext context, SiloAgents agents, Func<SiloAddress, ISiloAgent> agentOf, RecordCodec codec, IRecords? records = null) : IErasure
+{
+    private const int AtOnce = 32;
+
+    public async Task<IReadOnlyCollection<(string Owner, string Key)>> EraseAsync(
+        CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, bool isDryRun, CancellationToken cancellationToken)
+    {
+        if (!context.Format.Has(ClusterFormat.Ledger))
+        {
+            throw new FailureException(Failure.Of(FailureReason.Upgrading));
+        }
+
+        try
+        {
+            // The silos come first: a bucket that leaves memory during the search has a record by then.
+            var live = await Task.WhenAll(agents.ActiveSilos.Select(silo => agentOf(silo).FindCustomerAsync(customer.Value, customer.Attribute))).ConfigureAwait(false);
+            var (keys, pages) = (live.SelectMany(some => some).ToHashSet(StringComparer.Ordinal), new List<RawRecord>());
+            await (records is null ? GuessAsync(customer, keys) : SearchAsync(records, customer, keys, pages, cancellationToken)).ConfigureAwait(false);
+            if (!isDryRun)
+            {
+                await EraseAsync(customer, overrides, keys, pages).ConfigureAwait(false);
+            }
+
+            return [.. keys.Select(BucketGrainKey.Parse).Select(name => (BucketGrainKey.IsInline(name.RuleId) ? InlineCall.CountedAs(name.RuleId[1..]) : name.RuleId, name.Key))];
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new FailureException(
+                Failure.TryParse(e.Message) ?? context.Failures.Tell(e is IOException ? FailureReason.Storage : FailureReason.OwnerUnreachable, "An erasure", e));
+        }
+    }
+
+    private async Task SearchAsync(IRecords store, CustomerKeys customer, HashSet<string> keys, List<RawRecord> pages, CancellationToken cancellationToken)
+    {
+        await foreach (var page in store.PagesAsync(null, cancellationToken).ConfigureAwait(false))
+        {
+            var own = page.Where(raw => raw.Name.IsOfBucket() && SiloErasure.Has(customer, raw.Name.Key)).ToList();
+            var indexed = page.Where(raw => raw.Name.State == RecordNames.WorkIndex).SelectMany(raw => (codec.Read(raw) as WorkIndexRecord)?.Queues ?? []);
+            keys.UnionWith(own.Select(raw => raw.Name.Key).Concat(indexed.Where(queue => SiloErasure.Has(customer, queue))));
+            pages.AddRange(own.Where(raw => raw.Name.Kind() == RecordNames.Ids).Select(raw => raw with { Value = [] }));
+        }
+    }
+
+    /// <summary>Looks for the value as a whole key of each rule, in a store that cannot be scanned.</summary>
+    private async Task GuessAsync(CustomerKeys customer, HashSet<string> keys)
+    {
+        foreach (var name in customer.Rules.Rules.Select(rule => RecordNames.OfBucket(rule, rule.NormalizeKey(customer.Value))).Where(name => SiloErasure.Has(customer, name.Key)))
+        {
+            if (await ExistsAsync<BucketRecord>(name).ConfigureAwait(false) || await ExistsAsync<WorkRecord>(name with { State = RecordNames.Work }).ConfigureAwait(false))
+            {
+                keys.Add(name.Key);
+            }
+        }
+    }
+
+    private async Task<bool> ExistsAsync<T>(RecordName name)
+        where T : class, new() =>
+        await new RecordStore<T>(context.Storage, name.State, name.GrainId, static (_, _) => false).ReadAsync().ConfigureAwait(false) is not null;
+
+    private async Task EraseAsync(CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, HashSet<string> keys, List<RawRecord> pages)
+    {
+        foreach (var stored in overrides)
+        {
+            await context.Rules.RemoveOverrideAsync(stored.Rule, stored.Key, cancellationToken: CancellationToken.None).ConfigureAwait(false);
+        }
+
+        // A rule may have been a queue at one time and not at another.
+        var grains = context.Grains;
+        var owners = keys.SelectMany(key => new IAddressable[] { grains.GetGrain<ITokenBucketGrain>(key), grains.GetGrain<ILeakyBucketGrain>(key) })
+            .Concat([grains.GetGrain<IAuditGrain>(IAuditGrain.Key), grains.GetGrain<IAnswerGrain>(IAnswerGrain.Edits)]);
+        foreach (var some in owners.Chunk(AtOnce))
+        {
+            await Task.WhenAll(some.Select(owner => owner.AsReference<IErasableGrain>().EraseAsync(customer.Value, customer.Attribute))).ConfigureAwait(false);
+        }
+
+        await Task.WhenAll(agents.ActiveSilos.Select(silo => agentOf(silo).ForgetCustomerAsync(customer.Value, customer.Attribute))).ConfigureAwait(false);
+        if (records is not null)
+        {
+            // Only the pages that a crash has orphaned are left.
+            await records.DeleteAllAsync(pages).ConfigureAwait(false);
+            await records.ScrubAsync().ConfigureAwait(false);
+        }
+    }
+}

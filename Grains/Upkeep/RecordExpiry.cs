@@ -1,0 +1,87 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Queues;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Queues;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Upkeep;
+
+/// <summary>Deletes the records that hold nothing any more, without activating their grains.</summary>
+/// <remarks>
+/// A bucket is judged by the limit in its record, not by its rule. So no later edit or rollback could have found anything in it. A deletion names
+/// the version that was judged, and so loses against a write of the owner. An owner whose record is gone writes a new one.
+/// </remarks>
+internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<RecordName> reportUnreadable)
+{
+    /// <summary>Deletes the expired records of one page, and returns their number.</summary>
+    public async Task<int> SweepAsync(IReadOnlyList<RawRecord> page, RuleSet rules, long now)
+    {
+        var (expired, oldIds, then) = (new List<RawRecord>(), new List<RawRecord>(), now - BucketRecords.ExpiryMarginTicks);
+        foreach (var raw in page)
+        {
+            var record = codec.Read(raw);
+            var bucket = record is BucketRecord stored ? codec.Restore(stored) : null;
+            if (record is null || (record is BucketRecord && bucket is null))
+            {
+                reportUnreadable(raw.Name);
+            }
+
+            if (raw.Name.Kind() == RecordNames.Ids && ((record as IdPageRecord)?.WrittenAt ?? 0) <= now - IdPages.OrphanTicks)
+            {
+                oldIds.Add(raw);
+            }
+            else if (bucket is not null ? await HasEndedAsync(raw.Name, (BucketRecord)record!, bucket, rules, then).ConfigureAwait(false) : HasEnded(record as WorkRecord, then))
+            {
+                expired.Add(raw);
+            }
+        }
+
+        var deleted = await records.DeleteAllAsync(expired).ConfigureAwait(false);
+        var orphans = await Task.WhenAll(oldIds.GroupBy(raw => raw.Name with { State = RecordNames.Bucket }).Select(DeleteOrphansAsync)).ConfigureAwait(false);
+        return deleted + orphans.Sum();
+    }
+
+    private static bool HasEnded(WorkRecord? work, long then) =>
+        work is { Items: [], Failed: [], Ended: { } ended } && Array.TrueForAll(ended, item => item.EndedAtTicks <= then - WorkLimits.RememberedTicks);
+
+    private static bool HaveEnded(IEnumerable<NotedGrant>? notes, long then) => notes?.All(note => Ticks.Add(note.EndsAt, note.GraceTicks) <= then) != false;
+
+    private async ValueTask<bool> HasEndedAsync(RecordName name, BucketRecord record, Bucket bucket, RuleSet rules, long then)
+    {
+        if (record.WrittenAt > then)
+        {
+            return false;
+        }
+
+        if (rules.PurgedAt(BucketGrainKey.Parse(name.Key).RuleId) > record.RulesVersion)
+        {
+            return true;
+        }
+
+        if (bucket.IsBalance || !HaveEnded(bucket.Noted?.All, then) || !bucket.IsFresh(then))
+        {
+            return false;
+        }
+
+        // The newest page is the most likely one to hold a living id.
+        foreach (var page in name.PagesOf(record).Reverse())
+        {
+            if (!HaveEnded(RecordCodec.NotesOf(codec.Read(await records.ReadAsync(page).ConfigureAwait(false)) as IdPageRecord), then))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Deletes the old pages of a bucket that its record does not name. The pages of an unreadable record stay.</summary>
+    private async Task<int> DeleteOrphansAsync(IGrouping<RecordName, RawRecord> pages)
+    {
+        var owner = await records.ReadAsync(pages.Key).ConfigureAwait(false);
+        var orphans = owner is null ? pages : codec.Read(owner) is BucketRecord record ? pages.Where(page => !IdPages.IsNamed(record, page.Name.State)) : [];
+        return await records.DeleteAllAsync(orphans).ConfigureAwait(false);
+    }
+}

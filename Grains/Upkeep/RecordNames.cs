@@ -1,0 +1,38 @@
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Rules;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Upkeep;
+
+/// <summary>The names under which the grains store their records. Stored data depends on them, so they never change.</summary>
+internal static class RecordNames
+{
+    public const string Bucket = "bucket";
+    public const string Ids = "ids";
+    public const string Work = "work";
+    public const string WorkIndex = "work-index";
+    public const string History = "rule-history";
+    public const string Overrides = "overrides";
+    public const string TokenGrain = "throttle-token-bucket";
+    public const string QueueGrain = "throttle-leaky-bucket";
+
+    public static RecordName Rules { get; } = new("rules", "throttle-rules", IRuleGrain.Key);
+
+    public static IEnumerable<RecordName> OverridePages => Enumerable.Range(0, StoredOverrides.PageCount).Select(number => Rules with { State = $"{Overrides}-{number}" });
+
+    /// <summary>Returns the state name without the number of a page.</summary>
+    public static string Kind(this RecordName name) => name.State != WorkIndex && name.State.LastIndexOf('-') is > 0 and var end ? name.State[..end] : name.State;
+
+    /// <summary>Whether a record belongs to the grain of a bucket.</summary>
+    public static bool IsOfBucket(this RecordName name) => name.Type is TokenGrain or QueueGrain && name.Key.IndexOf('/', StringComparison.Ordinal) > 0;
+
+    public static RecordName OfBucket(Rule rule, string key) => new(Bucket, rule.Limit is QueueSpec ? QueueGrain : TokenGrain, BucketGrainKey.Of(rule.BucketsId, key));
+
+    public static RecordName OfIndex(string queue) => new(WorkIndex, "throttle-work-index", Queues.WorkIndex.KeyOf(queue));
+
+    /// <summary>Returns the pages of ids that a bucket's record names, the oldest first.</summary>
+    public static IEnumerable<RecordName> PagesOf(this RecordName bucket, BucketRecord record) =>
+        IdPages.FromRuns(record.Pages).Select(number => bucket with { State = IdPages.NameOf(number) });
+}

@@ -1,0 +1,93 @@
+using Microsoft.Extensions.Logging;
+using Throttle.Client;
+using Throttle.Core.Engine;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Upkeep;
+
+/// <summary>
+/// Reads the whole store again and again, to delete expired records and to find unreadable ones. The first silo in the order of addresses does
+/// this. Two sweeps at once do no harm.
+/// </summary>
+internal sealed partial class RecordSweep(
+    IRecords records, RecordCodec codec, UnreadableRecords unreadable, SiloContext context, SiloAgents agents, ILocalSiloDetails self,
+    ThrottleInstruments instruments, ILogger<RecordSweep> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+{
+    // A page that frees nothing is followed by a pause of this many times its duration. Deletions shorten the pause, to keep up with new keys.
+    private const int RestFactor = 19;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SweepPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RecheckPause = TimeSpan.FromSeconds(10);
+
+    private readonly RecordExpiry _expiry = new(records, codec, unreadable.Report);
+    private readonly CancellationTokenSource _stopping = new();
+    private long _expired;
+    private Task _running = Task.CompletedTask;
+
+    // A sweep that has failed continues here, so that an unsteady store is still read to its end.
+    private string? _cursor;
+
+    // An owner of version 0.1.0 fails a call if its record is gone.
+    private bool IsOurs => agents.ActiveSilos is [var first, ..] && first.Equals(self.SiloAddress) && context.Format.Has(ClusterFormat.Ledger);
+
+    public void Participate(ISiloLifecycle observer) => observer.Subscribe(nameof(RecordSweep), ServiceLifecycleStage.Active + 1, Start, StopAsync);
+
+    public void Dispose() => _stopping.Dispose();
+
+    private Task Start(CancellationToken cancellationToken)
+    {
+        instruments.Meter.CreateObservableCounter("throttle.records.expired", () => Volatile.Read(ref _expired), "{record}", "Stored records that the sweep has deleted.");
+        _running = Task.WhenAll(RepeatAsync(SweepAsync, SweepPause), RepeatAsync(unreadable.RecheckAsync, RecheckPause));
+        return Task.CompletedTask;
+    }
+
+    private async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task RepeatAsync(Func<Task> run, TimeSpan pause)
+    {
+        var stopping = _stopping.Token;
+        for (var wait = FirstPause; ; wait = pause)
+        {
+            await Task.Delay(wait, context.RealTime, stopping).ConfigureAwait(false);
+            try
+            {
+                await run().WaitAsync(stopping).ConfigureAwait(false);
+            }
+            catch (Exception e) when (!stopping.IsCancellationRequested)
+            {
+                // An outage of the store is reported elsewhere.
+                LogFailed(log, e is IOException ? LogLevel.Debug : LogLevel.Warning, e);
+                _cursor = e is IOException ? _cursor : null;
+            }
+        }
+    }
+
+    private async Task SweepAsync()
+    {
+        while (IsOurs)
+        {
+            var began = context.RealTime.GetTimestamp();
+            var page = await records.ScanAsync(null, _cursor, RecordScans.PageSize).ConfigureAwait(false);
+            var deleted = await _expiry.SweepAsync(page.Records, context.Rules.Current, context.Clock.Now).ConfigureAwait(false);
+            Interlocked.Add(ref _expired, deleted);
+            if ((_cursor = page.Next) is null)
+            {
+                await records.ScrubAsync().ConfigureAwait(false);
+                return;
+            }
+
+            var rest = context.RealTime.GetElapsedTime(began) * (deleted * 10 > page.Records.Count ? 1 : RestFactor);
+            await Task.Delay(rest < LongestRest ? rest : LongestRest, context.RealTime, _stopping.Token).ConfigureAwait(false);
+        }
+    }
+
+    [LoggerMessage(EventId = 1, Message = "The sweep of the store was interrupted, and continues later")]
+    private static partial void LogFailed(ILogger log, LogLevel level, Exception reason);
+}

@@ -1,0 +1,91 @@
+using Throttle.Core;
+using Throttle.Core.Buckets;
+using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Grains.Buckets;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Upkeep;
+
+/// <inheritdoc cref="IStoredBuckets"/>
+internal sealed class StoredBuckets(IRecords records, RecordCodec codec, UnreadableRecords unreadable, SiloContext context) : IStoredBuckets, IDisposable
+{
+    private const int PagesAtOnce = 16;
+
+    private readonly SortedKeys _keys = new(records, context.RealTime);
+
+    public Task<string[]> KeysAsync(Rule rule, string? after, int limit, CancellationToken cancellationToken) =>
+        _keys.ListAsync(RecordNames.OfBucket(rule, ""), after, limit, cancellationToken);
+
+    public async Task<(RuleDecision Shown, long? Balance)?> ShowAsync(RuleSet set, Rule rule, string key)
+    {
+        var name = RecordNames.OfBucket(rule, key);
+        var raw = await records.ReadAsync(name).ConfigureAwait(false);
+        var record = codec.Read(raw) as BucketRecord;
+        if (raw is null || set.PurgedAt(rule.BucketsId) > record?.RulesVersion)
+        {
+            return null;
+        }
+
+        if (record is null || codec.Restore(record, await ReadHoldsAsync(name, record).ConfigureAwait(false)) is not { } bucket)
+        {
+            unreadable.Report(name);
+            return (new RuleDecision(rule, key, Failure.Of(FailureReason.Storage)), null);
+        }
+
+        var now = context.Clock.Now;
+        bucket = Adapt(bucket, record.RulesVersion, set, rule, key, now);
+        var shown = new RuleDecision(rule, key, bucket.Peek(0, now));
+        return (shown, (bucket.Resting?.Balance?.Bucket ?? bucket) is Bucket<CreditsState> balance ? balance.State.Balance : null);
+    }
+
+    public async Task<bool> RemoveUnreadableAsync(GrainId bucket)
+    {
+        try
+        {
+            return await unreadable.RemoveAsync(RecordName.Of(RecordNames.Bucket, bucket)).ConfigureAwait(false)
+                | await unreadable.RemoveAsync(RecordName.Of(RecordNames.Work, bucket)).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    public void Dispose() => _keys.Dispose();
+
+    /// <summary>Gives a bucket the limit that its owner would give it for a caller without a plan.</summary>
+    private Bucket Adapt(Bucket bucket, long version, RuleSet set, Rule rule, string key, long now)
+    {
+        var index = set.IndexOf(rule.Id);
+        var own = context.Rules.Overrides.Find(rule, key, now) is { Limit.HasBuckets: true } overridden ? overridden : set.RuleFor(index, key, KeyLimit.PlanOf(rule, bucket));
+        var (onChange, isOutdated) = RuleBinding.ChangeOf(context.Rules.WireOf(set, rule.Id), own, bucket, version, now);
+        if (isOutdated)
+        {
+            KeyLimit.ForgetUse(bucket, now);
+        }
+
+        return KeyLimit.Change(bucket, own.Limit, onChange, now);
+    }
+
+    /// <summary>Reads the only ids that change a state by themselves: those of holds that return their permits when they expire.</summary>
+    private async Task<List<NotedGrant>> ReadHoldsAsync(RecordName name, BucketRecord record)
+    {
+        var holds = new Dictionary<Guid, NotedGrant>();
+        foreach (var some in name.PagesOf(record).Chunk(PagesAtOnce))
+        {
+            var pages = await Task.WhenAll(some.Select(records.ReadAsync)).ConfigureAwait(false);
+            foreach (var note in pages.SelectMany(page => RecordCodec.NotesOf(codec.Read(page) as IdPageRecord) ?? []))
+            {
+                holds.Remove(note.Request.Id);
+                if (note is { Request.ReturnsAtEnd: true, Settlement: null })
+                {
+                    holds.Add(note.Request.Id, note);
+                }
+            }
+        }
+
+        return [.. holds.Values];
+    }
+}
