@@ -15,7 +15,8 @@ internal static class AnswerMessages
             : message.Rule is { } only ? [RuleMessages.Read(only)]
             : [];
         var decisive = message.Rule is { } rule ? Array.FindIndex(rules, answer => string.Equals(answer.Rule.Id, rule.Rule, StringComparison.Ordinal)) : -1;
-        return Decision.Of(request, rules, decisive, message.Allowed, MessageTime.Read(message.Delay), MessageTime.Read(message.At));
+        var decision = Decision.Of(request, rules, decisive, message.Allowed, MessageTime.Read(message.Delay), MessageTime.Read(message.At));
+        return request.Id is null && !message.Repeated ? decision : decision.WithAnswerOfId(message.Hold.Length > 0 ? message.Hold : null, message.Repeated);
     }
 
     /// <summary>Returns the exception that the fault of a request causes.</summary>

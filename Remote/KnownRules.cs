@@ -2,10 +2,11 @@ using System.Collections.Concurrent;
 using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
+using Wire = Throttle.Remote.Protocol;
 
 namespace Throttle.Remote;
 
-/// <summary>Decides requests that the server did not answer, by the <c>on-error</c> of their rule if it is known.</summary>
+/// <summary>Decides requests that the server did not answer, by the <c>on-error</c> of their rules as far as they are known.</summary>
 /// <param name="unknown">Stands for all rules that are not known.</param>
 internal sealed class KnownRules(Rule unknown)
 {
@@ -13,20 +14,52 @@ internal sealed class KnownRules(Rule unknown)
 
     private readonly ConcurrentDictionary<string, Rule> _known = new(StringComparer.Ordinal);
 
-    /// <summary>Remembers a rule that has answered.</summary>
-    public void Note(Rule? rule)
+    // Null until a server has sent them, which one of version 0.1.0 never does.
+    private volatile FailClosedRules? _failClosed;
+
+    /// <summary>Identifies the known rules that fail closed, so that the server need not send them again.</summary>
+    public string Tag => _failClosed?.Tag ?? "none";
+
+    /// <summary>Returns the key of a request's bucket under a rule.</summary>
+    public static string KeyOf(Rule rule, in ThrottleRequest request) =>
+        request.Key is { } key ? rule.NormalizeKey(key) : rule.KeyOf(request.Attributes.BoundInKeys(), missing: "");
+
+    /// <summary>Takes the rules that fail closed from the server.</summary>
+    /// <returns>The reason why this version cannot read them; null if it can.</returns>
+    public Exception? Take(Wire.FailClosedRules message)
     {
-        if (rule is not null && !(_known.TryGetValue(rule.Id, out var known) && known.OnError == rule.OnError) && _known.Count < MaxKnown)
+        try
+        {
+            _failClosed = string.Equals(message.Tag, Tag, StringComparison.Ordinal) ? _failClosed : new(message);
+            return null;
+        }
+        catch (Exception e) when (e is FormatException or InvalidRulesException)
+        {
+            _failClosed = null;
+            return e;
+        }
+    }
+
+    /// <summary>Remembers the rules that have answered a request.</summary>
+    public void Note(in ThrottleRequest request, Decision decision)
+    {
+        _failClosed?.Learn(request, decision);
+        if (decision.Rule is { } rule && (_known.TryGetValue(rule.Id, out var known) ? known.OnError != rule.OnError : _known.Count < MaxKnown))
         {
             _known[rule.Id] = rule;
         }
     }
 
+    /// <summary>Returns the rule with an id, or one that stands for it.</summary>
+    public Rule Named(string id) => _known.GetValueOrDefault(id) ?? unknown with { Id = id };
+
     /// <summary>Decides a request.</summary>
     public Decision Decide(in ThrottleRequest request, Failure failure)
     {
-        var rule = request.Rule is { } named && _known.TryGetValue(named, out var known) ? known : unknown;
-        var answer = new RuleDecision(rule, request.Key ?? "", failure);
-        return Decision.Of(request with { Id = null }, [answer], 0, answer.IsAllowed, TimeSpan.Zero, TimeProvider.System.GetUtcNow());
+        // The server's list is newer than a rule's last answer.
+        var failClosed = _failClosed;
+        var rule = failClosed?.Find(request)
+            ?? (request.Rule is { } named && _known.TryGetValue(named, out var known) && (failClosed is null || known.OnError == OnError.Allow) ? known : unknown);
+        return Decision.Now(new(rule, KeyOf(rule, request), failure));
     }
 }

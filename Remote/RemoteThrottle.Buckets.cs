@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
@@ -11,121 +10,30 @@ using Wire = Throttle.Remote.Protocol;
 
 namespace Throttle.Remote;
 
-/// <content>Gives permits back, ends and renews leases, and shows and changes single buckets.</content>
+/// <content>Shows and changes single buckets.</content>
 public sealed partial class RemoteThrottle
 {
-    /// <inheritdoc/>
-    /// <remarks>If the request had neither an id nor a lease, this needs a token with the scope <c>refund</c>.</remarks>
-    public async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(decision);
-        if (!decision.IsAllowed)
-        {
-            return true;
-        }
-
-        if (decision.Hold is { } hold)
-        {
-            // A hold proves that the caller took the permits.
-            return (await SettleAsync(hold, 0, default, cancellationToken).ConfigureAwait(false))
-                .All(settled => settled.Settlement is { IsLate: false } || !settled.Rule.Limit.HasBuckets);
-        }
-
-        var granted = RequestMessages.Write(decision);
-        if (granted.Rules.Count == 0)
-        {
-            return true;
-        }
-
-        var answer = await CallAsync(_client.ReturnAsync, new Wire.ReturnRequest { Granted = granted }, cancellationToken).ConfigureAwait(false);
-        ForgetRefusals(granted.Rules.Select(rule => (rule.Rule, rule.Key)));
-        return answer.Returned;
-    }
-
-    /// <inheritdoc/>
-    /// <remarks>This needs a token with the scope <c>refund</c>.</remarks>
-    public async ValueTask<Decision> ReturnAsync(ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default)
-    {
-        var message = new Wire.ReturnRequest { Request = RequestMessages.Write(request), At = at is { } instant ? MessageTime.Write(instant) : null };
-        var answer = await CallAsync(_client.ReturnAsync, message, cancellationToken).ConfigureAwait(false);
-        ForgetRefusals(answer.State.Rules.Append(answer.State.Rule).Where(rule => rule is not null).Select(rule => (rule.Rule, rule.Key)));
-        return AnswerMessages.Read(request with { Id = null }, answer.State);
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<SettledRule>> SettleAsync(
-        string hold, long? cost = null, Attributes attributes = default, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(hold);
-        if (cost is < 0 or > Limits.MaxPermits)
-        {
-            throw new ArgumentOutOfRangeException(nameof(cost), cost, $"cost is {cost}; use 0 to {Limits.MaxPermits}.");
-        }
-
-        var message = new Wire.SettleRequest { Hold = hold, WithGrants = true };
-        RequestMessages.AddTo(message.Attributes, attributes);
-        if (cost is { } units)
-        {
-            message.Cost = units;
-        }
-
-        var answer = await CallWithTextAsync(_client.SettleAsync, message, "hold", cancellationToken).ConfigureAwait(false);
-        ForgetRefusals(answer.Rules.Select(settled => (settled.Rule.Rule, settled.Rule.Key)));
-        return
-        [
-            .. from settled in answer.Rules
-            let rule = RuleMessages.Read(settled.Rule)
-            let settlement = settled.Known ? new Settlement(settled.Charged, settled.Uncharged, settled.Late) : (Settlement?)null
-            select new SettledRule(rule.Rule, rule.Key, settlement, rule.Limiter.Remaining, rule.Error),
-        ];
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask<bool> EndLeaseAsync(string lease, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(lease);
-        return (await CallWithTextAsync(_client.ReturnAsync, new Wire.ReturnRequest { Lease = lease }, "lease", cancellationToken).ConfigureAwait(false)).Returned;
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask<DateTimeOffset?> RenewLeaseAsync(string lease, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(lease);
-        var answer = await CallWithTextAsync(_client.RenewAsync, new Wire.RenewRequest { Lease = lease }, "lease", cancellationToken).ConfigureAwait(false);
-        return answer.ExpiresAt is { } expiresAt ? MessageTime.Read(expiresAt) : null;
-    }
-
     /// <inheritdoc/>
     /// <remarks>This needs a token with the scope <c>read</c>.</remarks>
     public async ValueTask<RuleDecision?> InspectAsync(string ruleId, string key, CancellationToken cancellationToken = default)
     {
-        var bucket = await CallAsync(_client.GetBucketAsync, new Wire.BucketRequest { Rule = ruleId, Key = key }, cancellationToken).ConfigureAwait(false);
-        return bucket.State is { } state
-            ? RuleMessages.Read(state) with { Factor = bucket.Factor.Length == 0 ? null : Factor.Parse(bucket.Factor) }
-            : null;
+        var bucket = await GetBucketAsync(new() { Rule = ruleId, Key = key }, cancellationToken).ConfigureAwait(false);
+        return bucket.State is { } state ? RuleMessages.Read(state) with { Factor = FactorOf(bucket) } : null;
     }
 
     /// <inheritdoc/>
     /// <remarks>
-    /// Only <see cref="ResetOp"/> and <see cref="FactorOp"/>, which need a token with the scope <c>edit</c>, and <see cref="CreditOp"/>, which needs
-    /// <c>refund</c>.
+    /// The token needs the scope <c>edit</c> to reset a bucket or set its factor, <c>refund</c> for credits and debits, and otherwise <c>read</c>. An
+    /// operation on a grant also needs the scope of the method with its name, such as <see cref="RenewLeaseAsync"/>.
     /// </remarks>
-    /// <exception cref="NotSupportedException">The operation is another one.</exception>
+    /// <exception cref="NotSupportedException">The operation is your own, or a step of the engine that would bypass the server's checks.</exception>
     public async ValueTask<Answer<TResult>?> RunAsync<TResult>(
         string ruleId, string key, IBucketOp<TResult> op, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(op);
         try
         {
-            var (hasRule, result) = (object)op switch
-            {
-                ResetOp => await ResetAsync(ruleId, key, cancellationToken).ConfigureAwait(false),
-                FactorOp { Set: { } factor } => await SetFactorAsync(ruleId, key, factor, cancellationToken).ConfigureAwait(false),
-                FactorOp => await ReadFactorAsync(ruleId, key, cancellationToken).ConfigureAwait(false),
-                CreditOp credit => await CreditAsync(ruleId, key, credit, cancellationToken).ConfigureAwait(false),
-                _ => throw new NotSupportedException(
-                    $"A remote throttle cannot run {op.GetType().Name}; use {nameof(ResetOp)}, {nameof(FactorOp)} or {nameof(CreditOp)}."),
-            };
+            var (hasRule, result) = await DispatchAsync(new() { Rule = ruleId, Key = key }, op, cancellationToken).ConfigureAwait(false);
             ForgetRefusals([(ruleId, key)]);
             return hasRule ? new Answer<TResult>((TResult)result!) : null;
         }
@@ -135,72 +43,78 @@ public sealed partial class RemoteThrottle
         }
     }
 
-    private async ValueTask<(bool HasRule, object? Result)> ResetAsync(string ruleId, string key, CancellationToken cancellationToken)
+    private ValueTask<(bool HasRule, object? Result)> DispatchAsync(Wire.BucketRequest bucket, object op, CancellationToken cancellationToken) => op switch
     {
-        var answer = await CallAsync(_client.ResetBucketAsync, new Wire.BucketRequest { Rule = ruleId, Key = key }, cancellationToken).ConfigureAwait(false);
-        return (answer.HasReset, answer.Reset);
+        ResetOp => ResetAsync(bucket, cancellationToken),
+        ResetOnceOp reset => ResetAsync(new(bucket) { Id = reset.Id }, cancellationToken),
+        FactorOp { Set: { } factor } => SetFactorAsync(new() { Rule = bucket.Rule, Key = bucket.Key, Factor = $"{factor}" }, cancellationToken),
+        FactorOp => QueryAsync(bucket, shown => FactorOf(shown), cancellationToken),
+        PeekOp peek => QueryAsync(
+            new(bucket) { Peek = new() { Permits = peek.Permits, Wait = MessageTime.Write(new TimeSpan(peek.MaxWaitTicks)) } },
+            shown => RuleMessages.Read(shown.Peek ?? throw OldServer(op)).Limiter,
+            cancellationToken),
+        HoldersOp => QueryAsync(new(bucket) { Holders = true }, shown => HoldersOf(shown.Holders ?? throw OldServer(op)), cancellationToken),
+        CreditOp credit => TransferAsync((server, call) => server.CreditAsync(MessageOf(bucket, credit.Permits, credit.Id, credit.Plan), call), cancellationToken),
+        DebitOp debit => TransferAsync((server, call) => server.DebitAsync(MessageOf(bucket, debit.Permits, debit.Id, debit.Plan), call), cancellationToken),
+        RenewOp renew => WithStateAsync(bucket, state => RenewAsync(state, renew, cancellationToken), cancellationToken),
+        ReturnOp back => WithStateAsync(bucket, state => GiveBackAsync(state, back, cancellationToken), cancellationToken),
+        StartOp start => WithStateAsync(bucket, state => StartAsync(state, start, cancellationToken), cancellationToken),
+        ReportStartedOp report => WithStateAsync(bucket, state => ReportStartedAsync(state, report, cancellationToken), cancellationToken),
+        _ => throw new NotSupportedException(
+            $"A server does not run {op.GetType().Name} for its clients; use {nameof(AcquireAsync)}, {nameof(SettleAsync)}, {nameof(InspectAsync)} or {nameof(DebitOp)}."),
+    };
+
+    private static NotSupportedException OldServer(object op) => new($"The server cannot run {op.GetType().Name}; upgrade it to version 0.2.0 or later.");
+
+    private static Factor? FactorOf(Wire.Bucket bucket) => bucket.Factor.Length == 0 ? null : Factor.Parse(bucket.Factor);
+
+    private static Holders HoldersOf(Wire.Holders holders) =>
+        new(holders.Waiting, [.. holders.Leases.Select(lease => new HeldLease(lease.Permits, MessageTime.Read(lease.EndsAt).UtcTicks))]);
+
+    private ValueTask<Wire.Bucket> GetBucketAsync(Wire.BucketRequest bucket, CancellationToken cancellationToken) =>
+        CallAsync((server, call) => server.GetBucketAsync(bucket, call), isRepeatable: true, cancellationToken);
+
+    private async ValueTask<(bool HasRule, object? Result)> QueryAsync(Wire.BucketRequest bucket, Func<Wire.Bucket, object?> read, CancellationToken cancellationToken)
+    {
+        var shown = await GetBucketAsync(bucket, cancellationToken).ConfigureAwait(false);
+        return shown.State is null ? default : Failure.TryParse(shown.State.Error) is { } error ? throw new FailureException(error) : (true, read(shown));
     }
 
-    private async ValueTask<(bool HasRule, object? Result)> ReadFactorAsync(string ruleId, string key, CancellationToken cancellationToken)
+    private async ValueTask<(bool HasRule, object? Result)> ResetAsync(Wire.BucketRequest bucket, CancellationToken cancellationToken)
     {
-        var bucket = await InspectAsync(ruleId, key, cancellationToken).ConfigureAwait(false);
-        return (bucket is not null, bucket?.Factor);
+        var answer = await CallAsync((server, call) => server.ResetBucketAsync(bucket, call), isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        return (answer.HasReset, bucket.HasId ? (answer.Reset, answer.Repeated) : (object)answer.Reset);
     }
 
-    private async ValueTask<(bool HasRule, object? Result)> SetFactorAsync(string ruleId, string key, Factor factor, CancellationToken cancellationToken)
+    private async ValueTask<(bool HasRule, object? Result)> SetFactorAsync(Wire.SetFactorRequest message, CancellationToken cancellationToken)
     {
-        var answer = await CallAsync(
-            _client.SetFactorAsync, new Wire.SetFactorRequest { Rule = ruleId, Key = key, Factor = $"{factor}" }, cancellationToken).ConfigureAwait(false);
+        var answer = await CallAsync((server, call) => server.SetFactorAsync(message, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
         return (answer.HasFactor || answer.NotSettable, answer.HasFactor ? Factor.Parse(answer.Factor) : null);
     }
 
-    private async ValueTask<(bool HasRule, object? Result)> CreditAsync(string ruleId, string key, CreditOp credit, CancellationToken cancellationToken)
+    private static Wire.CreditRequest MessageOf(Wire.BucketRequest bucket, long permits, string id, string? plan)
     {
-        var message = new Wire.CreditRequest { Rule = ruleId, Key = key, Permits = credit.Permits, Id = credit.Id };
-        var answer = await CallAsync(_client.CreditAsync, message, cancellationToken).ConfigureAwait(false);
+        var message = new Wire.CreditRequest { Rule = bucket.Rule, Key = bucket.Key, Permits = permits, Id = id };
+        if (plan is not null)
+        {
+            message.Plan = plan;
+        }
+
+        return message;
+    }
+
+    private async ValueTask<(bool HasRule, object? Result)> TransferAsync(Call<Wire.CreditResponse> call, CancellationToken cancellationToken)
+    {
+        var answer = await CallAsync(call, isRepeatable: true, cancellationToken).ConfigureAwait(false);
         var outcome = answer.Outcome switch
         {
             Outcome.Added => CreditOutcome.Added,
             Outcome.Repeated => CreditOutcome.Repeated,
             Outcome.TooMuch => CreditOutcome.TooMuch,
+            Outcome.OtherAmount => CreditOutcome.OtherAmount,
             _ => CreditOutcome.NotCredits,
         };
-        return (answer.Outcome != Outcome.NoRule, new CreditResult(outcome, LimiterDecision.Allowed(answer.Limit, answer.Remaining, 0, Ticks.Never, default)));
-    }
-
-    /// <summary>Makes a call with a lease or a hold, whose text may be wrong.</summary>
-    private async ValueTask<TResponse> CallWithTextAsync<TRequest, TResponse>(
-        Func<TRequest, CallOptions, AsyncUnaryCall<TResponse>> call, TRequest request, string field, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await CallAsync(call, request, cancellationToken).ConfigureAwait(false);
-        }
-        catch (ArgumentException e) when (e.Message.StartsWith($"{field} is ", StringComparison.Ordinal))
-        {
-            throw new FormatException(e.Message, e);
-        }
-    }
-
-    private async ValueTask<TResponse> CallAsync<TRequest, TResponse>(
-        Func<TRequest, CallOptions, AsyncUnaryCall<TResponse>> call, TRequest request, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        var deadline = TimeProvider.System.GetUtcNow().UtcDateTime + _options.Timeout;
-        try
-        {
-            using var calling = call(request, new(_headers, deadline, cancellationToken));
-            return await calling.ResponseAsync.ConfigureAwait(false);
-        }
-        catch (RpcException e)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            throw e.StatusCode switch
-            {
-                StatusCode.InvalidArgument => new ArgumentException(e.Status.Detail, e),
-                StatusCode.Unauthenticated or StatusCode.PermissionDenied => new UnauthorizedAccessException(e.Status.Detail, e),
-                _ => new FailureException(FailureOf(e)),
-            };
-        }
+        var present = LimiterDecision.Allowed(answer.Limit, answer.Remaining, 0, Ticks.Never, default);
+        return (answer.Outcome != Outcome.NoRule, new CreditResult(outcome, present) { Balance = answer.HasBalance ? answer.Balance : answer.Remaining });
     }
 }

@@ -54,7 +54,8 @@ public sealed partial class RemoteThrottle
         return supply;
     }
 
-    private ValueTask<Wire.PrefetchResponse> AskAheadAsync(Wire.PrefetchRequest request) => CallAsync(_client.PrefetchAsync, request, CancellationToken.None);
+    private ValueTask<Wire.PrefetchResponse> AskAheadAsync(Wire.PrefetchRequest request) =>
+        CallAsync((server, call) => server.PrefetchAsync(request, call), isRepeatable: false, CancellationToken.None);
 
     /// <summary>Asks buckets again, because a call of this process may have made permits available.</summary>
     private void ForgetRefusals(IEnumerable<(string Rule, string Key)> buckets)
@@ -73,6 +74,6 @@ public sealed partial class RemoteThrottle
     {
         await _supplies.StopAsync().ConfigureAwait(false);
         _supplies.Dispose();
-        _channel.Dispose();
+        _asking.Dispose();
     }
 }

@@ -1,5 +1,6 @@
 using Throttle.Core;
 using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Remote.Messages;
@@ -14,10 +15,10 @@ public sealed partial class RemoteThrottle
     private sealed class RemoteSpacing(RemoteThrottle throttle) : ICallSpacing
     {
         public ValueTask<StartDecision> StartAsync(Decision decision, CancellationToken cancellationToken = default) =>
-            StartAsync(CallOf(decision), cancellationToken);
+            StartAsync(CallOf(decision), _ => FailsOpen(decision), cancellationToken);
 
         public ValueTask<StartDecision> StartAsync(ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken = default) =>
-            StartAsync(CallOf(request, at), cancellationToken);
+            StartAsync(CallOf(request, at), failure => throttle._rules.Decide(request, failure).IsAllowed, cancellationToken);
 
         public ValueTask<bool> ReportStartedAsync(Decision decision, TimeSpan ago, CancellationToken cancellationToken = default) =>
             ReportStartedAsync(CallOf(decision), ago, cancellationToken);
@@ -36,18 +37,17 @@ public sealed partial class RemoteThrottle
         private static Wire.StartRequest CallOf(in ThrottleRequest request, DateTimeOffset at) =>
             new() { Request = RequestMessages.Write(request), At = MessageTime.Write(at) };
 
-        private async ValueTask<StartDecision> StartAsync(Wire.StartRequest call, CancellationToken cancellationToken)
+        /// <summary>Whether a granted call may start in an outage. Only the rules that space it have a say.</summary>
+        private bool FailsOpen(Decision decision) => !decision.Rules.Any(answer =>
+            answer is { Rule: { Mode: RuleMode.Enforce, Limit: SpacingSpec }, Limiter.Grant.Permits: > 0 }
+            && (answer.Rule.OnError == OnError.Deny || throttle._options.OnError == OnError.Deny));
+
+        private async ValueTask<StartDecision> StartAsync(Wire.StartRequest message, Func<Failure, bool> failsOpen, CancellationToken cancellationToken)
         {
-            Wire.StartResponse answer;
-            try
+            var (answer, failure) = await throttle.TryCallAsync((server, call) => server.StartAsync(message, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
+            if (answer is null)
             {
-                answer = await throttle.CallAsync(throttle._client.StartAsync, call, cancellationToken).ConfigureAwait(false);
-            }
-            catch (FailureException e)
-            {
-                return throttle._options.OnError == OnError.Allow
-                    ? new(PermitOutcome.Started, TimeSpan.MaxValue, TimeSpan.Zero, e.Failure)
-                    : new(PermitOutcome.Unavailable, TimeSpan.Zero, Failure.RetryAfter, e.Failure);
+                return StartDecision.Failed(failure!, failsOpen(failure!));
             }
 
             return new(
@@ -67,7 +67,8 @@ public sealed partial class RemoteThrottle
         {
             ArgumentOutOfRangeException.ThrowIfLessThan(ago, TimeSpan.Zero);
             var report = new Wire.ReportStartedRequest { Call = call, Ago = MessageTime.Write(ago) };
-            return (await throttle.CallAsync(throttle._client.ReportStartedAsync, report, cancellationToken).ConfigureAwait(false)).Useful;
+            var (answer, _) = await throttle.TryCallAsync((server, options) => server.ReportStartedAsync(report, options), isRepeatable: false, cancellationToken).ConfigureAwait(false);
+            return answer is { Useful: true };
         }
     }
 }

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Throttle.Core;
@@ -7,7 +6,7 @@ using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Remote.Asking;
-using Service = Throttle.Remote.Protocol.Throttle;
+using Throttle.Remote.Messages;
 using Wire = Throttle.Remote.Protocol;
 
 namespace Throttle.Remote;
@@ -20,21 +19,19 @@ namespace Throttle.Remote;
 /// <para>If the server does not answer, <see cref="RemoteThrottleOptions.OnError"/> decides, and <see cref="Decision.Error"/> tells why. Permits that
 /// the server may have granted are lost, and never granted twice. A request with an id is sent a second time.</para>
 /// <para>The server waits on behalf of its callers, for one hour at most. Longer waits count as one hour.</para>
-/// <para>Methods without a decision throw a <see cref="FailureException"/> if the server does not answer, and an
-/// <see cref="UnauthorizedAccessException"/> if the token does not allow them.</para>
+/// <para>In an outage, the methods that return, settle or renew permits report the failure in their result, as those of a cluster client do.
+/// <see cref="InspectAsync"/> throws a <see cref="FailureException"/>. Methods without a decision throw an <see cref="UnauthorizedAccessException"/> if
+/// the token does not allow them.</para>
 /// </remarks>
 public sealed partial class RemoteThrottle : IThrottle, IDisposable
 {
+    internal const string HttpPortHint = "answers HTTP/1.1, but not gRPC; use the server's gRPC port, which is 8081 by default.";
+
     private const string Nobody = "remote";
     private const int MaxMessageBytes = 1024 * 1024;
 
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
-
-    private static readonly Action<ILogger, string, string?, Exception?> LogFailure =
-        LoggerMessage.Define<string, string?>(LogLevel.Warning, new(1), "The throttle at {Server} did not answer (failure {Id})");
-
-    private readonly GrpcChannel _channel;
-    private readonly Service.ThrottleClient _client;
+    private readonly string _target;
+    private readonly ILogger _log;
     private readonly RemoteThrottleOptions _options;
     private readonly Metadata _headers;
     private readonly AskConnection _asking;
@@ -47,36 +44,44 @@ public sealed partial class RemoteThrottle : IThrottle, IDisposable
     /// <param name="log">Creates the log for failures; null for none.</param>
     /// <exception cref="ArgumentException">The address has neither http nor https, or an option is out of range.</exception>
     public RemoteThrottle(Uri address, RemoteThrottleOptions? options = null, ILoggerFactory? log = null)
+        : this(options, new ConnectionString([ConnectionString.ParseUrl($"{address ?? throw new ArgumentNullException(nameof(address))}")]), log)
     {
-        ArgumentNullException.ThrowIfNull(address);
+    }
+
+    internal RemoteThrottle(RemoteThrottleOptions? options, ConnectionString servers, ILoggerFactory? log)
+    {
         _options = options ?? new();
         _options.Check();
+        (Servers, _target, _log) = (servers, servers.ToString(), (log ?? NullLoggerFactory.Instance).CreateLogger<RemoteThrottle>());
         _rules = new(new Rule { Id = Nobody, Limit = new UnlimitedSpec(), OnError = _options.OnError });
-        _headers = _options.Token is { } token ? new() { { "authorization", $"Bearer {token}" } } : [];
-        _channel = GrpcChannel.ForAddress(Parse($"{address}"), new()
-        {
-            HttpHandler = new SocketsHttpHandler
-            {
-                // A server that has vanished is found, although the connection stays open.
-                KeepAlivePingDelay = TimeSpan.FromSeconds(15),
-                KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
-                ConnectTimeout = ConnectTimeout,
-                SslOptions = _options.SslOptions,
-                PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
-            },
-            DisposeHttpClient = true,
-            ServiceConfig = Retries.Config,
-        });
-        _client = new(_channel);
-        _asking = new(() => _client.AcquireEach(_headers), _options.Timeout);
-        var logger = (log ?? NullLoggerFactory.Instance).CreateLogger<RemoteThrottle>();
+        _headers = (_options.Token ?? servers.Token) is { } token ? new() { { "authorization", $"Bearer {token}" } } : [];
+        _headers.Add(ClientHeaders.ReadsHolds, "true");
+        _asking = new(servers.Addresses, new(
+            _options.Timeout, _options.KeepAliveInterval, _options.SslOptions, () => [.. _headers, new(ClientHeaders.FailClosed, _rules.Tag)], TakeRules));
         _supplies = new(_options.TimeProvider, _options.MaxPrefetch);
-        _failures = new((failure, whose, thrown) => LogFailure(logger, whose, failure.Id, thrown), TimeProvider.System);
+        _failures = new(Log, TimeProvider.System);
         Spacing = new RemoteSpacing(this);
     }
 
     /// <inheritdoc/>
     public ICallSpacing Spacing { get; }
+
+    internal ConnectionString Servers { get; }
+
+    /// <summary>Creates a throttle for one or more servers of a cluster. It connects with the first request, and fails over among them.</summary>
+    /// <param name="connectionString">
+    /// Addresses for gRPC, such as <c>http://a:8081,http://b:8081</c>, or <c>Endpoint=http://a:8081;Token=secret</c>. A DNS name stands for all of its
+    /// IP addresses.
+    /// </param>
+    /// <param name="options">The options; null for the defaults.</param>
+    /// <param name="log">Creates the log for failures; null for none.</param>
+    /// <exception cref="ArgumentException">The connection string cannot be read, or an option is out of range.</exception>
+    public static RemoteThrottle Create(string connectionString, RemoteThrottleOptions? options = null, ILoggerFactory? log = null) =>
+        new(options, ConnectionString.Parse(connectionString), log);
+
+    /// <inheritdoc/>
+    public async ValueTask<Failure?> CheckHealthAsync(CancellationToken cancellationToken = default) =>
+        (await SendAsync(new(), [], cancellationToken).ConfigureAwait(false)).Failure;
 
     /// <inheritdoc/>
     public ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default) =>
@@ -116,16 +121,9 @@ public sealed partial class RemoteThrottle : IThrottle, IDisposable
     /// </summary>
     public void Dispose()
     {
-        _asking.Dispose();
+        _asking.Close();
         _ = EndAsync();
     }
-
-    /// <summary>Reads the address of a server.</summary>
-    /// <exception cref="ArgumentException">It is not a URL with http or https.</exception>
-    internal static Uri Parse(string address) =>
-        Uri.TryCreate(address, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
-            ? url!
-            : throw new ArgumentException($"The address is '{address}'; use a URL such as http://127.0.0.1:8081.", nameof(address));
 
     private ValueTask<Decision> AskAsync(in ThrottleRequest request, bool whenDue, CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<Decision>(cancellationToken)
@@ -153,7 +151,7 @@ public sealed partial class RemoteThrottle : IThrottle, IDisposable
     private Decision Read(in ThrottleRequest request, Wire.Decision message)
     {
         var decision = AnswerMessages.Read(request, message);
-        _rules.Note(decision.Rule);
+        _rules.Note(request, decision);
         return decision;
     }
 
@@ -164,14 +162,21 @@ public sealed partial class RemoteThrottle : IThrottle, IDisposable
         cancellationToken.ThrowIfCancellationRequested();
 
         // A larger message would end the stream of all callers.
-        if (message.CalculateSize() is > MaxMessageBytes and var bytes)
+        var bytes = message.CalculateSize();
+        if (bytes > MaxMessageBytes)
         {
             throw new ArgumentException($"The message with the request is {bytes} bytes long; use 0 to {MaxMessageBytes}.", nameof(requests));
         }
 
+        if (_asking.Outage is { } outage)
+        {
+            return (null, FailureOf(outage));
+        }
+
         try
         {
-            var response = await _asking.AskAsync(message, requests.All(request => request.Id is not null), cancellationToken).ConfigureAwait(false);
+            var isRepeatable = message.Peek || requests.All(request => request.Id is not null);
+            var response = await _asking.AskAsync(message, bytes, isRepeatable, cancellationToken).ConfigureAwait(false);
             if (response.Errors is not [{ Code: not (int)StatusCode.InvalidArgument } error, ..])
             {
                 return (response, null);
@@ -194,6 +199,35 @@ public sealed partial class RemoteThrottle : IThrottle, IDisposable
             RpcException { StatusCode: StatusCode.ResourceExhausted } => FailureReason.Overloaded,
             _ => FailureReason.Internal,
         },
-        _channel.Target,
+        _target,
         e);
+
+    private void TakeRules(Wire.FailClosedRules rules)
+    {
+        if (_rules.Take(rules) is { } fault)
+        {
+            LogUnreadable(_log, fault);
+        }
+    }
+
+    private void Log(Failure failure, string server, Exception thrown)
+    {
+        if (thrown.Message.Contains("HTTP_1_1_REQUIRED", StringComparison.Ordinal))
+        {
+            LogHttpPort(_log, server, failure.Id);
+        }
+        else
+        {
+            LogFailure(_log, thrown, server, failure.Id);
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "The throttle at {Server} did not answer (failure {Id})")]
+    private static partial void LogFailure(ILogger log, Exception reason, string server, string? id);
+
+    [LoggerMessage(2, LogLevel.Error, "{Server} " + HttpPortHint + " (failure {Id})")]
+    private static partial void LogHttpPort(ILogger log, string server, string? id);
+
+    [LoggerMessage(3, LogLevel.Warning, "This client cannot read the server's rules with on-error: deny, so OnError decides in an outage. Upgrade it")]
+    private static partial void LogUnreadable(ILogger log, Exception reason);
 }

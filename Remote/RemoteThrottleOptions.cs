@@ -13,7 +13,9 @@ public sealed class RemoteThrottleOptions
     /// <summary>The longest <see cref="Timeout"/>.</summary>
     public static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>The token, if the server needs one; null for none.</summary>
+    private static readonly TimeSpan MinKeepAliveInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The token, if the server needs one; null for that of the connection string, or none.</summary>
     public string? Token { get; set; }
 
     /// <summary>
@@ -22,8 +24,14 @@ public sealed class RemoteThrottleOptions
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Decides about a request that the server does not answer. By default the request is allowed. If the request names a rule that the server has answered
-    /// for before, the rule's own <c>on-error</c> decides.
+    /// The time between the pings that keep a proxy from closing the stream during a long wait: 500 ms to 1 minute, 10 seconds by default. Keep it below
+    /// the proxy's idle time-out.
+    /// </summary>
+    public TimeSpan KeepAliveInterval { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Decides about a request that the server does not answer. By default the request is allowed, unless it is known to match a rule with
+    /// <c>on-error: deny</c>. If the request names a rule that the server has answered for before, the rule's own <c>on-error</c> decides.
     /// </summary>
     public OnError OnError { get; set; } = OnError.Allow;
 
@@ -48,6 +56,12 @@ public sealed class RemoteThrottleOptions
         if (Timeout < MinTimeout || Timeout > MaxTimeout)
         {
             throw new ArgumentOutOfRangeException(nameof(Timeout), Timeout, $"Timeout is {Timeout}; use {MinTimeout} to {MaxTimeout}.");
+        }
+
+        if (KeepAliveInterval < MinKeepAliveInterval || KeepAliveInterval > MaxTimeout)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(KeepAliveInterval), KeepAliveInterval, $"KeepAliveInterval is {KeepAliveInterval}; use {MinKeepAliveInterval} to {MaxTimeout}.");
         }
 
         if (MaxPrefetch is < 0 or > Limits.MaxPermits)

@@ -33,6 +33,7 @@ internal static class RequestMessages
         if (request.Id is { } id)
         {
             (message.Id, message.IdLifetime, message.ReturnAtEnd) = (id.Text, MessageTime.Write(id.Lifetime) ?? new(), id.OnExpiry == OnExpiry.Return);
+            message.Hold = id.IsHold;
         }
 
         return message;

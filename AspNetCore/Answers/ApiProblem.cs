@@ -35,6 +35,12 @@ public sealed class ApiProblem : ProblemDetails
     [JsonPropertyName("failure")]
     public string? FailureId { get; set; }
 
+    /// <summary>True if the failed call may have taken effect; otherwise missing.</summary>
+    public bool? OutcomeUnknown { get; set; }
+
+    /// <summary>The id with which to repeat the failed call, so that it takes effect once.</summary>
+    public string? Id { get; set; }
+
     /// <summary>The field at fault.</summary>
     public string? Field { get; set; }
 
@@ -121,16 +127,21 @@ public sealed class ApiProblem : ProblemDetails
         : decision.Rule?.Limit is BlockSpec { IsForbidden: true } ? StatusCodes.Status403Forbidden
         : StatusCodes.Status429TooManyRequests;
 
+    /// <summary>Whether the request had the id of another one.</summary>
+    internal bool IsOfReusedId { get; private init; }
+
     /// <summary>A request that <see cref="IThrottle"/> could not be asked: the message, without what the runtime adds to it.</summary>
     /// <param name="e">What it threw.</param>
     /// <param name="at">What the message begins with.</param>
     public static ApiProblem Misuse(ArgumentException e, string at = "")
     {
         var tail = e.Message.IndexOf(" (Parameter '", StringComparison.Ordinal);
+        var detail = at + (tail < 0 ? e.Message : e.Message[..tail]);
         var isUnknownRule = e is UnknownRuleException;
-        return new(StatusCodes.Status400BadRequest, isUnknownRule ? "no-such-rule" : "invalid-request", at + (tail < 0 ? e.Message : e.Message[..tail]))
+        return new(StatusCodes.Status400BadRequest, isUnknownRule ? "no-such-rule" : "invalid-request", detail)
         {
             Field = isUnknownRule ? "rule" : null,
+            IsOfReusedId = e.ParamName is nameof(RequestId),
         };
     }
 

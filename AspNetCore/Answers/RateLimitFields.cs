@@ -15,7 +15,7 @@ namespace Throttle.AspNetCore.Answers;
 /// <remarks>
 /// Clients and proxies reject long header fields. The body lists all rules.
 /// Seconds are rounded up. <c>t</c> is the wait until a retry would pass for a rule that refused, and the time until the
-/// bucket is as good as new for one that did not. It is left out if it would be later than <c>Retry-After</c>, which the draft forbids.
+/// next permit for one that did not. It is left out if it would be later than <c>Retry-After</c>, which the draft forbids.
 /// </remarks>
 public static class RateLimitFields
 {
@@ -139,7 +139,7 @@ public static class RateLimitFields
         AppendMember(limits ??= new(), "");
         AppendString(limits, rule.Rule.Id);
         limits.Append(CultureInfo.InvariantCulture, $";r={Math.Min(rule.Limiter.Remaining, MaxInteger)}");
-        var seconds = Seconds(rule.RetryAfter > TimeSpan.Zero ? rule.RetryAfter.Ticks : rule.ResetAfter.Ticks);
+        var seconds = Seconds(rule.RetryAfter > TimeSpan.Zero ? rule.RetryAfter.Ticks : rule.NextPermitAfter.Ticks);
         if (rule.ResetAfter < TimeSpan.MaxValue && (retryAfter == 0 || seconds <= retryAfter))
         {
             limits.Append(CultureInfo.InvariantCulture, $";t={seconds}");

@@ -33,6 +33,10 @@ internal sealed partial class ConfiguredRules : IRules, IDisposable
     public KeyOverrides Overrides => _rules.Overrides;
 
     /// <inheritdoc/>
+    public ValueTask<RuleSet> PurgeAsync(string ruleId, long? expectedVersion = null, EditNote? note = null, CancellationToken cancellationToken = default) =>
+        _rules.PurgeAsync(ruleId, expectedVersion, note, cancellationToken);
+
+    /// <inheritdoc/>
     public ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default) =>
         _rules.SetOverrideAsync(value, cancellationToken);
 

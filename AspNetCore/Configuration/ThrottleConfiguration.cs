@@ -37,7 +37,7 @@ internal static class ThrottleConfiguration
     private static IReadOnlyList<Rule> ReadRules(IConfigurationSection section, string prefix, List<RuleFault> faults)
     {
         var found = new FieldFaults();
-        var nodes = section.GetChildren().Select(child => NodeOf(child, isNamed: true)).ToList();
+        var nodes = section.GetChildren().Select(new ConfigurationNodes(new(section)).RuleOf).ToList();
         if (nodes.Count == 0)
         {
             faults.Add(new(prefix + RulesKey, "There are no rules; give at least one."));
@@ -58,29 +58,6 @@ internal static class ThrottleConfiguration
             ? $"{RulesKey}:{places[index]}"
             : RulesKey;
         return parts.Length == 1 ? rule : $"{rule}:{parts[1].Replace("]", "", StringComparison.Ordinal).Replace('[', ':').Replace('.', ':')}";
-    }
-
-    /// <summary>A section as the reader of rules takes it. Children that are numbered from 0 are a list.</summary>
-    private static FieldNode NodeOf(IConfigurationSection section, bool isNamed = false)
-    {
-        var children = section.GetChildren().ToList();
-        if (children.Count == 0)
-        {
-            // JSON's true and false arrive as True and False.
-            var text = section.Value switch
-            {
-                null => "",
-                "True" => "true",
-                "False" => "false",
-                var value => value,
-            };
-            return new FieldScalar(text, IsPlain: section.Value is null, 0);
-        }
-
-        var isList = !isNamed && children.Select((child, i) => string.Equals(child.Key, i.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)).All(same => same);
-        return isList
-            ? new FieldList([.. children.Select(child => NodeOf(child))], 0)
-            : new FieldMap([.. children.Select(child => (new FieldScalar(child.Key, IsPlain: true, 0), NodeOf(child)))], 0);
     }
 
     private static long ReadMaxBuckets(IConfiguration section, string prefix, List<RuleFault> faults)

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
 using Throttle.Core.Local;
+using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 
 namespace Throttle.AspNetCore.Configuration;
@@ -31,6 +32,7 @@ public static partial class ThrottleServices
             return new LocalThrottle(provider.GetRequiredService<IRules>(), options with
             {
                 TimeProvider = provider.GetService<TimeProvider>() ?? TimeProvider.System,
+                RegionCounts = provider.GetService<RegionCounts>(),
                 OnUnmatched = sentence => LogUnmatched(log, sentence),
             });
         });

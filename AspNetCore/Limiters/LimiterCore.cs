@@ -84,7 +84,7 @@ internal sealed class LimiterCore : IDisposable
         }
 
         var asking = permitCount == 0
-            ? _throttle.PeekAsync(now, CancellationToken.None)
+            ? PeekAsync(request, CancellationToken.None)
             : _throttle.ReserveAsync(now, CancellationToken.None);
         if (!asking.IsCompleted)
         {
@@ -268,8 +268,22 @@ internal sealed class LimiterCore : IDisposable
         _disposal.Cancel();
     }
 
-    private ValueTask<Decision> PeekAsync(in ThrottleRequest request, CancellationToken cancellationToken) =>
-        _throttle.PeekAsync(For(request, 1, TimeSpan.Zero), cancellationToken);
+    /// <summary>Looks whether a permit is free. As in .NET's <see cref="ConcurrencyLimiter"/>, it is even while others wait for more than one.</summary>
+    private async ValueTask<Decision> PeekAsync(ThrottleRequest request, CancellationToken cancellationToken)
+    {
+        var one = For(request, 1, TimeSpan.Zero);
+        var decision = await _throttle.PeekAsync(one, cancellationToken).ConfigureAwait(false);
+        if (decision is not { IsAllowed: false, Rule.Limit: ConcurrencySpec })
+        {
+            return decision;
+        }
+
+        var levels = await _throttle.PeekAsync(one with { Cost = 0 }, cancellationToken).ConfigureAwait(false);
+        return decision.Rules.All(rule => rule.IsAllowed || rule.Rule.Mode != RuleMode.Enforce || HasRoom(rule.Rule)) ? levels : decision;
+
+        bool HasRoom(Rule rule) => rule is { Limit: ConcurrencySpec, Cost.Terms: null }
+            && levels.Rules.Any(level => level.Rule.Id == rule.Id && level.Limiter.Remaining >= (Int128)rule.Cost.Permits * one.Cost);
+    }
 
     private async Task GiveBackAsync(Task<Decision> asking, bool isTaken)
     {

@@ -54,7 +54,7 @@ internal sealed class NewestFirstLine : IDisposable
         try
         {
             var decision = await _core.AskNowAsync(_request, permitCount, cancellationToken).ConfigureAwait(false);
-            if (decision.IsAllowed || decision.NeverFits)
+            if (decision.IsAllowed || decision.NeverFits || decision.Rule is { Limit.HasBuckets: false })
             {
                 return _core.LeaseFor(decision, permitCount);
             }

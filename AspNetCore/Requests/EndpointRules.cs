@@ -1,10 +1,14 @@
+using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Throttle.AspNetCore.Configuration;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
@@ -13,11 +17,13 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>
 /// Finds endpoints that name a rule that is not there, when the pipeline is built and before the server listens. Rules in this process are
 /// known then, and the application does not start. The rules of a cluster may come later, so a missing one is logged,
-/// whenever rules arrive and lack a name that was not missing before.
+/// whenever rules arrive and lack a name that was not missing before. A remote throttle is asked for each name once its server answers.
 /// </summary>
 internal sealed partial class EndpointRules(
     IServiceProvider services, IOptions<ThrottleMiddlewareOptions> options, ILogger<EndpointRules> log) : IStartupFilter
 {
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+
     private readonly Lock _gate = new();
     private readonly HashSet<string> _missing = new(StringComparer.Ordinal);
 
@@ -33,9 +39,11 @@ internal sealed partial class EndpointRules(
     private void Check(IReadOnlyList<Endpoint> endpoints)
     {
         var named = endpoints
-            .Select(endpoint => (Endpoint: endpoint, endpoint.Metadata.GetMetadata<IThrottleMetadata>()?.Rule))
+            .Select(endpoint => (Endpoint: endpoint.DisplayName ?? "without a name", endpoint.Metadata.GetMetadata<IThrottleMetadata>()?.Rule))
+            .Concat(endpoints.Select(endpoint => endpoint.Metadata.GetMetadata<HubMetadata>()?.HubType).OfType<Type>().Distinct().SelectMany(RulesOfHub))
+            .Concat(options.Value.CountedStatuses.Keys.Select(rule => (Endpoint: "options.CountedStatuses", Rule: (string?)rule)))
             .Where(pair => pair.Rule is not null)
-            .ToLookup(pair => pair.Rule!, pair => pair.Endpoint.DisplayName ?? "without a name");
+            .ToLookup(pair => pair.Rule!, pair => pair.Endpoint);
         if (named.Count == 0 || services.GetService<IThrottle>() is not { } throttle)
         {
             return;
@@ -46,11 +54,44 @@ internal sealed partial class EndpointRules(
             ThrowIfMissing(throttle, named);
         }
 
-        if (services.GetService<IRules>() is { } rules)
+        // Beside a remote throttle, the rules of AddThrottle are not in force.
+        if (services.GetService<IRules>() is { } rules && (throttle.AnswersAtOnce || rules is not (LocalRules or ConfiguredRules)))
         {
             Follow(rules, named);
         }
+        else if (!throttle.AnswersAtOnce && services.GetService<IHostApplicationLifetime>() is { } lifetime)
+        {
+            foreach (var ofRule in named)
+            {
+                _ = WarnIfMissingAsync(throttle, ofRule, lifetime.ApplicationStopping);
+            }
+        }
     }
+
+    private async Task WarnIfMissingAsync(IThrottle throttle, IGrouping<string, string> endpoints, CancellationToken stopping)
+    {
+        try
+        {
+            while ((await throttle.PeekAsync(new ThrottleRequest { Rule = endpoints.Key, Cost = 0 }, stopping).ConfigureAwait(false)).Error is not null)
+            {
+                await Task.Delay(RetryInterval, TimeProvider.System, stopping).ConfigureAwait(false);
+            }
+        }
+        catch (UnknownRuleException unknown)
+        {
+            foreach (var endpoint in endpoints)
+            {
+                LogMissing(log, Fault(endpoint, unknown));
+            }
+        }
+        catch (Exception e) when (e is ArgumentException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The rule needs an attribute that only requests have, or the application has stopped.
+        }
+    }
+
+    private static IEnumerable<(string Endpoint, string? Rule)> RulesOfHub(Type hub) =>
+        hub.GetMethods().Select(method => ($"{hub.Name}.{method.Name}", method.GetCustomAttribute<ThrottleAttribute>()?.Rule));
 
     private static void ThrowIfMissing(IThrottle throttle, ILookup<string, string> named)
     {

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Throttle.Core;
@@ -48,7 +47,7 @@ public static class RequestAttributes
             }
         }
 
-        return AttributesBuilder.Create(CollectionsMarshal.AsSpan(all)).Ignoring(ignored).BoundInKeys();
+        return RequestReader.AttributesOf(all, ignored);
     }
 
     /// <summary>The client's address as text.</summary>

@@ -27,4 +27,7 @@ internal sealed class ThrottleFeature : IThrottleFeature
 
         _decisions.Add(decision);
     }
+
+    /// <summary>Replaces a decision by the part of it that still counts.</summary>
+    public void Replace(Decision decision, Decision rest) => _decisions[_decisions.FindIndex(other => ReferenceEquals(other, decision))] = rest;
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Throttle.AspNetCore.Answers;
 using Throttle.Core;
@@ -17,9 +18,10 @@ internal sealed class ThrottleGate
     private readonly ThrottleMiddlewareOptions _options;
     private readonly RequestMetrics _metrics;
     private readonly TimeProvider _time;
+    private readonly ILogger _log;
 
-    public ThrottleGate(IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, IMeterFactory meters, TimeProvider? time = null) =>
-        (_throttle, _options, _time, _metrics) = (throttle, options.Value, time ?? TimeProvider.System, new(meters, time ?? TimeProvider.System));
+    public ThrottleGate(IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, IMeterFactory meters, ILogger<ThrottleGate> log, TimeProvider? time = null) =>
+        (_throttle, _log, _options, _time, _metrics) = (throttle, log, options.Value, time ?? TimeProvider.System, new(meters, time ?? TimeProvider.System));
 
     /// <summary>Asks the rule that the endpoint names. If it names none, or is not known yet, all rules that match are asked.</summary>
     public Task PassAsync(HttpContext context, RequestDelegate next) =>
@@ -50,8 +52,23 @@ internal sealed class ThrottleGate
         }
 
         feature.Add(rule, decision);
-        await (decision.IsAllowed ? _metrics.PassAsync(context, rule, next) : RefuseAsync(context, rule, decision)).ConfigureAwait(false);
+        await (!decision.IsAllowed ? RefuseAsync(context, rule, decision)
+            : CountsByStatus(decision) ? PassAndRefundAsync(context, rule, feature, decision, next)
+            : _metrics.PassAsync(context, rule, next)).ConfigureAwait(false);
     }
+
+    private bool CountsByStatus(Decision decision) =>
+        _options.CountedStatuses.Count > 0 && decision.Rules.Any(rule => _options.CountedStatuses.ContainsKey(rule.Rule.Id));
+
+    private Task PassAndRefundAsync(HttpContext context, string? rule, ThrottleFeature feature, Decision decision, RequestDelegate next) =>
+        new StatusRefund(_throttle, _options.CountedStatuses, context, feature, decision, _log).RunAsync(() => _metrics.PassAsync(context, rule, next));
+
+    /// <summary>
+    /// Returns an id if the permits may have to go back to another machine. That can then be retried, and needs no token with the scope
+    /// <c>refund</c>. Without a named rule, every request of the application would pay for an id.
+    /// </summary>
+    private RequestId? IdFor(string? rule) =>
+        rule is not null && !_throttle.AnswersAtOnce && _options.CountedStatuses.ContainsKey(rule) ? new($"{Guid.NewGuid()}") : null;
 
     /// <summary>
     /// Writes the fields when the answer starts. So they survive an error page that clears the answer, and they replace the fields of another
@@ -84,7 +101,7 @@ internal sealed class ThrottleGate
     {
         try
         {
-            var request = new ThrottleRequest(RequestAttributes.Of(context, _options), CostOf(context), _options.MaxWait) { Rule = rule };
+            var request = new ThrottleRequest(RequestAttributes.Of(context, _options), CostOf(context), _options.MaxWait) { Rule = rule, Id = IdFor(rule) };
             var asking = _throttle.AcquireAsync(request, context.RequestAborted);
             return await (asking.IsCompleted || _options.MaxWait == TimeSpan.Zero ? asking : _metrics.WaitAsync(asking, rule)).ConfigureAwait(false);
         }

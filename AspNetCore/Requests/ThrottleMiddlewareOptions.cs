@@ -24,7 +24,10 @@ public sealed class ThrottleMiddlewareOptions
     /// <summary>Headers that become attributes under their names in lower case; none by default. Several values are joined by commas.</summary>
     public IList<string> Headers { get; } = [];
 
-    /// <summary>Finds the authenticated user; by default the name of the identity, or else its identifier. Null for no attribute.</summary>
+    /// <summary>
+    /// Finds the authenticated user; null for no attribute. The default is the claim <c>NameIdentifier</c> or <c>sub</c>. The name counts only
+    /// without them, because two accounts can have the same one.
+    /// </summary>
     public Func<HttpContext, string?> User { get; set; } = UserOf;
 
     /// <summary>Adds attributes. They replace others of the same name. Null for none.</summary>
@@ -44,6 +47,16 @@ public sealed class ThrottleMiddlewareOptions
 
     /// <summary>Units that a request asks for, 0 to <see cref="Core.Limiters.Limits.MaxPermits"/>; each rule multiplies them by its cost. 1 by default.</summary>
     public Func<HttpContext, long> Cost { get; set; } = _ => 1;
+
+    /// <summary>
+    /// By rule id, the only response statuses that the rule counts, 100 to 599: <c>CountedStatuses["logins"] = [401]</c>. Other rules count
+    /// every request.
+    /// </summary>
+    /// <remarks>
+    /// A request takes its permits first, and gets them back when a response with another status starts. So parallel requests cannot exceed
+    /// the limit. A request that its client aborts always counts.
+    /// </remarks>
+    public IDictionary<string, int[]> CountedStatuses { get; } = new Dictionary<string, int[]>(StringComparer.Ordinal);
 
     /// <summary>How long a request may wait for permits, zero to <see cref="LongestWait"/>; zero, the default, never waits. The wait ends when the client disconnects.</summary>
     public TimeSpan MaxWait { get; set; }
@@ -71,6 +84,8 @@ public sealed class ThrottleMiddlewareOptions
         | (IgnoresLastSlash ? IgnoredSpelling.LastSlash : IgnoredSpelling.None);
 
     private static string? UserOf(HttpContext context) => context.User.Identity is { IsAuthenticated: true } identity
-        ? identity.Name ?? context.User.FindFirstValue(ClaimTypes.NameIdentifier)
+        ? ClaimOf(context.User, ClaimTypes.NameIdentifier) ?? ClaimOf(context.User, "sub") ?? identity.Name
         : null;
+
+    private static string? ClaimOf(ClaimsPrincipal user, string type) => user.FindFirstValue(type) is { Length: > 0 } value ? value : null;
 }

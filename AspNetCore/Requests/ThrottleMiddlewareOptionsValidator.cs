@@ -32,6 +32,8 @@ internal sealed class ThrottleMiddlewareOptionsValidator : IValidateOptions<Thro
             .Select(header => $"Headers has '{header}'; use names of header fields."));
         faults.AddRange(options.Headers.Where(AttributeNames.IsOwn)
             .Select(header => $"Headers has '{header}', which is the name of another attribute; give it another one by Attributes."));
+        faults.AddRange(options.CountedStatuses.Where(rule => rule.Value is not { Length: > 0 } || Array.Exists(rule.Value, status => status is < 100 or > 599))
+            .Select(rule => $"CountedStatuses of '{rule.Key}' is [{string.Join(", ", rule.Value ?? [])}]; use one or more of 100 to 599."));
         return faults.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(faults);
     }
 }

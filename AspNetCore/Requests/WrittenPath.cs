@@ -21,8 +21,7 @@ internal static class WrittenPath
         string target, EncodedSlash encodedSlash, [NotNullWhen(true)] out string? path, [NotNullWhen(false)] out string? fault)
     {
         path = null;
-        var end = target.AsSpan().IndexOfAny('?', '#');
-        var written = end < 0 ? target : target[..end];
+        var written = WithoutQuery(target);
         fault = FaultOf(written, encodedSlash);
         if (fault is not null)
         {
@@ -37,6 +36,26 @@ internal static class WrittenPath
         path = fault is null ? dotsFirst : null;
         return path is not null;
     }
+
+    /// <summary>Returns the different paths that applications make of a target. The first is that of ASP.NET Core.</summary>
+    public static string[] ReadingsOf(string target)
+    {
+        if (TryRead(target, EncodedSlash.Refuse, out var only, out _))
+        {
+            return [only];
+        }
+
+        // The decoder throws for an encoded null, so that escape stays as it is written.
+        var written = WithoutHost(WithoutQuery(target)).Replace("%00", "%2500", StringComparison.Ordinal);
+        var kept = PathString.FromUriComponent(written).Value!.Replace("%2f", Slash, StringComparison.Ordinal);
+        var split = kept.Replace(Slash, "/", StringComparison.Ordinal);
+        string[] decoded = [kept, split, kept.Replace('\\', '/'), split.Replace('\\', '/')];
+        return [.. decoded.SelectMany(path => new[] { WithSingleSlashes(WithoutDots(path)), WithoutDots(WithSingleSlashes(path)) }).Distinct(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Whether a target has a scheme and a host.</summary>
+    public static bool IsUrl(string target) =>
+        target.StartsWith("http://", StringComparison.OrdinalIgnoreCase) || target.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
 
     public static string WithSingleSlashes(string path)
     {
@@ -117,11 +136,12 @@ internal static class WrittenPath
             ? value
             : -1;
 
+    private static string WithoutQuery(string target) => target.AsSpan().IndexOfAny('?', '#') is >= 0 and var end ? target[..end] : target;
+
     /// <summary>The path as it is written, without the host before it.</summary>
     private static string WithoutHost(string written)
     {
-        var isWhole = written.StartsWith("http://", StringComparison.OrdinalIgnoreCase) || written.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
-        if (!isWhole)
+        if (!IsUrl(written))
         {
             return written.StartsWith('/') ? written : $"/{written}";
         }

@@ -4,88 +4,158 @@ using Throttle.Remote.Protocol;
 
 namespace Throttle.Remote.Asking;
 
-/// <summary>Sends requests over one stream at a time, and opens another one when it has ended.</summary>
-/// <param name="open">Opens a stream.</param>
-/// <param name="timeout">The longest wait for an answer, beyond the wait that a request accepts.</param>
-internal sealed class AskConnection(Func<AsyncDuplexStreamingCall<AcquireEachRequest, AcquireEachResponse>> open, TimeSpan timeout) : IDisposable
+/// <summary>
+/// Sends requests over one stream at a time. A request is written only to a stream whose server has answered, so until then it can go to any server
+/// without being charged twice. While no server answers, requests fail at once.
+/// </summary>
+internal sealed partial class AskConnection : IDisposable
 {
-    private readonly Lock _opening = new();
+    private readonly AskSettings _settings;
+    private readonly ServerList _servers;
+    private readonly Lock _gate = new();
+    private readonly Queue<PendingAsk> _queued = new();
+    private readonly CancellationTokenSource _closing = new();
     private volatile AskStream? _stream;
-    private bool _isDisposed;
+    private volatile RpcException? _outage;
+
+    public AskConnection(IReadOnlyList<Uri> addresses, AskSettings settings) =>
+        (_settings, _servers) = (settings, new(addresses, settings, server => new(server, settings, LeaveSilent, _closing.Token)));
+
+    /// <summary>The reason why requests fail at once; null if they are sent.</summary>
+    public RpcException? Outage => _closing.IsCancellationRequested ? null : _outage;
+
+    /// <summary>Whether no server can be reached, not even one that refuses the token.</summary>
+    public bool IsUnreachable => Outage is not null && _servers.Refusing is null;
 
     /// <summary>Sends a request, and returns the answer.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="isRepeatable">Whether to send it again if the stream ends before the answer.</param>
+    /// <param name="bytes">Its size.</param>
+    /// <param name="isRepeatable">Whether to send it again if the stream ends before the answer. Both attempts share one deadline.</param>
     /// <param name="cancellationToken">
     /// Gives the request up. If the server has decided it already, its answer is returned. Otherwise the answer is an error.
     /// </param>
     /// <exception cref="RpcException">The server could not be reached, or was lost.</exception>
     /// <exception cref="TimeoutException">There was no answer in time.</exception>
-    public async Task<AcquireEachResponse> AskAsync(AcquireEachRequest request, bool isRepeatable, CancellationToken cancellationToken)
+    public async Task<AcquireEachResponse> AskAsync(AcquireEachRequest request, int bytes, bool isRepeatable, CancellationToken cancellationToken)
     {
-        var (stream, answer) = Send(request);
+        var (startedAt, ask) = (TimeProvider.System.GetTimestamp(), new PendingAsk(request, bytes));
+        var patience = _settings.Timeout + AtLeastZero(request.Requests.Count == 0 ? default : request.Requests.Max(one => MessageTime.Read(one.Wait)));
         try
         {
-            return await AwaitAsync(stream, answer, request, cancellationToken).ConfigureAwait(false);
+            return await AskAsync(ask, patience, cancellationToken).ConfigureAwait(false);
         }
-        catch (RpcException) when (isRepeatable && !cancellationToken.IsCancellationRequested)
+        catch (RpcException) when (isRepeatable && StreamOf(ask) is not null && !cancellationToken.IsCancellationRequested && !_closing.IsCancellationRequested)
         {
-            request = request.Clone();
-            (stream, answer) = Send(request);
-            return await AwaitAsync(stream, answer, request, cancellationToken).ConfigureAwait(false);
+            var (again, spent) = (request.Clone(), TimeProvider.System.GetElapsedTime(startedAt));
+            foreach (var one in again.Requests)
+            {
+                one.Wait = MessageTime.Write(AtLeastZero(MessageTime.Read(one.Wait) - spent));
+            }
+
+            return await AskAsync(new(again, bytes), AtLeastZero(patience - spent), cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Returns the server for a call outside the stream.</summary>
+    /// <param name="mustPing">Whether to make sure that the server answers, because a call has just failed.</param>
+    /// <param name="patience">The longest wait.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RpcException">No server can be reached.</exception>
+    /// <exception cref="TimeoutException">No server has answered in time.</exception>
+    public async ValueTask<ServerChannel> FindServerAsync(bool mustPing, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        if (_stream is { } stream && ((stream.IsOpen && !mustPing) || _closing.IsCancellationRequested))
+        {
+            stream.Watch();
+            return stream.Server;
+        }
+
+        try
+        {
+            await AskAsync(new(new(), 0), AtLeastZero(patience), cancellationToken).ConfigureAwait(false);
+            return _stream!.Server;
+        }
+        catch (RpcException) when (_servers.Refusing is { } server)
+        {
+            return server;
+        }
+    }
+
+    /// <summary>Ends all streams. Other calls can still be made, until the connection is disposed.</summary>
+    public void Close()
+    {
+        _closing.Cancel();
+        Fail(new(new(StatusCode.Cancelled, "The throttle was disposed.")));
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        lock (_opening)
-        {
-            _isDisposed = true;
-            _stream?.Dispose();
-        }
-    }
+    public void Dispose() => _servers.Dispose();
 
-    private async Task<AcquireEachResponse> AwaitAsync(
-        AskStream stream, Task<AcquireEachResponse> answer, AcquireEachRequest request, CancellationToken cancellationToken)
+    private static TimeSpan AtLeastZero(TimeSpan time) => time > TimeSpan.Zero ? time : TimeSpan.Zero;
+
+    private async Task<AcquireEachResponse> AskAsync(PendingAsk ask, TimeSpan patience, CancellationToken cancellationToken)
     {
-        var number = request.Number;
-        var wait = request.Requests.Count == 0 ? TimeSpan.Zero : request.Requests.Max(one => MessageTime.Read(one.Wait));
+        Send(ask);
         try
         {
-            return await answer.WaitAsync(wait > TimeSpan.Zero ? wait + timeout : timeout, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            return await ask.Task.WaitAsync(patience, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
-        catch (TimeoutException)
+        catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
-            stream.Cancel(number);
-            throw;
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            // Only the server knows whether permits were taken.
-            stream.Cancel(number);
-            return await answer.WaitAsync(timeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
+            if (Withdraw(ask) is not { } stream)
+            {
+                throw;
+            }
+
+            // Only the server knows whether permits were taken, so a cancelled caller waits for its word.
+            stream.Cancel(ask.Request.Number);
+            try
+            {
+                return await ask.Task.WaitAsync(e is TimeoutException ? TimeSpan.Zero : _settings.Timeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
+            }
+            finally
+            {
+                stream.Forget(ask.Request.Number);
+            }
         }
     }
 
-    private (AskStream Stream, Task<AcquireEachResponse> Answer) Send(AcquireEachRequest request)
+    private void Send(PendingAsk ask)
     {
-        while (true)
+        lock (_gate)
         {
-            var stream = _stream;
-            if (stream?.TryAsk(request) is { } answer)
+            ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, this);
+            if (_outage is { } outage)
             {
-                return (stream, answer);
+                ask.SetException(new RpcException(outage.Status));
+            }
+            else if (_stream?.TryAsk(ask) != true)
+            {
+                _queued.Enqueue(ask);
+                StartConnecting(_settings.Timeout);
+            }
+        }
+    }
+
+    private AskStream? StreamOf(PendingAsk ask)
+    {
+        lock (_gate)
+        {
+            return ask.Stream;
+        }
+    }
+
+    /// <summary>Keeps a request from being sent. If it is too late for that, returns its stream.</summary>
+    private AskStream? Withdraw(PendingAsk ask)
+    {
+        lock (_gate)
+        {
+            if (ask.Stream is null)
+            {
+                ask.TrySetCanceled(CancellationToken.None);
             }
 
-            lock (_opening)
-            {
-                ObjectDisposedException.ThrowIf(_isDisposed, this);
-                if (ReferenceEquals(_stream, stream))
-                {
-                    _stream = new(open());
-                }
-            }
+            return ask.Stream;
         }
     }
 }

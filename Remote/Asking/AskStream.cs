@@ -7,52 +7,114 @@ namespace Throttle.Remote.Asking;
 
 /// <summary>
 /// One stream of requests and answers. Requests leave in the order in which they were made; those that are made while another is written leave
-/// together.
+/// together. A stream that is full, or whose server stops or is silent, takes no more requests, and ends after its last answer.
 /// </summary>
 internal sealed class AskStream : IDisposable
 {
     private const int MaxUnflushed = 100;
 
+    // To a proxy, a stream is one request body, and nginx allows 1 MiB by default. The rest is for pings during the longest wait.
+    private const int MaxBytes = 896 * 1024;
+
+    // The frame and the number of a message, and a second message that may cancel it.
+    private const int OverheadBytes = 20;
+
     private readonly AsyncDuplexStreamingCall<AcquireEachRequest, AcquireEachResponse> _call;
-    private readonly ConcurrentDictionary<ulong, TaskCompletionSource<AcquireEachResponse>> _open = new();
+    private readonly AskSettings _settings;
+    private readonly ConcurrentDictionary<ulong, PendingAsk> _open = new();
     private readonly Channel<AcquireEachRequest> _unsent = Channel.CreateUnbounded<AcquireEachRequest>(new() { SingleReader = true });
+    private readonly PendingAsk _greeting = new(new(), 0);
+    private readonly SilenceWatch _silence;
+    private readonly ITimer _keepAlive;
     private ulong _last;
+    private long _bytes;
+    private bool _isUsed;
     private volatile bool _isClosing;
 
-    /// <summary>Starts using a call.</summary>
-    public AskStream(AsyncDuplexStreamingCall<AcquireEachRequest, AcquireEachResponse> call)
+    /// <summary>Opens a stream, and pings its server.</summary>
+    /// <param name="server">The server.</param>
+    /// <param name="settings">The settings of the client.</param>
+    /// <param name="onSilent">Called if the server has not answered for about a time-out.</param>
+    /// <param name="disposed">Ends the stream.</param>
+    public AskStream(ServerChannel server, AskSettings settings, Action<AskStream> onSilent, CancellationToken disposed)
     {
-        _call = call;
+        (Server, _settings, _call) = (server, settings, server.Client.AcquireEach(settings.Headers(), cancellationToken: disposed));
+        _silence = new(settings, Ping, () => onSilent(this), () => End(new RpcException(new(StatusCode.DeadlineExceeded, "The server does not answer."))));
+        _keepAlive = TimeProvider.System.CreateTimer(_ => Ping(), null, settings.KeepAliveInterval, settings.KeepAliveInterval);
+        TrySend(_greeting);
         _ = SendAsync();
         _ = ReceiveAsync();
     }
 
-    /// <summary>Sends a request, unless the stream has ended.</summary>
-    /// <param name="request">The request. It gets a new number.</param>
-    /// <returns>Completes with the answer, or with an <see cref="RpcException"/> if the stream ends before. Null if it has ended.</returns>
-    public Task<AcquireEachResponse>? TryAsk(AcquireEachRequest request)
-    {
-        request.Number = Interlocked.Increment(ref _last);
+    public ServerChannel Server { get; }
 
-        // Its continuations may take long, and the next answer must not wait for them.
-        var answer = _open[request.Number] = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!_isClosing && _unsent.Writer.TryWrite(request))
+    /// <summary>Completes when the server has answered the first ping, or with an <see cref="RpcException"/>.</summary>
+    public Task Ready => _greeting.Task;
+
+    /// <summary>Whether the stream takes requests.</summary>
+    public bool IsOpen => !_isClosing;
+
+    /// <summary>Whether the stream has carried all that a proxy allows, which says nothing against its server.</summary>
+    public bool IsFull => Volatile.Read(ref _bytes) > MaxBytes;
+
+    /// <summary>Sends a request under a new number, unless the stream takes no more. One caller at a time.</summary>
+    public bool TryAsk(PendingAsk ask)
+    {
+        // The first request may have any size.
+        if (_isClosing || (Interlocked.Add(ref _bytes, ask.Bytes + OverheadBytes) > MaxBytes && _isUsed))
         {
-            return answer.Task;
+            Retire();
+            return false;
         }
 
-        Close(request.Number);
-        return null;
+        _isUsed = true;
+        return TrySend(ask);
     }
 
     /// <summary>Asks the server to give up a request. It answers what has become of it.</summary>
     public void Cancel(ulong number) => _unsent.Writer.TryWrite(new() { Number = number, Cancel = true });
 
-    /// <summary>Ends the stream.</summary>
-    public void Dispose()
+    /// <summary>Forgets a request. The last one ends a stream that takes no more.</summary>
+    public void Forget(ulong number)
     {
-        _call.Dispose();
-        End(new RpcException(new(StatusCode.Cancelled, "The throttle was disposed.")));
+        _open.TryRemove(number, out _);
+        EndIfDone();
+    }
+
+    /// <summary>Takes no more requests, and ends the stream after the last answer.</summary>
+    public void Retire()
+    {
+        _isClosing = true;
+        EndIfDone();
+    }
+
+    /// <summary>Makes sure that the server still answers, because a call outside the stream waits for it.</summary>
+    public void Watch() => _silence.Expect();
+
+    /// <summary>Ends the stream.</summary>
+    public void Dispose() => End(new RpcException(new(StatusCode.Cancelled, "The stream is not needed.")));
+
+    private bool TrySend(PendingAsk ask)
+    {
+        var number = ask.Request.Number = Interlocked.Increment(ref _last);
+        _open[number] = ask;
+        _silence.Expect();
+
+        // If the request is no longer there, the end of the stream has failed it.
+        var isTaken = _unsent.Writer.TryWrite(ask.Request) || !_open.TryRemove(number, out _);
+        ask.Stream = isTaken ? this : null;
+        return isTaken;
+    }
+
+    /// <summary>Sends an empty request. A ping of HTTP/2 would end at a proxy, and would not count as activity of the stream.</summary>
+    private void Ping()
+    {
+        _silence.Expect();
+        _unsent.Writer.TryWrite(new() { Number = Interlocked.Increment(ref _last) });
+        if (Interlocked.Add(ref _bytes, OverheadBytes) > MaxBytes)
+        {
+            Retire();
+        }
     }
 
     private async Task SendAsync()
@@ -83,32 +145,37 @@ internal sealed class AskStream : IDisposable
         {
             while (await _call.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
             {
-                var answer = _call.ResponseStream.Current;
-                if (answer.Number == 0)
-                {
-                    _isClosing = true;
-                }
-                else if (_open.TryGetValue(answer.Number, out var asked))
-                {
-                    asked.TrySetResult(answer);
-                }
-
-                Close(answer.Number);
+                Receive(_call.ResponseStream.Current);
             }
         }
-        catch (Exception e) when (e is RpcException or InvalidOperationException or OperationCanceledException or IOException)
+        catch (Exception e)
         {
             reason = e is RpcException ? e : new RpcException(new(StatusCode.Unavailable, e.Message, e));
         }
 
         End(reason);
-        _call.Dispose();
     }
 
-    /// <summary>Forgets a request. If the server wants to stop, the last one ends the stream.</summary>
-    private void Close(ulong number)
+    private void Receive(AcquireEachResponse answer)
     {
-        _open.TryRemove(number, out _);
+        _silence.Reset();
+        if (answer.FailClosed is { } rules)
+        {
+            _settings.TakeRules(rules);
+        }
+        else if (answer.Number == 0)
+        {
+            Retire();
+        }
+        else if (_open.TryRemove(answer.Number, out var asked))
+        {
+            asked.TrySetResult(answer);
+            EndIfDone();
+        }
+    }
+
+    private void EndIfDone()
+    {
         if (_isClosing && _open.IsEmpty)
         {
             _unsent.Writer.TryComplete();
@@ -118,6 +185,7 @@ internal sealed class AskStream : IDisposable
     private void End(Exception reason)
     {
         // In this order: a request that is written afterwards learns of the end by itself.
+        _isClosing = true;
         _unsent.Writer.TryComplete();
         foreach (var number in _open.Keys)
         {
@@ -126,5 +194,9 @@ internal sealed class AskStream : IDisposable
                 asked.TrySetException(reason);
             }
         }
+
+        _silence.Dispose();
+        _keepAlive.Dispose();
+        _call.Dispose();
     }
 }

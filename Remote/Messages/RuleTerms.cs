@@ -21,19 +21,23 @@ internal static class RuleTerms
     /// <summary>Returns the terms as a text.</summary>
     public static string Write(Rule rule) => Written.GetValue(rule, static rule =>
     {
-        var (numbers, texts) = RuleFields.Pack(rule with
+        var shown = rule with
         {
             Match = [],
             InsteadOf = [],
             Plans = null,
             Deliver = null,
             Limit = rule.Limit is FairShareSpec shares ? shares with { Weights = [] } : rule.Limit,
-        });
-        return new JsonArray(
-            new JsonArray([.. numbers.Select(number => (JsonNode)number)]),
-            new JsonArray([.. texts.Select(text => (JsonNode?)text)]),
-            rule.Override?.Key).ToJsonString();
+        };
+
+        // Clients of release 0.1.0 read the first three parts. The whole rule follows if it has newer fields.
+        var plain = RuleFields.PackWithoutExtensions(shown);
+        var whole = plain.FirstExtension is null ? [] : PartsOf(RuleFields.Pack(shown));
+        return new JsonArray([.. PartsOf((plain.Numbers, plain.Texts)), rule.Override?.Key, .. whole]).ToJsonString();
     });
+
+    /// <summary>Returns a rule with its conditions and plans, for a caller that may read rules.</summary>
+    public static string WriteWhole(Rule rule) => new JsonArray([.. PartsOf(RuleFields.Pack(rule with { Deliver = null })), null]).ToJsonString();
 
     /// <summary>Reads what <see cref="Write"/> wrote. Equal terms are one rule.</summary>
     /// <exception cref="FormatException">The terms are those of another version.</exception>
@@ -58,10 +62,11 @@ internal static class RuleTerms
         try
         {
             var parts = JsonNode.Parse(terms)!.AsArray();
+            var first = parts.Count > 3 ? 3 : 0;
             var rule = RuleFields.Unpack(
                 id,
-                [.. parts[0]!.AsArray().Select(number => (long)number!)],
-                [.. parts[1]!.AsArray().Select(text => (string?)text)]);
+                [.. parts[first]!.AsArray().Select(number => (long)number!)],
+                [.. parts[first + 1]!.AsArray().Select(text => (string?)text)]);
             return (string?)parts[2] is { } key ? rule with { Override = new(id, key, rule.Limit, EditNote.Program) } : rule;
         }
         catch (Exception e) when (e is not FormatException)
@@ -69,4 +74,7 @@ internal static class RuleTerms
             throw new FormatException($"The terms of rule '{ShownText.Of(id)}' cannot be read: the client and the server have different versions.", e);
         }
     }
+
+    private static JsonNode[] PartsOf((long[] Numbers, string?[] Texts) pack) =>
+        [new JsonArray([.. pack.Numbers.Select(number => (JsonNode)number)]), new JsonArray([.. pack.Texts.Select(text => (JsonNode?)text)])];
 }

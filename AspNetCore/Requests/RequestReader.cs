@@ -1,0 +1,41 @@
+using System.Runtime.InteropServices;
+using Throttle.Core;
+using Throttle.Core.Rules;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>
+/// Turns the values of an end user's request into attributes, for every front. It accepts any text, because a proxy that gets an error lets the
+/// request pass.
+/// </summary>
+internal static class RequestReader
+{
+    /// <summary>Returns attributes of values in their <see cref="NormalForm"/>. Rules match the whole values, and keys have a hash of long ones.</summary>
+    public static Attributes AttributesOf(List<(string Name, string Value)> all, IgnoredSpelling ignored) =>
+        AttributesBuilder.Create(CollectionsMarshal.AsSpan(all)).Ignoring(ignored).BoundInKeys();
+
+    /// <summary>Returns the path of any target, as an ASP.NET Core application reads it.</summary>
+    public static string PathOf(string target) => WrittenPath.ReadingsOf(target)[0];
+
+    /// <summary>Returns the number of ways in which applications read a value. Only an ambiguous path has more than one.</summary>
+    public static int CountReadings(string name, string written) => IsPath(name, written) ? WrittenPath.ReadingsOf(written).Length : 1;
+
+    /// <summary>Returns the normal form of a value. Other values than paths, hosts, methods and addresses stay as they are.</summary>
+    /// <param name="name">Our name for the part of the request, or that of HTTP/2, or that of Envoy's attributes.</param>
+    /// <param name="written">The value as the client wrote it.</param>
+    /// <param name="reading">The reading of an ambiguous path, from 0; see <see cref="CountReadings"/>.</param>
+    public static string ValueOf(string name, string written, int reading = 0) => name switch
+    {
+        AttributeNames.Host or ":authority" or "request.host" => NormalForm.HostOf(written) ?? "",
+        AttributeNames.Method or ":method" or "request.method" => NormalForm.MethodOf(written) ?? written,
+        AttributeNames.Ip or "remote_address" or "source.address" => NormalForm.TryEndPoint(written, out var address) ? address.ToString() : written,
+        _ when IsPath(name, written) && WrittenPath.ReadingsOf(written) is var paths => paths[Math.Min(reading, paths.Length - 1)],
+        _ => written,
+    };
+
+    /// <summary>Whether the normal form leaves a value or a pattern unchanged.</summary>
+    public static bool IsNormal(string name, string written) => string.Equals(ValueOf(name, written), written, StringComparison.Ordinal);
+
+    private static bool IsPath(string name, string written) =>
+        name is AttributeNames.Path or "PATH" or ":path" or "request.path" or "request.url_path" && (written.StartsWith('/') || WrittenPath.IsUrl(written));
+}

@@ -1,0 +1,112 @@
+using System.Security.Cryptography;
+using System.Text;
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Remote.Messages;
+using Wire = Throttle.Remote.Protocol;
+
+namespace Throttle.Remote;
+
+/// <summary>
+/// Finds the rule with <c>on-error: deny</c> that a request would match. If the server has not revealed the conditions, they are learned from its
+/// answers: a rule matches again if a request has the same attributes, with the same values in those that the conditions test.
+/// </summary>
+internal sealed class FailClosedRules
+{
+    private const int MaxMatches = 20_000;
+    private const int MaxShapeLength = 256;
+
+    private readonly Dictionary<string, (Rule Rule, Wire.FailClosedRule Outline)> _rules;
+    private readonly RecentCache<(string Rule, string Shape), Rule> _matches;
+    private readonly RuleSet? _whole;
+
+    /// <summary>Reads the server's message.</summary>
+    /// <exception cref="FormatException">The rules are those of a later version.</exception>
+    /// <exception cref="InvalidRulesException">The rules are valid only in a later version.</exception>
+    public FailClosedRules(Wire.FailClosedRules message)
+    {
+        (Tag, _matches) = (message.Tag, new(MaxMatches));
+        _rules = message.Rules.ToDictionary(one => one.Rule, one => (RuleTerms.Parse(one.Rule, one.Terms), one), StringComparer.Ordinal);
+        _whole = message.Whole ? new(message.Rules.Select(one => _rules[one.Rule].Rule)) : null;
+    }
+
+    public string Tag { get; }
+
+    /// <summary>Whether a rule refuses requests that cannot be checked.</summary>
+    public static bool Denies(Rule rule) => rule is { OnError: OnError.Deny, Mode: RuleMode.Enforce, Limit: not UnlimitedSpec };
+
+    /// <summary>Remembers which of the conditional rules have matched a request.</summary>
+    public void Learn(in ThrottleRequest request, Decision decision)
+    {
+        if (_whole is not null || _rules.Count == 0 || request.Rule is not null)
+        {
+            return;
+        }
+
+        foreach (var answer in decision.Rules)
+        {
+            if (Denies(answer.Rule) && _rules.TryGetValue(answer.Rule.Id, out var known) && known.Outline.Conditional)
+            {
+                var name = (answer.Rule.Id, ShapeOf(request.Attributes, known.Outline));
+                _ = _matches.Find(name) ?? _matches.Add(name, answer.Rule);
+            }
+        }
+    }
+
+    /// <summary>Returns a rule that refuses the request in an outage; null if none is known.</summary>
+    public Rule? Find(ThrottleRequest request)
+    {
+        if (_whole is { } set)
+        {
+            return MatchesOf(set, request).Select(index => VariantOf(set, index, request)).FirstOrDefault(Denies);
+        }
+
+        return request.Rule is { } named ? _rules.GetValueOrDefault(named).Rule : _rules.Values.FirstOrDefault(known => known.Outline.Conditional
+            ? _matches.Find((known.Rule.Id, ShapeOf(request.Attributes, known.Outline))) is not null
+            : HasKeyAndCost(known.Rule, request.Attributes)).Rule;
+    }
+
+    private static int[] MatchesOf(RuleSet set, in ThrottleRequest request)
+    {
+        if (request.Rule is { } named)
+        {
+            return set.IndexOf(named) is >= 0 and var index ? [index] : [];
+        }
+
+        var matches = new MatchBuffer(stackalloc int[16]);
+        try
+        {
+            set.Match(request.Attributes, ref matches);
+            return matches.Items.ToArray();
+        }
+        finally
+        {
+            matches.Dispose();
+        }
+    }
+
+    /// <summary>Returns a rule as it holds for the caller's key and plan.</summary>
+    private static Rule VariantOf(RuleSet set, int index, in ThrottleRequest request)
+    {
+        var rule = set.Rules[index];
+        var plan = rule.Plans is { } plans ? request.Attributes.Find(plans.By) ?? (request.Key is null ? "" : null) : null;
+        return set.RuleFor(index, KnownRules.KeyOf(rule, request), CallerText.Of(plan, null));
+    }
+
+    private static bool HasKeyAndCost(Rule rule, Attributes attributes) =>
+        rule.Key.All(part => attributes.Find(part.Attribute) is not null) && (rule.Cost.Terms ?? []).All(term => attributes.Find(term.Attribute) is not null);
+
+    /// <summary>Returns a text of bounded length that is equal for requests that a rule's conditions cannot tell apart.</summary>
+    private static string ShapeOf(in Attributes attributes, Wire.FailClosedRule outline)
+    {
+        var shape = new StringBuilder();
+        foreach (var (name, value) in attributes.OrderBy(attribute => attribute.Name, StringComparer.Ordinal))
+        {
+            var tested = outline.Attributes.Contains(name) ? value : "";
+            shape.Append((char)Math.Min(name.Length, short.MaxValue)).Append(name).Append((char)Math.Min(tested.Length, short.MaxValue)).Append(tested);
+        }
+
+        return shape.Length <= MaxShapeLength ? shape.ToString() : Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(shape.ToString())));
+    }
+}

@@ -1,0 +1,114 @@
+using Throttle.Core;
+using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
+using Throttle.Remote.Messages;
+using Wire = Throttle.Remote.Protocol;
+
+namespace Throttle.Remote;
+
+/// <content>Gives permits back, settles holds, and ends and renews leases. The caller's work is done by then, so an outage causes no exception.</content>
+public sealed partial class RemoteThrottle
+{
+    /// <inheritdoc/>
+    /// <remarks>If the request had neither an id nor a lease, this needs a token with the scope <c>refund</c>.</remarks>
+    public async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(decision);
+        if (!decision.IsAllowed)
+        {
+            return true;
+        }
+
+        if (decision.Hold is { } hold)
+        {
+            // A hold proves that the caller took the permits.
+            return (await SettleAsync(hold, 0, default, cancellationToken).ConfigureAwait(false))
+                .All(settled => settled.Settlement is { IsLate: false } || settled is { Error: null, Rule.Limit.HasBuckets: false });
+        }
+
+        var granted = RequestMessages.Write(decision);
+        if (granted.Rules.Count == 0)
+        {
+            return true;
+        }
+
+        // Ending a lease twice does no harm. Other permits could be returned twice.
+        var isRepeatable = granted.Rules.All(rule => !rule.Grant.Lease.IsEmpty);
+        var (answer, _) = await TryCallAsync((server, call) => server.ReturnAsync(new() { Granted = granted }, call), isRepeatable, cancellationToken).ConfigureAwait(false);
+        ForgetRefusals(granted.Rules.Select(rule => (rule.Rule, rule.Key)));
+        return answer is { Returned: true };
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>This needs a token with the scope <c>refund</c>.</remarks>
+    public async ValueTask<Decision> ReturnAsync(ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default)
+    {
+        var message = new Wire.ReturnRequest { Request = RequestMessages.Write(request), At = at is { } instant ? MessageTime.Write(instant) : null };
+        if (request.Id is { IsOfRefund: true } id)
+        {
+            message.Id = id.Text;
+            message.Request.ClearId();
+        }
+
+        var (answer, failure) = await TryCallAsync((server, call) => server.ReturnAsync(message, call), isRepeatable: false, cancellationToken).ConfigureAwait(false);
+        if (answer is null)
+        {
+            return _rules.Decide(request, failure!);
+        }
+
+        ForgetRefusals(answer.State.Rules.Append(answer.State.Rule).Where(rule => rule is not null).Select(rule => (rule.Rule, rule.Key)));
+        return AnswerMessages.Read(request with { Id = null }, answer.State);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<IReadOnlyList<SettledRule>> SettleAsync(
+        string hold, long? cost = null, Attributes attributes = default, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(hold);
+        if (cost is < 0 or > Limits.MaxPermits)
+        {
+            throw new ArgumentOutOfRangeException(nameof(cost), cost, $"cost is {cost}; use 0 to {Limits.MaxPermits}.");
+        }
+
+        var parts = LeaseText.Parse(hold);
+        var message = new Wire.SettleRequest { Hold = hold, WithGrants = true };
+        RequestMessages.AddTo(message.Attributes, attributes);
+        if (cost is { } units)
+        {
+            message.Cost = units;
+        }
+
+        var (answer, failure) = await TryCallAsync((server, call) => server.SettleAsync(message, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        if (answer is null)
+        {
+            return [.. parts.Select(part => new SettledRule(_rules.Named(part.RuleId), part.Key, null, 0, failure))];
+        }
+
+        ForgetRefusals(answer.Rules.Select(settled => (settled.Rule.Rule, settled.Rule.Key)));
+        return
+        [
+            .. from settled in answer.Rules
+            let rule = RuleMessages.Read(settled.Rule)
+            let settlement = settled.Known ? new Settlement(settled.Charged, settled.Uncharged, settled.Late) : (Settlement?)null
+            select new SettledRule(rule.Rule, rule.Key, settlement, rule.Limiter.Remaining, rule.Error) { IsRepeated = settled.Repeated },
+        ];
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<bool> EndLeaseAsync(string lease, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(lease);
+        LeaseText.Parse(lease);
+        var (answer, _) = await TryCallAsync((server, call) => server.ReturnAsync(new() { Lease = lease }, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        return answer is { Returned: true };
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<DateTimeOffset?> RenewLeaseAsync(string lease, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(lease);
+        LeaseText.Parse(lease);
+        var (answer, _) = await TryCallAsync((server, call) => server.RenewAsync(new() { Lease = lease }, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        return answer?.ExpiresAt is { } expiresAt ? MessageTime.Read(expiresAt) : null;
+    }
+}
