@@ -9,14 +9,14 @@ internal static class BannerText
 {
     private const int MostRules = 30;
 
-    public static void Write(TextWriter output, Banner banner, ThrottleServer server, string? path, RuleFile file)
+    public static void Write(TextWriter output, Banner banner, ThrottleServer server, ServerOptions options, RuleFile file)
     {
         foreach (var listener in server.Listeners)
         {
             output.WriteLine(listener.IsHttp ? $"throttle listens on {listener.Address}" : $"throttle speaks {listener.Protocol} on {listener.Address}");
         }
 
-        output.WriteLine(TitleOf(path, file));
+        output.WriteLine(TitleOf(options.Rules, file, options.RulesReadOnly));
         WriteRules(output, banner);
         foreach (var sentence in banner.News)
         {
@@ -41,11 +41,12 @@ internal static class BannerText
         }
     }
 
-    private static string TitleOf(string? path, RuleFile file) => (path, file) switch
+    private static string TitleOf(string? path, RuleFile file, bool isReadOnly) => (path, file) switch
     {
         (_, { IsInStep: false }) => string.Create(CultureInfo.InvariantCulture, $"Rules from before this start, version {file.Current.Version}:"),
         (null, _) => "Sample rules (name your own with --rules FILE):",
         (_, { Path: null }) => $"Rules of {path}, read once, since it is a pipe:",
+        _ when isReadOnly => $"Rules of {path}, watched and read-only:",
         (_, { IsFollowed: true }) => $"Rules of {path}, watched:",
         _ => $"Rules of {path}, read at the start and on SIGHUP:",
     };

@@ -7,6 +7,7 @@ using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 using Throttle.Server.Kuadrant;
 using Throttle.Server.Metrics;
+using Throttle.Server.OldNames;
 using Throttle.Server.Quotas;
 using Throttle.Server.Redis;
 using Throttle.Server.Regions;
@@ -36,5 +37,6 @@ internal static class Fronts
         new RegionFront(),
         new WhatIfFront(),
         new ConsoleFront(),
+        new OldNamesFront(),
     ];
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using System.Globalization;
+using Microsoft.Extensions.Logging;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Server;
@@ -62,7 +64,8 @@ public static class ServeCommand
     private static void Complete(Command command, Func<IReadOnlyList<IEngine>> engines, TextWriter output, TextWriter error, bool ownsProcess)
     {
         // The values are checked later, together with those from the file and the environment.
-        var options = new ServerBuilder(engines()).Table.All.Select(option => (Server: option, CommandLine: OptionOf(option))).ToList();
+        var shown = new ServerBuilder(engines()).Table.All;
+        var options = shown.Concat(new OldSettings(shown).Flags).Select(option => (Server: option, CommandLine: OptionOf(option, !shown.Contains(option)))).ToList();
         options.ForEach(option => command.Add(option.CommandLine));
         command.SetAction((result, cancellationToken) =>
         {
@@ -76,9 +79,10 @@ public static class ServeCommand
         });
     }
 
-    private static Option<string[]> OptionOf(ServerOption option) => new(option.Name, option.Alias is { } alias ? [alias] : [])
+    private static Option<string[]> OptionOf(ServerOption option, bool isHidden) => new(option.Name, option.Alias is { } alias ? [alias] : [])
     {
         Description = $"{option.Effect}{(option.Default.Length == 0 ? "" : $" [default: {option.Default}]")} ({option.Key})",
+        Hidden = isHidden,
         HelpName = option.HelpName,
         AllowMultipleArgumentsPerToken = option.TakesMany,
         CustomParser = found => [.. found.Tokens.Select(token => token.Value)],
@@ -96,33 +100,39 @@ public static class ServeCommand
                 builder.PrepareProcess();
             }
 
-            await using var server = await builder.StartAsync(sentence => error.WriteLine(sentence), cancellationToken).ConfigureAwait(false);
-            server.Show(output);
+            await using var server = await builder.StartAsync(sentence => Print(builder, error, sentence), cancellationToken).ConfigureAwait(false);
+            using var banner = new StringWriter(CultureInfo.InvariantCulture) { NewLine = output.NewLine };
+            server.Show(banner);
+            Print(builder, output, banner.ToString().TrimEnd());
             output.Flush();
             using var stop = cancellationToken.Register(() => _ = server.StopAsync(CancellationToken.None));
             await server.WaitForShutdownAsync(CancellationToken.None).ConfigureAwait(false);
-            output.WriteLine("Stopped.");
+            Print(builder, output, "Stopped.");
             return 0;
         }
         catch (ServerStartException e)
         {
-            return Fail(error, e.Faults);
+            return Fail(builder, error, e.Faults);
         }
         catch (OperationCanceledException)
         {
-            return Fail(error, ["The server was stopped before it had started."]);
+            return Fail(builder, error, ["The server was stopped before it had started."]);
         }
         catch (Exception e)
         {
-            return Fail(error, [$"unexpected error ({e.GetType().Name}): {Errors.FirstLine(e)}"]);
+            return Fail(builder, error, [$"unexpected error ({e.GetType().Name}): {Errors.FirstLine(e)}"]);
         }
     }
 
-    private static int Fail(TextWriter error, IReadOnlyList<string> faults)
+    /// <summary>Follows the log's format, because a container's two output streams end up in one log.</summary>
+    private static void Print(ServerBuilder builder, TextWriter to, string text, LogLevel level = LogLevel.Information) =>
+        to.WriteLine(builder.LogsJson ? LogFormat.ToJson(level, text) : text);
+
+    private static int Fail(ServerBuilder builder, TextWriter error, IReadOnlyList<string> faults)
     {
         foreach (var fault in faults)
         {
-            error.WriteLine($"throttle: {fault}");
+            Print(builder, error, $"throttle: {fault}", LogLevel.Critical);
         }
 
         return 1;

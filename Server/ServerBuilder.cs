@@ -41,6 +41,8 @@ public sealed class ServerBuilder
     /// <summary>The standard variables <c>OTEL_*</c>, which say where metrics and traces are sent.</summary>
     internal IConfiguration Telemetry { get; set; } = OtlpServices.ReadVariables();
 
+    internal bool LogsJson => LogFormat.IsJson(_configuration);
+
     /// <summary>Returns the options of one part of the server, by their type.</summary>
     /// <exception cref="InvalidOperationException">No part has such options.</exception>
     public T Get<T>()
@@ -54,6 +56,7 @@ public sealed class ServerBuilder
     {
         string[] foreign = [.. _engines.SelectMany(engine => engine.ForeignSections)];
         _configuration = ServerConfiguration.Read(folder, commandLine, Table.All, foreign, out var unknown);
+        var secrets = ReadSecrets(foreign);
         var unread = Table.Bind(_configuration);
         if (Options is { AdminToken: null, AdminTokenFile: null } && Environment.GetEnvironmentVariable(ServerConfiguration.TokenVariable) is { Length: > 0 } token)
         {
@@ -63,7 +66,9 @@ public sealed class ServerBuilder
         IReadOnlyList<string> all =
         [
             .. unknown,
+            .. secrets,
             .. unread,
+            .. LogFormat.FaultsOf(_configuration),
             .. LogLevels.FaultsOf(_configuration.GetSection(ServerConfiguration.LoggingSection)),
             .. Check(),
         ];
@@ -93,6 +98,24 @@ public sealed class ServerBuilder
         return faults.Count > 0
             ? throw new ServerStartException(faults)
             : ThrottleServer.StartAsync(this, Choose(), _configuration, say ?? (_ => { }), cancellationToken);
+    }
+
+    /// <summary>Returns the path of the file from which a secret setting was read; null for none.</summary>
+    internal string? FileOf(string key) => _configuration[key + SecretFiles.Suffix] is { Length: > 0 } path ? path : null;
+
+    /// <summary>Reads the files of secret options, of providers' connection strings, and of OpenTelemetry's headers. Returns the faults.</summary>
+    private List<string> ReadSecrets(IEnumerable<string> sections)
+    {
+        var settings = Table.All.Where(option => option.Secret is not null).Select(option => option.Key)
+            .Concat(sections.SelectMany(section => KeysOf(_configuration.GetSection(section), ":ConnectionStringFile")));
+        return
+        [
+            .. settings.Select(key => SecretFiles.Resolve(_configuration, key[..^SecretFiles.Suffix.Length], key)).OfType<string>(),
+            .. KeysOf(Telemetry, "_HEADERS_FILE").Select(key => SecretFiles.Resolve(Telemetry, key[..^"_FILE".Length], key)).OfType<string>(),
+        ];
+
+        static List<string> KeysOf(IConfiguration source, string end) =>
+            [.. source.AsEnumerable().Select(pair => pair.Key).Where(key => key.EndsWith(end, StringComparison.OrdinalIgnoreCase))];
     }
 
     private IReadOnlyList<string> Check() => [.. Table.Check(), .. Choose().Check(Options)];

@@ -6,8 +6,10 @@ using Microsoft.Extensions.Logging;
 using OpenTelemetry.Metrics;
 using Throttle.Core;
 using Throttle.Core.Audit;
+using Throttle.Core.Rules;
 using Throttle.Server.Access;
 using Throttle.Server.Audit;
+using Throttle.Server.Grpc;
 using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 
@@ -31,7 +33,9 @@ public static class ThrottleApi
         services.AddSingleton(options);
         services.AddSingleton<IProblemDetailsWriter, ProblemWriter>().AddProblemDetails().AddExceptionHandler<ExceptionProblems>();
         services.AddSingleton(provider => new AuditTrail(options.Clock, provider.GetRequiredService<ILogger<AuditTrail>>(), provider.GetService<IAuditLog>()));
-        services.AddSingleton(provider => new AdminBuckets(provider.GetRequiredService<IThrottle>(), provider.GetRequiredService<AuditTrail>(), options.Clock));
+        services.AddSingleton(provider => new AdminBuckets(
+            provider.GetRequiredService<IThrottle>(), provider.GetRequiredService<IRules>(), provider.GetRequiredService<AuditTrail>(), options.Clock));
+        services.AddSingleton<AnswerReplay>().AddSingleton<GrpcReplay>();
         var callers = new Callers(() => options.AdminToken, options.Tokens, TimeProvider.System);
         services.AddSingleton(_ => callers).AddTokenPolicies(callers);
         services.ConfigureOpenTelemetryMeterProvider(metrics => metrics.AddMeter([.. fronts.SelectMany(front => front.Meters)]));

@@ -5,13 +5,11 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Throttle.Core;
 using Throttle.Core.Certificates;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Server.Access;
-using Throttle.Server.Audit;
 using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 using Throttle.Server.Metrics;
@@ -21,7 +19,7 @@ using Throttle.Server.Webhooks;
 namespace Throttle.Server;
 
 /// <summary>A running server: an engine with its fronts. SIGTERM and SIGINT stop it after requests in flight have finished.</summary>
-public sealed class ThrottleServer : IAsyncDisposable
+public sealed partial class ThrottleServer : IAsyncDisposable
 {
     private readonly ServerOptions _options;
     private readonly IEngine _engine;
@@ -31,6 +29,7 @@ public sealed class ThrottleServer : IAsyncDisposable
     private readonly RuleFile _rules;
     private readonly CertificateFiles? _certificate;
     private WebApplication? _app;
+    private StopTime? _stopTime;
 
     private ThrottleServer(ServerBuilder builder, IEngine engine, RuleFile rules, TimeProvider clock)
     {
@@ -47,7 +46,7 @@ public sealed class ThrottleServer : IAsyncDisposable
             AdminToken = _options.AdminTokenFile is { } file ? AdminTokenFile.Read(file) : IsAdminTokenGenerated ? AdminTokens.Generate() : _options.AdminToken,
             AskNeedsToken = _options.AskNeedsToken,
             Clock = clock,
-            RuleFileError = () => rules.LastError,
+            RuleFileError = () => RuleFileError,
             RuleFileKept = () => rules.KeptPath,
             Warning = () => _certificate?.WarningAt(TimeProvider.System.GetUtcNow()),
         };
@@ -98,8 +97,7 @@ public sealed class ThrottleServer : IAsyncDisposable
 
             server._app = await server.BuildAsync(builder, configuration, say, cancellationToken).ConfigureAwait(false);
             await server._app.StartAsync(cancellationToken).ConfigureAwait(false);
-            await rules.FollowAsync(engine.WatchesRules, cancellationToken).ConfigureAwait(false);
-            server._api.Tokens?.Follow();
+            await server.FollowFilesAsync(cancellationToken).ConfigureAwait(false);
             return server;
         }
         catch (Exception e)
@@ -115,14 +113,26 @@ public sealed class ThrottleServer : IAsyncDisposable
     }
 
     /// <summary>Completes after a signal or <see cref="StopAsync"/> has stopped the server.</summary>
-    public Task WaitForShutdownAsync(CancellationToken cancellationToken = default) => _app!.WaitForShutdownAsync(cancellationToken);
+    public async Task WaitForShutdownAsync(CancellationToken cancellationToken = default)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(_app!.Lifetime.ApplicationStopping, cancellationToken);
+        await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, either.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        _stopTime!.Allow();
+        await _app.WaitForShutdownAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Reports the server as not ready, finishes requests in flight, hands buckets over to other silos, and stops.</summary>
-    public Task StopAsync(CancellationToken cancellationToken = default) => _app!.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken = default)
+    {
+        _stopTime!.Allow();
+        return _app!.StopAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await (Interlocked.Exchange(ref _source, null)?.DisposeAsync() ?? default).ConfigureAwait(false);
         if (_app is not null)
         {
             await _app.DisposeAsync().ConfigureAwait(false);
@@ -146,7 +156,7 @@ public sealed class ThrottleServer : IAsyncDisposable
             part.Describe(banner);
         }
 
-        BannerText.Write(output, banner, this, _options.Rules, _rules);
+        BannerText.Write(output, banner, this, _options, _rules);
     }
 
     private static string? FaultOf(Exception e, ServerOptions options, ThrottleServer? server, IEngine engine) => e switch
@@ -187,15 +197,14 @@ public sealed class ThrottleServer : IAsyncDisposable
         builder.Services.AddThrottleApi(_api, _parts);
         builder.AddOtlp(options.Telemetry, _parts.SelectMany(part => part.Traces));
         await _engine.AddToAsync(builder, new(_options, _api.Clock, _rules.Current, _rules.Path, configuration, say), cancellationToken).ConfigureAwait(false);
-        builder.Services.AddSingleton(provider => _rules.Over(
-            new AuditedRules(_engine.RulesOf(provider), provider.GetRequiredService<AuditTrail>()), _options.Watch ?? _engine.WatchesRules));
-        builder.Services.AddHostedService(provider => new ReloadSignal(
-            provider.GetRequiredService<ILogger<ReloadSignal>>(), [_rules.DescribeAsync, .. _parts.Select<IFront, Func<CancellationToken, Task<string?>>>(part => part.ReloadAsync), _ => Task.FromResult(ReloadAdminToken())]));
+        AddRules(builder.Services);
+        AddReloading(builder.Services, options);
 
         // The log levels of the user come after those of the engine, and therefore override them.
         LogLevels.Add(builder.Logging, configuration.GetSection(ServerConfiguration.LoggingSection), _options.Log);
         var app = builder.Build();
-        LogFiles(app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Throttle.Rules"));
+        _stopTime = ActivatorUtilities.CreateInstance<StopTime>(app.Services);
+        LogFiles(FileLogOf(app.Services));
         _ = app.Services.GetRequiredService<WebhookServices.WebhookMeter>();
         room.AddTo(app);
         app.UseThrottleProblems();
@@ -211,45 +220,10 @@ public sealed class ThrottleServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Logs the changes and the faults of the files that the server follows.</summary>
-    private void LogFiles(ILogger log)
-    {
-        _rules.Reported += report => FileNews.Write(log, report.Error, report.Message);
-        if (_api.Tokens is { } tokens)
-        {
-            tokens.Reported += (error, message) => FileNews.Write(log, error, message);
-        }
-
-        if (_certificate is { } certificate)
-        {
-            certificate.Reported += (error, message) => FileNews.Write(log, error, message);
-        }
-    }
-
     /// <summary>Stops a server that failed to start. A silo that has already joined its cluster leaves it properly.</summary>
     private async Task GiveUpAsync()
     {
         await (_app?.StopAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await DisposeAsync().ConfigureAwait(false);
-    }
-
-    /// <summary>Reads the file with the admin token again. The new token applies at once.</summary>
-    /// <returns>A message about the result; null if there is no such file. After an error the old token stays valid.</returns>
-    private string? ReloadAdminToken()
-    {
-        if (_options.AdminTokenFile is not { } file)
-        {
-            return null;
-        }
-
-        try
-        {
-            _api.AdminToken = AdminTokenFile.Read(file);
-            return $"The admin token file '{file}' was read again.";
-        }
-        catch (Exception e) when (e is IOException or ArgumentException)
-        {
-            return $"{Errors.FirstLine(e)} The previous token stays valid.";
-        }
     }
 }

@@ -10,7 +10,7 @@ public enum AccessScopes
     /// <summary>Take permits and look at them, hand over work, and correct what the caller itself has taken.</summary>
     Ask = 1,
 
-    /// <summary>Give permits back without a proof that the caller has taken them, add credits, and cancel work.</summary>
+    /// <summary>Give permits back without a proof that the caller has taken them, credit and debit balances, and cancel work.</summary>
     Refund = 2,
 
     /// <summary>See rules, overrides, buckets, usage, metrics and the audit log.</summary>

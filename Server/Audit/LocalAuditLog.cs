@@ -1,15 +1,19 @@
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Audit;
+using Throttle.Core.Rules;
 using Throttle.Server.RuleFiles;
 
 namespace Throttle.Server.Audit;
 
 /// <summary>The audit log of a server outside a cluster. It is in memory, and in a file beside the rule file if there is one.</summary>
-internal sealed class LocalAuditLog : IAuditLog
+internal sealed class LocalAuditLog : IAuditLog, IIdempotentAuditLog
 {
     private readonly Lock _gate = new();
     private readonly Queue<AuditEntry> _entries = new();
+
+    // The entries of earlier runs are not among these, because the buckets forget their ids with the process, too.
+    private readonly RecordedChanges _changes = new();
     private readonly LineLog? _lines;
     private long _dropped;
 
@@ -24,12 +28,28 @@ internal sealed class LocalAuditLog : IAuditLog
         }
     }
 
+    public bool IsAvailable => true;
+
+    public ValueTask<bool> AddOnceAsync(AuditEntry entry, bool isRepeat)
+    {
+        lock (_gate)
+        {
+            var isNew = _changes.TryAdd(entry, isRepeat);
+            if (isNew)
+            {
+                Store(entry);
+            }
+
+            return new(isNew);
+        }
+    }
+
     public ValueTask AddAsync(AuditEntry entry, CancellationToken cancellationToken = default)
     {
         lock (_gate)
         {
-            Keep(entry);
-            _lines?.Add(_ => JsonSerializer.Serialize(entry, JsonSerializerOptions.Web));
+            _changes.Add(entry);
+            Store(entry);
         }
 
         return default;
@@ -46,6 +66,21 @@ internal sealed class LocalAuditLog : IAuditLog
         }
     }
 
+    /// <summary>Removes a customer from the entries and from their files.</summary>
+    public void Erase(CustomerKeys customer)
+    {
+        lock (_gate)
+        {
+            _changes.Erase(customer);
+            for (var left = _entries.Count; left > 0; left--)
+            {
+                _entries.Enqueue(_entries.Dequeue().Without(customer));
+            }
+
+            _lines?.Replace([.. _entries.Select(entry => JsonSerializer.Serialize(entry, JsonSerializerOptions.Web))]);
+        }
+    }
+
     private static AuditEntry Read(string line)
     {
         try
@@ -56,6 +91,12 @@ internal sealed class LocalAuditLog : IAuditLog
         {
             throw new FormatException(e.Message, e);
         }
+    }
+
+    private void Store(AuditEntry entry)
+    {
+        Keep(entry);
+        _lines?.Add(_ => JsonSerializer.Serialize(entry, JsonSerializerOptions.Web));
     }
 
     private void Keep(AuditEntry entry)

@@ -7,4 +7,9 @@ namespace Throttle.Server.Console;
 /// <param name="Name">The name that the audit log records.</param>
 /// <param name="Scopes">The operations that the operator may do.</param>
 /// <param name="HasToken">Whether the operator has signed in with a token; false on a server that needs none.</param>
-internal sealed record ConsoleSession(string Name, [property: JsonConverter(typeof(ScopeConverter))] AccessScopes Scopes, bool HasToken);
+/// <param name="RulesReadOnly">Whether a file is the only source of the rules.</param>
+internal sealed record ConsoleSession(
+    string Name,
+    [property: JsonConverter(typeof(ScopeConverter))] AccessScopes Scopes,
+    bool HasToken,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool RulesReadOnly);

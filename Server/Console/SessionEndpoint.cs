@@ -1,6 +1,9 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core.Rules;
 using Throttle.Server.Access;
+using Throttle.Server.Files;
 using Throttle.Server.Http;
 
 namespace Throttle.Server.Console;
@@ -33,6 +36,6 @@ internal static class SessionEndpoint
     private static ConsoleSession Of(HttpContext context)
     {
         var token = ((CallerIdentity)context.User.Identity!).Token;
-        return new(token.Name, token.Scopes, token.Hash.Length > 0);
+        return new(token.Name, token.Scopes, token.Hash.Length > 0, context.RequestServices.GetRequiredService<IRules>() is ReadOnlyRules);
     }
 }

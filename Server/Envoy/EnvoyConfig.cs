@@ -11,8 +11,9 @@ public sealed class EnvoyConfig
 
     private readonly Dictionary<string, EnvoyNodes> _domains;
 
-    internal EnvoyConfig(IEnumerable<KeyValuePair<string, EnvoyNodes>> domains)
+    internal EnvoyConfig(IEnumerable<KeyValuePair<string, EnvoyNodes>> domains, IReadOnlyList<EnvoyFault> warnings)
     {
+        Warnings = warnings;
         Domains = [.. domains];
         _domains = Domains.ToDictionary(StringComparer.Ordinal);
         LimitCount = Domains.Sum(domain => Count(domain.Value));
@@ -23,6 +24,9 @@ public sealed class EnvoyConfig
 
     /// <summary>The number of limits, including unlimited ones.</summary>
     public int LimitCount { get; }
+
+    /// <summary>The parts of the files that have no effect. Envoy's service ignores them in silence.</summary>
+    public IReadOnlyList<EnvoyFault> Warnings { get; }
 
     /// <summary>All domains, in the order of the files.</summary>
     internal IReadOnlyList<KeyValuePair<string, EnvoyNodes>> Domains { get; }
@@ -73,17 +77,23 @@ public sealed class EnvoyConfig
             return null;
         }
 
-        var path = new EnvoyPath(domain, descriptor.Entries);
+        var entries = descriptor.Normalize();
+        var path = new EnvoyPath(domain, entries);
         if (descriptor.Limit is { } carried)
         {
             return path.MatchOf(carried);
         }
 
         EnvoyNode? node = null;
-        foreach (var entry in descriptor.Entries)
+        for (var i = 0; i < entries.Length; i++)
         {
+            if (entries[i] != descriptor.Entries[i] && nodes.Find(descriptor.Entries[i], out _) is { NamesSpelling: true })
+            {
+                entries[i] = descriptor.Entries[i];
+            }
+
             // A limit applies only to descriptors with as many entries as its depth.
-            node = nodes.Find(entry, out var isWildcard);
+            node = nodes.Find(entries[i], out var isWildcard);
             if (node is null)
             {
                 return null;

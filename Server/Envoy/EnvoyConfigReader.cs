@@ -18,6 +18,7 @@ internal sealed class EnvoyConfigReader
 
     private readonly OrderedDictionary<string, EnvoyNodes> _domains = new(StringComparer.Ordinal);
     private readonly List<EnvoyFault> _faults = [];
+    private readonly List<EnvoyFault> _warnings = [];
     private readonly bool _mergesDomains;
 
     private EnvoyConfigReader(bool mergesDomains) => _mergesDomains = mergesDomains;
@@ -31,7 +32,7 @@ internal sealed class EnvoyConfigReader
             reader.AddFile(file);
         }
 
-        return reader._faults.Count == 0 ? new EnvoyConfig(reader._domains) : throw new EnvoyConfigException(reader._faults);
+        return reader._faults.Count == 0 ? new EnvoyConfig(reader._domains, reader._warnings) : throw new EnvoyConfigException(reader._faults);
     }
 
     private void AddFile(EnvoyFile file)
@@ -39,7 +40,11 @@ internal sealed class EnvoyConfigReader
         var before = _faults.Count;
         try
         {
-            AddRoot(file.Name, RuleTree.Parse(RuleFileReader.Plain(file.Text), "configuration file", MaxDepth));
+            var documents = RuleTree.ParseAll(RuleFileReader.Plain(file.Text), "configuration file", MaxDepth);
+            foreach (var root in documents.Where(document => document is not FieldScalar { IsNull: true }).DefaultIfEmpty())
+            {
+                AddRoot(file.Name, root);
+            }
         }
         catch (InvalidRulesException e)
         {
@@ -51,13 +56,13 @@ internal sealed class EnvoyConfigReader
 
     private void AddRoot(string file, FieldNode? root)
     {
-        if (root is not (null or FieldMap or FieldScalar { IsNull: true }))
+        if (root is not (null or FieldMap))
         {
             _faults.Add(new(new(file, root.Line), $"error loading config file: the file is {root.Kind}; use a mapping with domain and descriptors"));
             return;
         }
 
-        var fields = new EnvoyFields(root as FieldMap ?? new FieldMap([], 1), file, "the file", EnvoyFields.OfRoot, _faults);
+        var fields = new EnvoyFields(root as FieldMap ?? new FieldMap([], 1), file, "the file", EnvoyFields.OfRoot, _faults, _warnings);
         var domain = fields.Text("domain");
         if (domain.Length == 0)
         {
@@ -92,7 +97,7 @@ internal sealed class EnvoyConfigReader
                 return;
             }
 
-            AddDescriptor(nodes, new EnvoyFields(item, fields.File, "a descriptor", EnvoyFields.OfDescriptor, _faults), path, depth);
+            AddDescriptor(nodes, new EnvoyFields(item, fields.File, "a descriptor", EnvoyFields.OfDescriptor, _faults, _warnings), path, depth);
         }
     }
 
@@ -134,7 +139,7 @@ internal sealed class EnvoyConfigReader
             return null;
         }
 
-        var fields = new EnvoyFields(map, descriptor.File, "rate_limit", EnvoyFields.OfLimit, _faults);
+        var fields = new EnvoyFields(map, descriptor.File, "rate_limit", EnvoyFields.OfLimit, _faults, _warnings);
         var (isUnlimited, requests) = (fields.Flag("unlimited"), fields.Count("requests_per_unit"));
         return (isUnlimited ? ReadUnlimited(fields) : new EnvoyLimit(requests, ReadUnit(fields))) with
         {
@@ -148,7 +153,7 @@ internal sealed class EnvoyConfigReader
 
     private static EnvoyLimit ReadUnlimited(EnvoyFields fields)
     {
-        if (fields.Text("unit").Length > 0)
+        if (EnvoyUnits.Parse(fields.Text("unit").ToUpperInvariant()) is not null)
         {
             fields.Fault("unit", "should not specify rate limit unit when unlimited");
         }
@@ -173,7 +178,7 @@ internal sealed class EnvoyConfigReader
         var names = new List<string>();
         foreach (var item in limit.Maps("replaces"))
         {
-            var fields = new EnvoyFields(item, limit.File, "replaces", EnvoyFields.OfReplaces, _faults);
+            var fields = new EnvoyFields(item, limit.File, "replaces", EnvoyFields.OfReplaces, _faults, _warnings);
             var name = fields.Text("name");
             if (name.Length == 0)
             {

@@ -12,9 +12,9 @@ internal sealed class EnvoyEndpoint(EnvoyAnswers answers, EnvoyConfigSource? sou
     /// <summary>Decides a request as Envoy's ratelimit service does</summary>
     /// <remarks>
     /// Answers 200 if all descriptors are within their limits, and 429 if the request is over its limits. Any other method works, too.
-    /// Throttle's own rules answer the domain throttle. For other domains, answers 404 on a node without --envoy-config. Answers 503 if a bucket
-    /// did not answer.
+    /// Throttle's own rules answer every domain that --envoy-config does not have. Answers 503 if a bucket did not answer.
     /// </remarks>
+    [ChecksScope]
     public async Task<Results<JsonHttpResult<EnvoyBodies.EnvoyResponse>, ChallengeHttpResult>> DecideAsync(HttpContext context, CancellationToken cancellationToken)
     {
         // Giving hits back needs a token. Otherwise anybody could reset the count of another user.
@@ -33,5 +33,7 @@ internal sealed class EnvoyEndpoint(EnvoyAnswers answers, EnvoyConfigSource? sou
 
     /// <summary>Shows the limits of the Envoy configuration in force</summary>
     /// <remarks>The answer has one line for each limit. Answers 404 on a node without --envoy-config.</remarks>
-    public ContentHttpResult Show() => source is null ? throw EnvoyAnswers.NoConfig() : TypedResults.Text(source.Current.Dump());
+    public ContentHttpResult Show() => source is null
+        ? throw new ApiProblemException(404, "no-envoy-config", "No configuration of Envoy's ratelimit service is loaded; start the node with --envoy-config and a file or a folder.")
+        : TypedResults.Text(source.Current.Dump());
 }

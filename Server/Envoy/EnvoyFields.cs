@@ -11,7 +11,8 @@ namespace Throttle.Server.Envoy;
 /// </summary>
 internal sealed class EnvoyFields
 {
-    public static readonly FrozenSet<string> OfRoot = Names("domain", "descriptors");
+    // Envoy Gateway gives each document a name.
+    public static readonly FrozenSet<string> OfRoot = Names("domain", "descriptors", "name");
 
     public static readonly FrozenSet<string> OfDescriptor = Names(
         "key", "value", "rate_limit", "descriptors", "shadow_mode", "quota_mode", "detailed_metric", "value_to_metric", "share_threshold", "metadata");
@@ -25,24 +26,26 @@ internal sealed class EnvoyFields
     private readonly Dictionary<string, FieldNode> _values = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _lines = new(StringComparer.Ordinal);
     private readonly List<EnvoyFault> _faults;
+    private readonly List<EnvoyFault> _warnings;
 
     /// <param name="map">The mapping.</param>
     /// <param name="file">The file's name.</param>
     /// <param name="what">The name of the mapping in messages.</param>
     /// <param name="known">The allowed names.</param>
     /// <param name="faults">Receives the faults.</param>
-    public EnvoyFields(FieldMap map, string file, string what, FrozenSet<string> known, List<EnvoyFault> faults)
+    /// <param name="warnings">Receives the fields without effect.</param>
+    public EnvoyFields(FieldMap map, string file, string what, FrozenSet<string> known, List<EnvoyFault> faults, List<EnvoyFault> warnings)
     {
-        (File, Line, _faults) = (file, map.Line, faults);
+        (File, Line, _faults, _warnings) = (file, map.Line, faults, warnings);
         foreach (var (name, value) in map.Entries)
         {
             Check(name, what, known);
-            if (!_values.TryAdd(name.Text, value))
+            if (_lines.TryGetValue(name.Text, out var earlier))
             {
-                Add(name.Line, $"config error, key '{ShownText.Of(name.Text)}' is repeated; its first occurrence is on line {_lines[name.Text]}");
+                Warn(earlier, $"key '{ShownText.Of(name.Text)}' has no effect, because line {name.Line} repeats it");
             }
 
-            _lines.TryAdd(name.Text, name.Line);
+            (_values[name.Text], _lines[name.Text]) = (value, name.Line);
         }
     }
 
@@ -91,7 +94,7 @@ internal sealed class EnvoyFields
             return false;
         }
 
-        if (FlagOf(text) is { } flag)
+        if (FlagOf(text switch { "y" or "Y" => "yes", "n" or "N" => "no", _ => text }) is { } flag)
         {
             return flag;
         }
@@ -109,7 +112,7 @@ internal sealed class EnvoyFields
             return 0;
         }
 
-        if (uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
+        if (CountOf(text) is { } count)
         {
             return count;
         }
@@ -143,6 +146,30 @@ internal sealed class EnvoyFields
 
     private static FrozenSet<string> Names(params string[] names) => names.ToFrozenSet(StringComparer.Ordinal);
 
+    /// <summary>Reads an integer of YAML, such as <c>1_000</c>, <c>+5</c> or <c>0x10</c>. Returns null for any other text.</summary>
+    private static uint? CountOf(string text)
+    {
+        var (radix, digits) = (text[0] == '+' ? text[1..] : text).Replace("_", "", StringComparison.Ordinal).ToLowerInvariant() switch
+        {
+            ['0', 'x', .. var rest] => (16, rest),
+            ['0', 'o', .. var rest] => (8, rest),
+            ['0', 'b', .. var rest] => (2, rest),
+            var all => (10, all),
+        };
+        var count = 0L;
+        foreach (var digit in digits)
+        {
+            var value = "0123456789abcdef".AsSpan(0, radix).IndexOf(digit);
+            count = (count * radix) + value;
+            if (value < 0 || count > uint.MaxValue)
+            {
+                return null;
+            }
+        }
+
+        return digits.Length == 0 ? null : (uint)count;
+    }
+
     private FieldMap? MapOf(FieldNode item)
     {
         if (item is not FieldMap map)
@@ -155,11 +182,17 @@ internal sealed class EnvoyFields
         return map;
     }
 
-    /// <remarks>Envoy's service silently accepts a known name in a place where it has no effect. This reader refuses it.</remarks>
+    /// <remarks>Envoy's service silently accepts a known name in a place where it has no effect. This reader warns.</remarks>
     private void Check(FieldScalar name, string what, FrozenSet<string> known)
     {
         if (known.Contains(name.Text))
         {
+            return;
+        }
+
+        if (Known.Contains(name.Text))
+        {
+            Warn(name.Line, $"key '{name.Text}' has no effect in {what}; use {string.Join(", ", known.Order(StringComparer.Ordinal))}");
             return;
         }
 
@@ -168,9 +201,10 @@ internal sealed class EnvoyFields
         Add(
             name.Line,
             !isText ? $"config error, key is not of type string: {ShownText.Of(name.Text)}"
-            : !Known.Contains(name.Text) ? $"config error, unknown key '{ShownText.Of(name.Text)}'"
-            : $"config error, key '{name.Text}' has no effect in {what}; use {string.Join(", ", known.Order(StringComparer.Ordinal))}");
+            : $"config error, unknown key '{ShownText.Of(name.Text)}'");
     }
+
+    private void Warn(int line, string message) => _warnings.Add(new(new(File, line), message));
 
     private void NotOf(string name, FieldNode node, string wanted) =>
         Fault(name, $"error loading config file: {name} is {node.Kind}; use {wanted}");

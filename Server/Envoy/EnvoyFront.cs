@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Throttle.Server.Grpc;
 using Throttle.Server.Hosting;
@@ -11,7 +12,7 @@ using Throttle.Server.Http;
 namespace Throttle.Server.Envoy;
 
 /// <summary>Envoy's ratelimit service: gRPC, <c>/json</c> and <c>/rlconfig</c>, with a configuration that is watched for changes.</summary>
-internal sealed class EnvoyFront : IFront, IAsyncDisposable
+internal sealed partial class EnvoyFront : IFront, IAsyncDisposable
 {
     private readonly EnvoyOptions _options = new();
     private EnvoyConfigSource? _source;
@@ -42,7 +43,7 @@ internal sealed class EnvoyFront : IFront, IAsyncDisposable
     public void AddServices(IServiceCollection services)
     {
         HttpJson.AddTo(services, EnvoyJson.Default);
-        services.AddSingleton(_options).AddSingleton<EnvoyRules>().AddSingleton<EnvoyAnswers>().AddSingleton<EnvoyEndpoint>().AddSingleton<EnvoyGrpc>();
+        services.AddSingleton(_options).AddSingleton<EnvoyWarnings>().AddSingleton<EnvoyRules>().AddSingleton<EnvoyAnswers>().AddSingleton<EnvoyEndpoint>().AddSingleton<EnvoyGrpc>();
         if (_source is not null)
         {
             services.AddSingleton(_source).AddSingleton<EnvoyMeter>().AddSingleton<EnvoyService>();
@@ -54,18 +55,29 @@ internal sealed class EnvoyFront : IFront, IAsyncDisposable
         var services = routes.ServiceProvider;
         var endpoint = services.GetRequiredService<EnvoyEndpoint>();
         var group = routes.MapGroup("").WithTags("Envoy");
-        group.MapPost("/json", endpoint.DecideAsync).AsApi("envoyDecide").Asks(checksRules: false)
+        group.MapPost("/json", endpoint.DecideAsync).AsApi("envoyDecide").Asks(checksRules: true)
             .Takes<EnvoyBodies.EnvoyRequest>().Gives<EnvoyBodies.EnvoyResponse>(200, 429).Fails(404, 503);
         group.MapMethods("/rlconfig", ApiRoutes.Reading, endpoint.Show).AsApi("envoyShow")
             .WithMetadata(new ProducesResponseTypeMetadata(200, typeof(string), ["text/plain"])).Fails(404).RequireAuthorization(TokenPolicies.Read);
 
         // Envoy's own service accepts every method on this path, and some of its clients rely on it.
-        routes.Map("/json", endpoint.DecideAsync).Asks(checksRules: false).ExcludeFromDescription().Finally(RequestChecks.AddTo);
-        routes.MapGrpc<EnvoyGrpc>(checksRules: false);
+        routes.Map("/json", endpoint.DecideAsync).AsApi("envoyDecideByAnyMethod").Asks(checksRules: true).ExcludeFromDescription();
+        routes.MapGrpc<EnvoyGrpc>(checksRules: true, EnvoyGrpc.MaxMessageBytes);
+
+        // The name is common, so a route of an application that hosts this API comes first.
+        routes.MapHealthChecks("/healthcheck", new() { ResponseWriter = WriteHealthAsync }).WithOrder(1).ExcludeFromDescription();
         if (_source is not null)
         {
             var log = services.GetRequiredService<ILoggerFactory>().CreateLogger("Throttle.Envoy");
-            _source.Reported += (error, message) => FileNews.Write(log, error, message);
+            Warn(log);
+            _source.Reported += (error, message) =>
+            {
+                FileNews.Write(log, error, message);
+                if (error is null)
+                {
+                    Warn(log);
+                }
+            };
         }
     }
 
@@ -95,4 +107,18 @@ internal sealed class EnvoyFront : IFront, IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _source?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private static Task WriteHealthAsync(HttpContext context, HealthReport report) =>
+        Results.Text(report.Status == HealthStatus.Unhealthy ? "NOT_SERVING" : "OK").ExecuteAsync(context);
+
+    [LoggerMessage(3, LogLevel.Warning, "{Warning}")]
+    private static partial void LogWarning(ILogger log, EnvoyFault warning);
+
+    private void Warn(ILogger log)
+    {
+        foreach (var warning in _source!.Current.Warnings)
+        {
+            LogWarning(log, warning);
+        }
+    }
 }

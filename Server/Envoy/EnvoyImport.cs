@@ -1,5 +1,6 @@
 using System.Globalization;
-using System.Text;
+using Throttle.Core;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
 namespace Throttle.Server.Envoy;
@@ -9,12 +10,11 @@ namespace Throttle.Server.Envoy;
 /// attributes, the domain as the attribute <c>domain</c>, and the hits as its cost.
 /// </summary>
 /// <remarks>
-/// Envoy applies the most specific descriptor. Throttle applies every matching rule. A limit therefore becomes a rule only if this makes no
-/// difference for any descriptor in the configuration. The other limits are left out, and their reason is reported.
+/// Envoy applies the most specific descriptor. Throttle applies every matching rule. A rule therefore excludes the descriptors of the
+/// configuration for which Envoy picks another limit, or none.
 /// </remarks>
 public sealed class EnvoyImport
 {
-    private const string DomainAttribute = "domain";
     private const int MaxIdStem = RuleLimits.MaxIdLength - 8;
 
     private readonly List<Rule> _rules = [];
@@ -49,17 +49,13 @@ public sealed class EnvoyImport
             imports.Sum(import => import._paths.Count(path => path[^1].Limit is { IsUnlimited: true })));
     }
 
-    /// <summary>Returns each path from the top to a descriptor that has a limit, or that is explicitly without one.</summary>
+    /// <summary>Returns each path from the top to a descriptor.</summary>
     private static IEnumerable<EnvoyNode[]> PathsOf(EnvoyNodes nodes, EnvoyNode[] above)
     {
         foreach (var node in nodes.All)
         {
             EnvoyNode[] path = [.. above, node];
-            if (node.Limit is not null || node.Children.All.Count == 0)
-            {
-                yield return path;
-            }
-
+            yield return path;
             foreach (var below in PathsOf(node.Children, path))
             {
                 yield return below;
@@ -69,80 +65,55 @@ public sealed class EnvoyImport
 
     private void ConvertAll()
     {
-        foreach (var path in _paths)
+        List<string>[] shapes =
+        [
+            .. _paths.Select(path => EnvoyDescriptor.NamesOf(path.Select(node => node.Key))).DistinctBy(names => BucketKey.Of([.. names]), StringComparer.Ordinal).OrderBy(names => names.Count),
+        ];
+        foreach (var path in _paths.Where(path => path[^1].Limit is { IsUnlimited: false }))
         {
             var node = path[^1];
-            if (node.Limit is not { IsUnlimited: false } limit)
+            if (Array.Find(path, step => step.SpansKey) is { } spanning)
             {
+                _notes.Add(new(node.Place, node.FullName, true, $"the key '{spanning.Key}' contains a star, but the name of an attribute cannot contain wildcards"));
                 continue;
             }
 
-            if ((Obstacle(path, limit) ?? EnvoyConflicts.Of(_nodes, _paths, path)) is { } reason)
+            var conditions = new EnvoyConditions(_domain, _nodes, shapes, path);
+            var rules = RulesOf(node.FullName, node.Limit!, conditions);
+            if (RuleValidator.Validate(rules) is [var fault, ..])
             {
-                _notes.Add(new EnvoyNote(node.Place, node.FullName, true, reason));
+                _notes.Add(new(node.Place, node.FullName, true, fault.Message.TrimEnd('.')));
                 continue;
             }
 
-            var rule = RuleOf(path, limit);
-            if (RuleValidator.Validate([rule]) is [var fault, ..])
-            {
-                _notes.Add(new EnvoyNote(node.Place, node.FullName, true, fault.Message.TrimEnd('.')));
-                continue;
-            }
-
-            _rules.Add(rule);
-            Compare(node, limit);
+            _rules.AddRange(rules);
+            _notes.AddRange(conditions.Differences.Select(reason => new EnvoyNote(node.Place, node.FullName, false, reason)));
+            Compare(node, node.Limit!);
         }
     }
 
-    /// <summary>Returns the reason why no rule can express a limit; null if a rule can.</summary>
-    private static string? Obstacle(EnvoyNode[] path, EnvoyLimit limit)
+    /// <summary>Returns the rule of a limit, and the rules that switch it off for exceptions.</summary>
+    private Rule[] RulesOf(string name, EnvoyLimit limit, EnvoyConditions conditions)
     {
-        if (limit.RequestsPerUnit == 0)
+        var rule = new Rule
         {
-            return "it allows 0 requests, but the limit of a rule must be at least 1";
-        }
-
-        if (path.FirstOrDefault(node => node.SpansKey) is { } spanning)
-        {
-            return $"the key '{spanning.Key}' contains a star, but the name of an attribute cannot contain wildcards";
-        }
-
-        if (path.FirstOrDefault(node => node.Key is DomainAttribute) is not null)
-        {
-            return $"the key '{DomainAttribute}' is reserved for the domain";
-        }
-
-        return path.GroupBy(node => node.Key, StringComparer.Ordinal).FirstOrDefault(group => group.Skip(1).Any()) is { } twice
-            ? $"the key '{twice.Key}' occurs twice, but an attribute has only one value"
-            : null;
-    }
-
-    private Rule RuleOf(EnvoyNode[] path, EnvoyLimit limit) => new()
-    {
-        Id = NewId(path[^1].FullName),
-        Match = [new Condition(DomainAttribute, Condition.Exactly(_domain)), .. path.Where(node => node.Value.Length > 0).Select(ConditionOf)],
-        Key = [.. path.Where(node => node.Value.Length == 0 || (node.IsWildcard && !node.SharesThreshold)).Select(node => KeyPart.ForAttribute(node.Key))],
-        Limit = limit.Spec!,
-        Mode = limit.IsShadow ? RuleMode.Shadow : RuleMode.Enforce,
-    };
-
-    private static Condition ConditionOf(EnvoyNode node) =>
-        new(node.Key, node.IsWildcard ? PatternOf(node.Value) : Condition.Exactly(node.Value));
-
-    /// <summary>Converts a value to a pattern. Its stars also match slashes, and must not be read as whole folders, which can be missing.</summary>
-    private static string PatternOf(string value)
-    {
-        var star = value.Contains('/', StringComparison.Ordinal) ? "**" : "*";
-        var text = value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("*/", "*\\/", StringComparison.Ordinal);
-        var pattern = new StringBuilder();
-        for (var i = 0; i < text.Length; i++)
-        {
-            // Several stars in a row match the same texts as one.
-            _ = text[i] != '*' ? pattern.Append(text[i]) : i > 0 && text[i - 1] == '*' ? pattern : pattern.Append(star);
-        }
-
-        return pattern.ToString();
+            Id = NewId(name),
+            Match = [.. conditions.Match],
+            Key = [.. conditions.Key],
+            Limit = (LimiterSpec?)limit.Spec ?? new BlockSpec(),
+            Mode = limit.IsShadow ? RuleMode.Shadow : RuleMode.Enforce,
+        };
+        return
+        [
+            rule,
+            .. conditions.Exceptions.Select(exception => rule with
+            {
+                Id = NewId($"{name} exception"),
+                Match = [.. rule.Match.Where(condition => condition.Attribute != exception.Attribute), exception],
+                Limit = new UnlimitedSpec(),
+                InsteadOf = [rule.Id],
+            }),
+        ];
     }
 
     /// <summary>Notes the differences between a rule and its limit.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Throttle.AspNetCore.Requests;
 
 namespace Throttle.Server.Envoy;
 
@@ -11,6 +12,7 @@ internal sealed class EnvoyNode
     {
         (Key, Value) = (key, value);
         Part = value.Length == 0 ? key : $"{key}_{value}";
+        NamesSpelling = !RequestReader.IsNormal(key, value);
         SpansKey = key.Contains('*', StringComparison.Ordinal);
         IsWildcard = Part.Contains('*', StringComparison.Ordinal);
         Wildcard = SpansKey ? new EnvoyWildcard(Part) : IsWildcard ? new EnvoyWildcard(value) : null;
@@ -22,6 +24,9 @@ internal sealed class EnvoyNode
 
     /// <summary>The key and the value, joined in the same way as in Envoy's names.</summary>
     public string Part { get; }
+
+    /// <summary>Whether the value is not in normal form, like <c>/search?*</c>. It then matches entries as they are written.</summary>
+    public bool NamesSpelling { get; }
 
     public bool IsWildcard { get; }
 

@@ -53,6 +53,19 @@ internal sealed class EnvoyNodes
         return _byText.GetValueOrDefault((entry.Key, ""));
     }
 
+    /// <summary>Returns the descriptors that <see cref="Find"/> prefers for some entries that this one also matches.</summary>
+    public IEnumerable<EnvoyNode> ExceptionsTo(EnvoyNode node)
+    {
+        if (node is { Value.Length: > 0, IsWildcard: false })
+        {
+            return [];
+        }
+
+        var values = node.IsWildcard ? node.Value : "*";
+        return All.Where(other => other is { Value.Length: > 0, IsWildcard: false }).Concat(_wildcards.TakeWhile(other => other != node)).Where(
+            other => other.SpansKey ? EnvoyWildcard.Intersect(other.Part, $"{node.Key}_{values}") : other.Key == node.Key && EnvoyWildcard.Intersect(other.Value, values));
+    }
+
     private static bool IsMatch(EnvoyNode node, in EnvoyEntry entry) => node.SpansKey
         ? node.Wildcard!.IsMatch($"{entry.Key}_{entry.Value}")
         : string.Equals(node.Key, entry.Key, StringComparison.Ordinal) && node.Wildcard!.IsMatch(entry.Value);

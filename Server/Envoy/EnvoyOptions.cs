@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Throttle.Core.Rules;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Server.Envoy;
@@ -44,12 +45,29 @@ public sealed class EnvoyOptions : IValidatableObject
     [Option("--envoy-all-or-none", "true|false", "Do not count a request for other limits if one limit refuses it (STOP_CACHE_KEY_INCREMENT_WHEN_OVERLIMIT).")]
     public bool AllOrNone { get; set; }
 
+    /// <summary>Whether the hits of a request count even if they are refused, as those of a descriptor always do.</summary>
+    [Option("--envoy-count-refused", "true|false", "Count the hits_addend of a request even if it is refused, for usage that Envoy reports after the response.")]
+    public bool CountRefused { get; set; }
+
+    /// <summary>Whether rules ignore the case of the entry <c>path</c>.</summary>
+    [Option("--envoy-ignore-path-case", "true|false", "Let rules ignore the case of the path that Envoy sends.")]
+    public bool IgnorePathCase { get; set; }
+
+    /// <summary>Whether rules ignore a slash at the end of the entry <c>path</c>.</summary>
+    [Option("--envoy-ignore-last-slash", "true|false", "Let rules ignore a slash at the end of the path that Envoy sends.")]
+    public bool IgnoreLastSlash { get; set; }
+
+    internal IgnoredSpelling Ignored => IgnoredSpelling.Names | (IgnorePathCase ? IgnoredSpelling.PathCase : 0) | (IgnoreLastSlash ? IgnoredSpelling.LastSlash : 0);
+
+    /// <summary>Whether a descriptor's hits may have been used already. Envoy's message does not tell, and Envoy then ignores the answer.</summary>
+    internal bool CountsRefused(EnvoyDescriptor descriptor) => descriptor.HitsAddend is { } own ? own > 0 : CountRefused;
+
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
         (string Name, bool IsOn)[] flags =
         [
-            (nameof(MergeDomains), MergeDomains), (nameof(Shadow), Shadow), (nameof(Quota), Quota), (nameof(Headers), Headers), (nameof(Metadata), Metadata), (nameof(AllOrNone), AllOrNone),
+            (nameof(MergeDomains), MergeDomains), (nameof(Quota), Quota), (nameof(AllOrNone), AllOrNone),
         ];
         return Config is null
             ? flags.Where(flag => flag.IsOn).Select(flag => new ValidationResult($"{{{flag.Name}}} needs {{{nameof(Config)}}}, which is missing."))

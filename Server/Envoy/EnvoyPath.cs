@@ -1,5 +1,7 @@
+using System.Security.Cryptography;
 using System.Text;
 using Throttle.Core;
+using Throttle.Server.Http;
 
 namespace Throttle.Server.Envoy;
 
@@ -15,14 +17,24 @@ internal struct EnvoyPath(string domain, EnvoyEntry[] entries)
     /// <summary>Returns the match for the limit at the end of the path, or for a limit in the request.</summary>
     public readonly EnvoyMatch MatchOf(EnvoyLimit limit)
     {
-        var key = BucketKeyOf(limit.Unit);
+        var key = Bound(BucketKeyOf(limit.Unit));
         if (_length == 0)
         {
-            return new EnvoyMatch(limit, key, CarriedName(), $"{domain}.*", null);
+            return new EnvoyMatch(limit, key, Bound(CarriedName()), $"{domain}.*", null);
         }
 
         var node = _steps[_length - 1].Node!;
-        return new EnvoyMatch(limit, key, limit.HasDetailedMetric ? DetailedName() : Name(node), node.FullName, node.Metadata);
+        return new EnvoyMatch(limit, key, Bound(limit.HasDetailedMetric ? DetailedName() : Name(node)), node.FullName, node.Metadata);
+    }
+
+    /// <summary>Shortens a text that is too long for a key. Its hash keeps different texts apart.</summary>
+    private static string Bound(string text)
+    {
+        // A UTF-16 unit becomes at most three bytes, which leaves room for the hash.
+        const int Kept = ApiLimits.MaxKeyBytes / 4;
+        return Encoding.UTF8.GetByteCount(text) <= ApiLimits.MaxKeyBytes
+            ? text
+            : $"{text[..(char.IsHighSurrogate(text[Kept - 1]) ? Kept - 1 : Kept)]}…{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))}";
     }
 
     /// <remarks>

@@ -16,7 +16,7 @@ internal sealed class EnvoyPlan
     {
         var matches = new EnvoyMatch?[request.Descriptors.Length];
         var isUnlimited = new bool[matches.Length];
-        HashSet<string>? replaced = null;
+        HashSet<(string Name, bool IsShadow)>? replaced = null;
         for (var i = 0; i < matches.Length; i++)
         {
             if (config.Match(request.Domain, request.Descriptors[i]) is not { } match)
@@ -24,10 +24,10 @@ internal sealed class EnvoyPlan
                 continue;
             }
 
-            // An unlimited limit also replaces others.
-            foreach (var name in match.Limit.Replaces)
+            // An unlimited limit also replaces others. A limit in shadow mode replaces only its like, and a further reading of a path none.
+            foreach (var name in request.Descriptors[i].Reading == 0 ? match.Limit.Replaces : [])
             {
-                (replaced ??= new(StringComparer.Ordinal)).Add(name);
+                (replaced ??= []).UnionWith([(name, true), (name, match.Limit.IsShadow)]);
             }
 
             isUnlimited[i] = match.Limit.IsUnlimited;
@@ -36,7 +36,7 @@ internal sealed class EnvoyPlan
 
         for (var i = 0; replaced is not null && i < matches.Length; i++)
         {
-            if (matches[i] is { Limit.Name.Length: > 0 } named && replaced.Contains(named.Limit.Name))
+            if (matches[i] is { Limit.Name.Length: > 0 } named && replaced.Contains((named.Limit.Name, named.Limit.IsShadow)))
             {
                 matches[i] = null;
             }

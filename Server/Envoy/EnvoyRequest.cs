@@ -1,3 +1,5 @@
+using Throttle.Core.Limiters;
+
 namespace Throttle.Server.Envoy;
 
 /// <summary>A request to <c>/json</c>.</summary>
@@ -9,6 +11,9 @@ internal sealed record EnvoyRequest(string Domain, EnvoyDescriptor[] Descriptors
     /// <summary>Whether any descriptor gives hits back.</summary>
     public bool GivesBack => Array.Exists(Descriptors, descriptor => descriptor.IsNegative);
 
+    /// <summary>Whether the request does anything other than give hits back.</summary>
+    public bool Asks => !GivesBack || Array.Exists(Descriptors, descriptor => !descriptor.IsNegative);
+
     /// <summary>Returns the hits of a descriptor.</summary>
-    public ulong HitsOf(EnvoyDescriptor descriptor) => descriptor.HitsAddend ?? Math.Max(1, HitsAddend);
+    public long HitsOf(EnvoyDescriptor descriptor) => (long)Math.Min(descriptor.HitsAddend ?? Math.Max(1, HitsAddend), Limits.MaxPermits);
 }

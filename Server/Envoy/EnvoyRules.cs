@@ -1,9 +1,9 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Throttle.Core;
-using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
+using Throttle.Server.Audit;
 using Throttle.Server.Http;
 
 namespace Throttle.Server.Envoy;
@@ -11,11 +11,8 @@ namespace Throttle.Server.Envoy;
 /// <summary>
 /// Decides Envoy's descriptors by Throttle's rules. The attributes of a request are the entries of its descriptor, and <c>domain</c>.
 /// </summary>
-internal sealed class EnvoyRules(IThrottle throttle, IRules rules)
+internal sealed class EnvoyRules(IThrottle throttle, AdminBuckets admin, IRules rules, EnvoyOptions options, EnvoyWarnings warnings)
 {
-    /// <summary>The domain that the rules answer, unless Envoy's configuration has it.</summary>
-    public const string Domain = "throttle";
-
     // The longest duration of protocol buffers.
     private const long MostSeconds = 315_576_000_000;
 
@@ -23,34 +20,41 @@ internal sealed class EnvoyRules(IThrottle throttle, IRules rules)
     /// <exception cref="ApiProblemException">The request is invalid, or the caller may not use a rule that matches.</exception>
     public async ValueTask<EnvoyVerdict> DecideAsync(HttpContext context, EnvoyRequest request, CancellationToken cancellationToken)
     {
-        AcquireEndpoint.CheckWork(request.Descriptors.Length, rules.Current.CommonRules);
-        var asked = new ThrottleRequest[request.Descriptors.Length];
-        for (var i = 0; i < asked.Length; i++)
-        {
-            asked[i] = RequestOf(context, request, i);
-        }
-
-        var statuses = await Task.WhenAll(asked.Select((one, i) => DecideAsync(request.Descriptors[i], one, PathOf(i), cancellationToken))).ConfigureAwait(false);
+        var matched = Match(context, request);
+        cancellationToken.ThrowIfCancellationRequested();
+        var statuses = await Task.WhenAll(matched.Select((one, i) => DecideAsync(context, request, one, i))).ConfigureAwait(false);
         var limited = statuses.Where(status => status.Limit is not null).ToArray();
-        return new(
-            Array.Exists(statuses, status => status.IsOver),
-            statuses,
-            limited.Length == 0 ? null : limited.MinBy(status => (!status.IsOver, status.Remaining)),
-            IsShadowed: false);
+        var isOver = Array.Exists(statuses, status => status.IsOver);
+        return new(isOver && !options.Shadow, statuses, limited.Length == 0 ? null : limited.MinBy(status => (!status.IsOver, status.Remaining)), isOver && options.Shadow);
     }
 
-    /// <summary>Returns the question that a descriptor stands for.</summary>
-    /// <param name="context">The request, whose caller must be allowed to use the rules that match.</param>
-    /// <param name="request">The request with the descriptor.</param>
-    /// <param name="index">The descriptor's index.</param>
-    public ThrottleRequest RequestOf(HttpContext context, EnvoyRequest request, int index)
+    /// <summary>Returns the rules of each descriptor.</summary>
+    /// <exception cref="ApiProblemException">The request is too much work, or the caller may not use a rule that matches.</exception>
+    public MatchedRules[] Match(HttpContext context, EnvoyRequest request)
     {
-        var descriptor = request.Descriptors[index];
-        Attributes attributes = [.. descriptor.Entries.Select(entry => (entry.Key, entry.Value)), ("domain", request.Domain)];
-        KeyLength.Check(rules.Current, attributes, PathOf(index));
-        var asked = new ThrottleRequest(attributes, (long)Math.Min(request.HitsOf(descriptor), Limits.MaxPermits));
-        context.CheckRules(rules.Current, asked);
-        return asked;
+        var set = rules.Current;
+        AcquireEndpoint.CheckWork(request.Descriptors.Length, set.CommonRules);
+        var matched = Array.ConvertAll(request.Descriptors, descriptor => new MatchedRules(set, request.Domain, descriptor, options.Ignored));
+        foreach (var asked in matched.SelectMany(one => one.RequestsFor(0)))
+        {
+            context.CheckRules(set, asked);
+        }
+
+        return matched;
+    }
+
+    /// <summary>Gives back the negative hits of a descriptor. The caller must have been allowed to.</summary>
+    public async Task<Decision> ReturnAsync(HttpContext context, MatchedRules matched, long hits, int index)
+    {
+        var id = context.ReadId() is { } key ? IdempotencyKey.OfItem(key, index) : null;
+        Decision? all = null;
+        foreach (var one in matched.RequestsFor(hits, takesLeases: true))
+        {
+            var (state, _) = await Misuse.CatchAsync((request, _) => admin.ReturnAsync(context.NoteOf(), request, null, id), one, PathOf(index), CancellationToken.None).ConfigureAwait(false);
+            all = DescriptorCalls.Join(all, state.OrThrow());
+        }
+
+        return all ?? new(0);
     }
 
     private static string PathOf(int index) => string.Create(CultureInfo.InvariantCulture, $"descriptors[{index}].");
@@ -68,16 +72,30 @@ internal sealed class EnvoyRules(IThrottle throttle, IRules rules)
     }
 
     /// <remarks>A descriptor with 0 hits asks whether there is room. As by Envoy's configuration, it is over the limit if no hits remain.</remarks>
-    private async Task<EnvoyStatus> DecideAsync(EnvoyDescriptor descriptor, ThrottleRequest asked, string path, CancellationToken cancellationToken)
+    private async Task<EnvoyStatus> DecideAsync(HttpContext context, EnvoyRequest request, MatchedRules matched, int index)
     {
+        var descriptor = request.Descriptors[index];
+        var hits = request.HitsOf(descriptor);
         if (descriptor.IsNegative)
         {
-            var state = await Misuse.CatchAsync((request, token) => throttle.ReturnAsync(request, null, token), asked, path, cancellationToken).ConfigureAwait(false);
-            return StatusOf(state, isOver: false);
+            return StatusOf(await ReturnAsync(context, matched, hits, index).ConfigureAwait(false), isOver: false);
         }
 
-        var isCheck = asked.Cost == 0;
-        var decision = await Misuse.CatchAsync<Decision>(isCheck ? throttle.PeekAsync : throttle.ReserveAsync, asked, path, cancellationToken).ConfigureAwait(false);
-        return StatusOf(decision, !decision.IsAllowed || (isCheck && decision is { Rule: not null, Remaining: 0 }));
+        if (hits == 0)
+        {
+            var state = await throttle.LookAsync(matched).ConfigureAwait(false);
+            return StatusOf(state, !state.IsAllowed || state is { Rule: not null, Error: null, Remaining: 0 });
+        }
+
+        warnings.NoteLeases(matched);
+        var isUsed = options.CountsRefused(descriptor);
+        var decision = await (isUsed ? throttle.ChargeAsync(matched, hits) : throttle.TakeAsync(matched, hits)).ConfigureAwait(false);
+        if (isUsed && decision is { IsAllowed: false, Error: null })
+        {
+            // The refusal shows the buckets as they were before the charge.
+            return StatusOf(await throttle.LookAsync(matched).ConfigureAwait(false), isOver: true);
+        }
+
+        return StatusOf(decision, !decision.IsAllowed);
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
@@ -15,90 +14,81 @@ internal sealed class EnvoyService(
     /// <summary>The space of the buckets' keys.</summary>
     public const string Space = "envoy";
 
-    /// <summary>Decides one request. Each descriptor is decided separately.</summary>
-    /// <exception cref="ApiProblemException">A key is too long.</exception>
-    /// <exception cref="FailureException">A bucket did not answer.</exception>
-    public async ValueTask<(EnvoyVerdict Verdict, EnvoyPlan Plan)> DecideAsync(EnvoyRequest request, CancellationToken cancellationToken)
+    // Proxies use this domain on purpose to reach the rules.
+    private const string DomainOfRules = "throttle";
+
+    /// <summary>Returns whether the configuration has a domain, and counts the request if not.</summary>
+    public bool Claim(string domain)
     {
-        var config = source.Current;
-        if (!config.HasDomain(request.Domain))
+        var isKnown = source.Current.HasDomain(domain);
+        if (!isKnown && domain is not DomainOfRules)
         {
             meter.CountUnknownDomain();
         }
 
-        var plan = EnvoyPlan.Of(config, request);
-        var calls = CallsOf(plan, request);
+        return isKnown;
+    }
+
+    /// <summary>Decides one request. Each descriptor is decided separately.</summary>
+    /// <exception cref="FailureException">A bucket did not answer.</exception>
+    public async ValueTask<(EnvoyVerdict Verdict, EnvoyPlan Plan)> DecideAsync(EnvoyRequest request, CancellationToken cancellationToken)
+    {
+        var config = source.Current;
+        var readings = new EnvoyReadings(config, request);
+        var plan = EnvoyPlan.Of(config, readings.Request);
+        var calls = CallsOf(plan, readings.Request);
         var uncounted = options.AllOrNone ? await LeaveUncountedAsync(plan, calls, cancellationToken).ConfigureAwait(false) : [];
         var answers = await AskAsync(calls, cancellationToken).ConfigureAwait(false);
-        var verdict = EnvoyVerdict.Of(plan, StatusesOf(plan, request, answers, uncounted), options.Shadow, options.Quota);
+        var verdict = EnvoyVerdict.Of(plan, StatusesOf(plan, readings.Request, answers, uncounted), options.Shadow, options.Quota);
         if (verdict.IsShadowed)
         {
             meter.CountGlobalShadow();
         }
 
-        return (verdict, plan);
+        return (readings.Fold(verdict), plan);
     }
 
-    private static void CheckKey(string key, int i)
-    {
-        // A UTF-16 unit becomes at most three bytes of UTF-8, so short keys need no exact count.
-        if (key.Length > ApiLimits.MaxKeyBytes / 3)
-        {
-            KeyLength.Check(key, string.Create(CultureInfo.InvariantCulture, $"The key that domain, unit and descriptors[{i}].entries form"));
-        }
-    }
-
-    private static InlineCall[] CallsOf(EnvoyPlan plan, EnvoyRequest request)
+    private InlineCall[] CallsOf(EnvoyPlan plan, EnvoyRequest request)
     {
         var calls = new List<InlineCall>(plan.Matches.Length);
         for (var i = 0; i < plan.Matches.Length; i++)
         {
-            if (plan.Matches[i] is not { } match)
+            if (plan.Matches[i] is { Limit.Spec: { } spec } match)
             {
-                continue;
-            }
-
-            // This also applies to a limit of 0. It has no bucket, but its values appear in metrics.
-            CheckKey(match.BucketKey, i);
-            if (match.Limit.Spec is { } spec)
-            {
-                calls.Add(CallOf(match.BucketKey, spec, request, request.Descriptors[i]));
+                var descriptor = request.Descriptors[i];
+                calls.Add(new(Space, match.BucketKey, spec, request.HitsOf(descriptor))
+                {
+                    Action = descriptor.IsNegative ? InlineAction.GiveBack : options.CountsRefused(descriptor) ? InlineAction.Drain : InlineAction.Take,
+                });
             }
         }
 
         return [.. calls];
     }
 
-    /// <remarks>
-    /// A descriptor with hits of its own follows Envoy's rule for previous usage: if the hits do not fit, they still use up the rest of the
-    /// window. Any other refused hits are not counted.
-    /// </remarks>
-    private static InlineCall CallOf(string key, Core.Limiters.FixedWindowSpec spec, EnvoyRequest request, EnvoyDescriptor descriptor) =>
-        new(Space, key, spec, (long)Math.Min(request.HitsOf(descriptor), Limits.MaxPermits))
-        {
-            Action = descriptor.IsNegative ? InlineAction.GiveBack : descriptor.HitsAddend > 0 ? InlineAction.Drain : InlineAction.Take,
-        };
-
     /// <summary>
-    /// Checks all buckets before hits are counted. If one bucket has no room, the calls to the others are changed so that they take
-    /// nothing. Taking the hits and giving them back would be wrong, because a new window could begin in between.
+    /// Checks all buckets before hits are counted. If the request will be refused, the calls that fit are changed so that they take nothing,
+    /// unless their hits may have been used. Taking the hits and giving them back would be wrong, because a new window could begin in between.
     /// </summary>
     /// <returns>The indexes of the changed calls.</returns>
     private async ValueTask<HashSet<int>> LeaveUncountedAsync(EnvoyPlan plan, InlineCall[] calls, CancellationToken cancellationToken)
     {
-        var taking = Enumerable.Range(0, calls.Length)
-            .Where(i => calls[i] is { Permits: > 0, Action: InlineAction.Take or InlineAction.Drain }).ToArray();
-        var looked = await AskAsync(
-            Array.ConvertAll(taking, i => calls[i] with { Permits = 0, Action = InlineAction.Take }), cancellationToken).ConfigureAwait(false);
-        var fitting = Enumerable.Range(0, taking.Length).Where(i => looked[i].Remaining >= calls[taking[i]].Permits).Select(i => taking[i]).ToHashSet();
-        if (fitting.Count == taking.Length && !Array.Exists(plan.Matches, match => match is { Limit.Spec: null }))
+        var looked = await AskAsync(Array.ConvertAll(calls, call => call with { Permits = 0, Action = InlineAction.Take }), cancellationToken).ConfigureAwait(false);
+        bool Fits(int i) => calls[i].Action == InlineAction.GiveBack || looked[i].Remaining >= Math.Max(1, calls[i].Permits);
+
+        // A spent limit does not always refuse the request: it may be in shadow mode, or one of several quotas.
+        var next = 0;
+        var expected = Array.ConvertAll(
+            plan.Matches, match => new EnvoyStatus(null, match is not null && (match.Limit.Spec is null || !Fits(next++)) && !match.Limit.IsShadow, 0, 0));
+        if (!EnvoyVerdict.Of(plan, expected, isShadow: false, options.Quota).IsOver)
         {
             return [];
         }
 
+        var fitting = Enumerable.Range(0, calls.Length).Where(i => calls[i].Action == InlineAction.Take && Fits(i)).ToHashSet();
         foreach (var i in fitting)
         {
-            calls[i] = calls[i] with { Permits = 0, Action = InlineAction.Take };
+            calls[i] = calls[i] with { Permits = 0 };
         }
 
         return fitting;
@@ -139,7 +129,7 @@ internal sealed class EnvoyService(
         var answer = 0;
         for (var i = 0; i < statuses.Length; i++)
         {
-            var hits = Math.Min(request.HitsOf(request.Descriptors[i]), Limits.MaxPermits);
+            var hits = (ulong)request.HitsOf(request.Descriptors[i]);
             statuses[i] = plan.Matches[i] is not { } match ? plan.IsUnlimited[i] ? EnvoyStatus.Unlimited : EnvoyStatus.NoLimit
                 : request.Descriptors[i].IsNegative ? GaveBack(match, match.Limit.Spec is null ? null : answers[answer++])
                 : match.Limit.Spec is null ? Refuse(match, hits)

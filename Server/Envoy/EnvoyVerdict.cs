@@ -9,7 +9,7 @@ internal sealed record EnvoyVerdict(bool IsOver, EnvoyStatus[] Statuses, EnvoySt
 {
     /// <summary>
     /// Combines the results. The request is over its limits if at least one descriptor without a quota is over, or if there are quotas and
-    /// all of them are over. A rule in shadow mode is never over.
+    /// all of them are over. A rule in shadow mode is never over, and is not one of the quotas.
     /// </summary>
     public static EnvoyVerdict Of(EnvoyPlan plan, EnvoyStatus[] statuses, bool isShadow, bool isQuota)
     {
@@ -23,7 +23,7 @@ internal sealed record EnvoyVerdict(bool IsOver, EnvoyStatus[] Statuses, EnvoySt
                 nearest = status;
             }
 
-            if (plan.IsUnlimited[i])
+            if (plan.IsUnlimited[i] || plan.Matches[i] is { Limit.IsShadow: true })
             {
                 continue;
             }

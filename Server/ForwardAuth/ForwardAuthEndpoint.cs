@@ -10,13 +10,14 @@ namespace Throttle.Server.ForwardAuth;
 /// <c>/v1/forward-auth</c>: Traefik, Caddy and nginx ask this endpoint whether they may forward a request. The status is the answer, and
 /// the proxy can copy its headers. No proxy reports the end of the request, so a concurrency rule holds its permit until the lease expires.
 /// </summary>
-internal sealed class ForwardAuthEndpoint(IThrottle throttle, IRules rules, ThrottleApiOptions options, TrustedProxies proxies)
+internal sealed class ForwardAuthEndpoint(IThrottle throttle, IRules rules, ThrottleApiOptions options, TrustedProxies proxies, UntrustedProxyLog untrusted)
 {
     /// <summary>The endpoint's path.</summary>
     public const string Path = "/v1/forward-auth";
 
     public async Task HandleAsync(HttpContext context)
     {
+        untrusted.Check(context);
         var query = ForwardAuthQuery.Read(context.Request.Query);
         var attributes = ForwardedAttributes.Of(context, query, proxies);
         var request = new ThrottleRequest(attributes) { Rule = query.Rule };

@@ -27,7 +27,7 @@ internal sealed class ForwardAuthFront : IFront
 
     public IReadOnlyList<OptionSection> Options => [new("ForwardAuth", _options)];
 
-    public void AddServices(IServiceCollection services) => services.TryAddSingleton(_options.Proxies);
+    public void AddServices(IServiceCollection services) => services.AddSingleton<UntrustedProxyLog>().TryAddSingleton(_options.Proxies);
 
     public void MapEndpoints(IEndpointRouteBuilder routes)
     {

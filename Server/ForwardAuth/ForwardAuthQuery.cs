@@ -95,7 +95,7 @@ internal sealed class ForwardAuthQuery
                 AddAttribute(value);
                 break;
             default:
-                throw new ApiProblemException(new ApiProblem(400, "unknown-parameter", $"There is no parameter '{ApiProblem.Shorten(name)}'; use {Known}.")
+                throw new ApiProblemException(new ApiProblem(400, "unknown-parameter", $"There is no parameter '{ApiProblem.Shorten(name)}'; use {Known}. If it is the client's, end the proxy's URL for Throttle with '?'.")
                 {
                     Field = ApiProblem.Shorten(name),
                     Allowed = Known,

@@ -11,6 +11,9 @@ internal sealed class GrpcHealth(HealthCheckService checks, IHostApplicationLife
 {
     private const string WholeServer = "";
 
+    // Probes for Envoy's ratelimit service ask by this name.
+    private const string EnvoysName = "ratelimit";
+
     // This is how soon a watch learns of a change. It learns of a stop at once.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
@@ -55,7 +58,7 @@ internal sealed class GrpcHealth(HealthCheckService checks, IHostApplicationLife
     }
 
     private async Task<ServingStatus> StatusOfAsync(string service, ServerCallContext context) =>
-        service.Length > 0 ? ServingStatus.ServiceUnknown
+        service is not (WholeServer or EnvoysName) ? ServingStatus.ServiceUnknown
         : (await checks.CheckHealthAsync(context.CancellationToken).ConfigureAwait(false)).Status == HealthStatus.Unhealthy ? ServingStatus.NotServing
         : ServingStatus.Serving;
 }

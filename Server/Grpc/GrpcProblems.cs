@@ -62,6 +62,17 @@ internal sealed class GrpcProblems(ExceptionProblems problems) : Interceptor
             }
         }
 
+        if (problem.OutcomeUnknown == true)
+        {
+            trailers.Add("outcome-unknown", "true");
+        }
+
+        // Metadata is ASCII. Other ids come from the caller, which knows them.
+        if (problem.Id is { } id && !id.AsSpan().ContainsAnyExceptInRange('!', '~'))
+        {
+            trailers.Add(IdempotencyKey.Header, id);
+        }
+
         return new(new Status(code, problem.Detail ?? ""), trailers);
     }
 }

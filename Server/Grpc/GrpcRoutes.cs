@@ -16,13 +16,15 @@ internal static class GrpcRoutes
     /// <summary>Maps a service that takes permits. If asking needs a token on this server, it accepts only callers with one.</summary>
     /// <param name="routes">The server's routes.</param>
     /// <param name="checksRules">Whether the service calls <see cref="TokenPolicies.CheckRules"/> for each request, see <see cref="ApiRoutes.Asks"/>.</param>
-    public static void MapGrpc<TService>(this IEndpointRouteBuilder routes, bool checksRules)
+    /// <param name="maxMessageBytes">The size of the largest message that the service reads.</param>
+    public static void MapGrpc<TService>(this IEndpointRouteBuilder routes, bool checksRules, int maxMessageBytes = ApiLimits.MaxBodyBytes)
         where TService : class
     {
         // These are the options of this service alone, because the host may have others of its own.
         var options = routes.ServiceProvider.GetRequiredService<IOptions<GrpcServiceOptions<TService>>>().Value;
-        (options.MaxReceiveMessageSize, options.IgnoreUnknownServices) = (ApiLimits.MaxBodyBytes, true);
+        (options.MaxReceiveMessageSize, options.IgnoreUnknownServices) = (maxMessageBytes, true);
         options.Interceptors.Add<GrpcProblems>();
+        options.Interceptors.Add<GrpcReplay>();
 
         // The builder that MapGrpcService returns does not support all conventions. A group does.
         var group = routes.MapGroup("");

@@ -19,6 +19,7 @@ internal sealed class GubernatorEndpoint(IInlineLimits limits, ThrottleApiOption
     /// The limits come with the request. The status is also 200 if an item is over its limit. A fault of one item is reported in its
     /// answer. The keys of this endpoint are separate from those of rules.
     /// </remarks>
+    [ChecksScope]
     public async Task<Ok<GubernatorBodies.GetRateLimitsAnswer>> HandleAsync(HttpContext context, CancellationToken cancellationToken)
     {
         var items = await RequestBody.ReadJsonAsync(context, RateLimitJson.Read).ConfigureAwait(false);
@@ -28,6 +29,11 @@ internal sealed class GubernatorEndpoint(IInlineLimits limits, ThrottleApiOption
     /// <summary>Answers the items of a request, in order.</summary>
     public async Task<RateLimitAnswer[]> AnswerAsync(HttpContext context, List<RateLimitRequest> items, CancellationToken cancellationToken)
     {
+        if (items.Count == 0 || items.Exists(item => !item.GivesBack || item.Hits > 0))
+        {
+            context.RequireAsk();
+        }
+
         var refusal = items.Exists(item => item.GivesBack) ? await RefusalToGiveBackAsync(context).ConfigureAwait(false) : null;
         var plans = items.ConvertAll(item => refusal is not null && item.GivesBack
             ? RateLimitPlan.Failed(item, refusal)

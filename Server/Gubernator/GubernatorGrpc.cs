@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Throttle.Server.Gubernator.Protocol;
+using Throttle.Server.Http;
 using Status = Throttle.Server.Gubernator.Protocol.Status;
 
 namespace Throttle.Server.Gubernator;
@@ -8,6 +9,7 @@ namespace Throttle.Server.Gubernator;
 internal sealed class GubernatorGrpc(GubernatorEndpoint limits, GubernatorHealthEndpoint health) : V1.V1Base
 {
     /// <inheritdoc/>
+    [ChecksScope]
     public override async Task<GetRateLimitsResp> GetRateLimits(GetRateLimitsReq request, ServerCallContext context)
     {
         RateLimitJson.CheckRoom(request.Requests.Count - 1);

@@ -12,14 +12,13 @@ namespace Throttle.Server.Gubernator;
 /// </summary>
 /// <remarks>
 /// <para><c>TOKEN_BUCKET</c> is a fixed window that starts at the first hit, or a calendar window. <c>LEAKY_BUCKET</c> is a bucket that
-/// refills at limit ÷ duration, up to the burst. A call with a changed limit or duration does not refill permits that were used
-/// before.</para>
+/// refills at limit ÷ duration, up to the burst. <see cref="InlineChange"/> handles changed numbers.</para>
 /// <para>No bucket is needed for a limit of 0, which allows nothing, and for a duration of 0, which stores nothing.</para>
 /// </remarks>
 internal readonly record struct RateLimitPlan
 {
     /// <summary>The space of gubernator's keys.</summary>
-    public const string Space = "gubernator";
+    public const string Space = InlineChange.GubernatorSpace;
 
     private const long MaxDurationMs = Limits.MaxPeriodTicks / TimeSpan.TicksPerMillisecond;
     private const string NotGregorian = "behavior DURATION_IS_GREGORIAN is set; but `Duration` is not a valid gregorian interval";
@@ -165,7 +164,7 @@ internal readonly record struct RateLimitPlan
         {
             // Calculated from whole permits, as in gubernator, but with fractions of an interval. The result is never before the bucket is full.
             var missing = (Int128)(Capacity - decision.Remaining) * DurationTicks;
-            return ToUnixMs(Ticks.Add(now, Ticks.Saturate((missing + Request.Limit - 1) / Request.Limit)));
+            return ToUnixMs(Ticks.Add(now, Math.Max(decision.ResetAfterTicks, Ticks.Saturate((missing + Request.Limit - 1) / Request.Limit))));
         }
 
         if (Request.Has(RateLimitBehaviors.ResetRemaining))

@@ -1,7 +1,5 @@
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Console;
 
 namespace Throttle.Server.Hosting;
 
@@ -35,8 +33,7 @@ internal static class LogLevels
         logging.SetMinimumLevel(LogLevel.Warning)
             .AddFilter("Throttle", LogLevel.Information)
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
-        logging.AddSimpleConsole(console => console.SingleLine = true);
-        logging.Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+        LogFormat.AddTo(logging);
 
         var levels = new ConfigurationBuilder()
             .AddConfiguration(section)

@@ -31,6 +31,6 @@ public sealed class OptionAttribute(string name, string value, string effect) : 
     /// <summary>The default in words, for a property without a default value; null for none.</summary>
     public string? Default { get; init; }
 
-    /// <summary>Whether messages must not repeat the value.</summary>
+    /// <summary>Whether messages must not repeat the value. A secret also gets an option <c>NAME-file</c>, which reads it from a file.</summary>
     public bool IsSecret { get; init; }
 }

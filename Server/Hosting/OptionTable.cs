@@ -18,7 +18,8 @@ public sealed class OptionTable
                from property in section.Values.GetType().GetProperties()
                let declared = property.GetCustomAttribute<OptionAttribute>()
                where declared is not null
-               select new ServerOption(section, property, declared),
+               from option in new ServerOption(section, property, declared).WithFileOption()
+               select option,
         ];
     }
 
@@ -66,7 +67,7 @@ public sealed class OptionTable
         ];
     }
 
-    private static string? ValueOf(IConfigurationSection section) =>
+    internal static string? ValueOf(IConfigurationSection section) =>
         section.Value ?? (section.GetChildren().Select(child => child.Value).ToList() is { Count: > 0 } items ? string.Join(';', items) : null);
 
     private string WithNames(string message, OptionSection section) => All.Where(option => option.Section == section).Aggregate(

@@ -69,7 +69,7 @@ public static class RuleText
         ArgumentNullException.ThrowIfNull(rules);
         var slow = rules.Rules.Select(rule => (rule.Id, rule.Mode, RefillTicks: rule.AllLimits.Max(limit => limit.RefillTicks)))
             .Where(rule => rule.Mode != RuleMode.Off && rule.RefillTicks >= LongTicks)
-            .Select(rule => $"{rule.Id} ({Durations.Format(rule.RefillTicks)})").ToList();
+            .Select(rule => $"{rule.Id} ({(rule.RefillTicks == Ticks.Never ? "balances are lost" : Durations.Format(rule.RefillTicks))})").ToList();
         return slow.Count == 0
             ? null
             : $"Warning: buckets are kept in memory, so a restart makes those of these rules full again: {string.Join(", ", slow)}. With --data, a server keeps them.";

@@ -20,7 +20,7 @@ public static class ServerConfiguration
     /// <param name="commandLine">The keys and values of the command line.</param>
     /// <param name="options">All known options.</param>
     /// <param name="sections">Sections that other code reads, such as Orleans.</param>
-    /// <param name="faults">A sentence for each unknown name.</param>
+    /// <param name="faults">A sentence for each unknown name, and for each wrong value of an old setting for probes.</param>
     /// <exception cref="ServerStartException">The file is not valid JSON.</exception>
     public static IConfigurationRoot Read(
         string folder,
@@ -34,6 +34,12 @@ public static class ServerConfiguration
         var path = Path.Combine(folder, FileName);
         var file = ReadFile(path);
         var environment = new ConfigurationBuilder().AddEnvironmentVariables(ServerOption.VariablePrefix).Build();
+        var old = new OldSettings(options);
+        var known = options.Select(option => (option.Key, Option: option)).Concat(old.Keys).ToList();
+        var merged = new ConfigurationBuilder()
+            .AddConfiguration(file).AddInMemoryCollection(old.Translate(file))
+            .AddConfiguration(environment).AddInMemoryCollection(old.Translate(environment))
+            .AddInMemoryCollection(commandLine).Build();
         faults =
         [
             .. UnknownIn(file).Select(key => $"'{path}' has '{key}', which is no setting.{Nearest.Hint(key, options.Select(option => option.Key))}"),
@@ -42,21 +48,22 @@ public static class ServerConfiguration
             .. UnknownIn(environment).Where(key => key.Contains(':', StringComparison.Ordinal)).Select(key =>
                 $"The variable {ServerOption.VariablePrefix}{key.Replace(":", "__", StringComparison.Ordinal)} is no setting."
                 + (Nearest.Of(key, options.Select(option => option.Key)) is { } near ? $" Did you mean {options.First(option => option.Key == near).Variable}?" : "")),
+            .. old.TranslateProbes(merged),
         ];
-        return new ConfigurationBuilder().AddConfiguration(file).AddConfiguration(environment).AddInMemoryCollection(commandLine).Build();
+        return merged;
 
         IEnumerable<string> UnknownIn(IConfiguration configuration) =>
             configuration.AsEnumerable()
                 .Where(pair => !configuration.GetSection(pair.Key).GetChildren().Any())
                 .Select(pair => pair.Key)
                 .Where(key => !sections.Append(LoggingSection).Any(section => key.StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase))
-                    && !options.Any(option => IsKeyOf(option, key)));
+                    && !known.Exists(name => IsKeyOf(name.Option, name.Key, key)));
     }
 
     /// <summary>Whether a key belongs to an option. The file may contain an array for an option with several values.</summary>
-    private static bool IsKeyOf(ServerOption option, string key) =>
-        string.Equals(option.Key, key, StringComparison.OrdinalIgnoreCase)
-        || (option.TakesMany && key.StartsWith($"{option.Key}:", StringComparison.OrdinalIgnoreCase));
+    private static bool IsKeyOf(ServerOption option, string name, string key) =>
+        string.Equals(name, key, StringComparison.OrdinalIgnoreCase)
+        || (option.TakesMany && key.StartsWith($"{name}:", StringComparison.OrdinalIgnoreCase));
 
     private static IConfigurationRoot ReadFile(string path)
     {

@@ -18,13 +18,21 @@ public sealed class ServerOption
 
     private readonly PropertyInfo _property;
     private readonly OptionAttribute _declared;
+    private readonly object _holder;
     private string? _given;
 
     internal ServerOption(OptionSection section, PropertyInfo property, OptionAttribute declared)
     {
-        (Section, _property, _declared) = (section, property, declared);
+        (Section, _property, _declared, _holder) = (section, property, declared, section.Values);
         Key = section.Name.Length == 0 ? property.Name : $"{section.Name}:{property.Name}";
         Default = declared.Default ?? Text(property.GetValue(section.Values));
+    }
+
+    private ServerOption(ServerOption secret)
+    {
+        (Section, Secret, Key, Default) = (secret.Section, secret, secret.Key + SecretFiles.Suffix, "");
+        (_holder, _property) = (new PathHolder(), typeof(PathHolder).GetProperty(nameof(PathHolder.Path))!);
+        _declared = new($"{secret.Name}-file", "FILE", $"A file that contains the value of {secret.Name}.") { Range = "a path" };
     }
 
     /// <summary>The section that contains the option.</summary>
@@ -72,9 +80,16 @@ public sealed class ServerOption
     public string FullName => $"{Key} ({Name})";
 
     /// <summary>Whether the option was set. A flag that was set to false does not count.</summary>
-    public bool IsGiven => _given is not null && !(Type == typeof(bool) && !(bool)_property.GetValue(Section.Values)!);
+    public bool IsGiven => _given is not null && !(Type == typeof(bool) && !(bool)_property.GetValue(_holder)!);
+
+    /// <summary>The secret option whose file this option names; null for any other option.</summary>
+    internal ServerOption? Secret { get; }
 
     private Type Type => Nullable.GetUnderlyingType(_property.PropertyType) ?? _property.PropertyType;
+
+    /// <summary>Returns this option and, for a secret, an option for its file, unless the section declares that itself.</summary>
+    internal IEnumerable<ServerOption> WithFileOption() =>
+        _declared.IsSecret && _holder.GetType().GetProperty(_property.Name + SecretFiles.Suffix) is null ? [this, new(this)] : [this];
 
     /// <summary>Sets the option from a text.</summary>
     /// <returns>The fault of the text, or null.</returns>
@@ -86,21 +101,21 @@ public sealed class ServerOption
             return Fault();
         }
 
-        _property.SetValue(Section.Values, value);
+        _property.SetValue(_holder, value);
         return null;
     }
 
     /// <summary>Checks the current value by the property's annotations, and returns its fault or null.</summary>
     internal string? Check()
     {
-        var value = _property.GetValue(Section.Values);
+        var value = _property.GetValue(_holder);
         return value is null || _property.GetCustomAttributes<ValidationAttribute>().All(annotation => annotation.IsValid(value)) ? null : Fault();
     }
 
     /// <summary>Returns the message for a value that is not allowed.</summary>
     internal string Fault() => _declared.IsSecret
         ? $"{FullName} cannot be used; use {Range}."
-        : $"{FullName} is '{ShownText.Of(_given ?? Text(_property.GetValue(Section.Values)))}'; use {Range}.";
+        : $"{FullName} is '{ShownText.Of(_given ?? Text(_property.GetValue(_holder)))}'; use {Range}.";
 
     private static string Text(object? value) => value switch
     {
@@ -149,5 +164,10 @@ public sealed class ServerOption
         {
             return null;
         }
+    }
+
+    private sealed class PathHolder
+    {
+        public string? Path { get; set; }
     }
 }

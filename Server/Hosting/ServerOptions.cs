@@ -28,6 +28,10 @@ public sealed class ServerOptions : IValidatableObject
         Default = "true; false in a cluster")]
     public bool? Watch { get; set; }
 
+    /// <summary>Whether the rule file is the only source of the rules.</summary>
+    [Option("--rules-read-only", "true|false", "Follow the rule file, never write it, and refuse edits of rules over the API. For rules from Git or a ConfigMap; use it on every silo.")]
+    public bool RulesReadOnly { get; set; }
+
     /// <summary>
     /// The token that edits and resets must carry. If it is null, the server needs no token while it listens only on loopback addresses,
     /// and generates one otherwise.
@@ -43,7 +47,7 @@ public sealed class ServerOptions : IValidatableObject
     public string? AdminToken { get; set; }
 
     /// <summary>The path of a file with the admin token; null for none.</summary>
-    [Option("--admin-token-file", "FILE", "A file that contains the admin token. The server reads it again on SIGHUP.", Range = "the path of a file that holds the token")]
+    [Option("--admin-token-file", "FILE", "A file that contains the admin token. The server follows it.", Range = "the path of a file that holds the token")]
     public string? AdminTokenFile { get; set; }
 
     /// <summary>The path of a file with further tokens; null for none.</summary>
@@ -128,10 +132,17 @@ public sealed class ServerOptions : IValidatableObject
     [Range(typeof(long), "16777216", "9223372036854775807")]
     public long MaxBodyMemory { get; set; } = 256 * 1024 * 1024;
 
-    /// <summary>The longest time that a stop may take.</summary>
-    [Option("--drain-timeout", "DURATION", "The longest time that a stop may take. Requests in flight get two thirds of it, and the handover of buckets gets the rest.")]
+    /// <summary>The longest time that a stop may take. Unless it is set, a silo adds time for the buckets that it has.</summary>
+    [Option("--drain-timeout", "DURATION", "The longest time that a stop may take. Requests in flight get two thirds of it, and the handover of buckets gets the rest. Unless this is set, a silo adds 1s for every 2,000 buckets.")]
     [Range(typeof(TimeSpan), "0:00:00", "1.00:00:00")]
-    public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(30);
+    public TimeSpan DrainTimeout
+    {
+        get => ChosenDrainTimeout ?? TimeSpan.FromSeconds(30);
+        set => ChosenDrainTimeout = value;
+    }
+
+    /// <summary>The <see cref="DrainTimeout"/> if it was set.</summary>
+    internal TimeSpan? ChosenDrainTimeout { get; private set; }
 
     /// <summary>The time for which a stopping server still accepts requests.</summary>
     [Option("--drain-delay", "DURATION", "A stopping server reports that it is not ready, but still accepts requests for this long. Load balancers need this time to notice.")]
@@ -158,6 +169,11 @@ public sealed class ServerOptions : IValidatableObject
         foreach (var fault in NodeAddresses.FaultsOf(Urls))
         {
             yield return new($"{{Urls}} has {fault}");
+        }
+
+        if (RulesReadOnly && (Rules is null || Watch == false))
+        {
+            yield return new(Rules is null ? "{RulesReadOnly} needs a rule file; add {Rules}." : "{RulesReadOnly} always follows the file, but {Watch} is false; use one of them.");
         }
 
         if (AdminToken is not null && AdminTokenFile is not null)

@@ -44,6 +44,7 @@ internal static class ApiDescription
             schema.Required?.Remove(property.Name);
         }
 
+        schema.Deprecated = context.JsonPropertyInfo?.AttributeProvider?.IsDefined(typeof(ObsoleteAttribute), inherit: false) == true;
         var type = Nullable.GetUnderlyingType(context.JsonTypeInfo.Type) ?? context.JsonTypeInfo.Type;
         if (type == typeof(TimeSpan) || type == typeof(DateTimeOffset))
         {
@@ -57,8 +58,9 @@ internal static class ApiDescription
                 (schema.Minimum, schema.Maximum) = ($"{TypedJson.Whole(range.Minimum)}", $"{TypedJson.Whole(range.Maximum)}");
             }
         }
-        else if (type == typeof(Bodies.GivenAttributes))
+        else if (type == typeof(Bodies.GivenAttributes) && schema.Type != (Scalar | JsonSchemaType.Boolean))
         {
+            // For optional attributes, the framework passes the schema of their values here, too. That one must stay a scalar.
             (schema.Type, schema.MaxProperties) = (JsonSchemaType.Object, ApiLimits.MaxAttributes);
             schema.AdditionalProperties = new OpenApiSchema { Type = Scalar | JsonSchemaType.Boolean };
         }
@@ -91,6 +93,7 @@ internal static class ApiDescription
             });
         }
 
+        AddIdempotency(operation, context.Description);
         if (operation.OperationId is AcquireEndpoint.Name)
         {
             AddBatch(operation, document);
@@ -115,6 +118,24 @@ internal static class ApiDescription
         }
 
         return schema;
+    }
+
+    private static void AddIdempotency(OpenApiOperation operation, Microsoft.AspNetCore.Mvc.ApiExplorer.ApiDescription endpoint)
+    {
+        var policy = endpoint.ActionDescriptor.EndpointMetadata.OfType<IAuthorizeData>().LastOrDefault()?.Policy;
+        if (HttpMethods.IsGet(endpoint.HttpMethod ?? "") || policy is TokenPolicies.Read or TokenPolicies.Peers)
+        {
+            return;
+        }
+
+        (operation.Parameters ??= []).Add(new OpenApiParameter
+        {
+            Name = IdempotencyKey.Header,
+            In = ParameterLocation.Header,
+            Description = "An id of 1 to 200 characters. A repeat of the request with the same id changes nothing more.",
+            Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+        });
+        AddHeader(operation, new(IdempotencyKey.ReplayedHeader, "true if an earlier request had the effect; otherwise missing.", [200, 201, 202]));
     }
 
     private static void AddToken(OpenApiOperation operation, string policy, OpenApiDocument document)

@@ -21,6 +21,7 @@ internal sealed class HttpFront : IFront
     {
         HttpJson.AddTo(services, HttpJson.Default);
         services.AddThrottleDescription();
+        services.AddHostedService<RuleWarningLog>();
         services.AddSingleton<NodeHealth>().AddHealthChecks().AddCheck<NodeHealth>("node");
 
         // The answer already tells that the node is not ready. The log would repeat this for every health check.
@@ -36,6 +37,7 @@ internal sealed class HttpFront : IFront
         StartEndpoint.Map(permits);
         HoldEndpoint.Map(permits);
         BucketEndpoint.Map(routes.MapGroup("").WithTags("Buckets"));
+        EraseEndpoint.Map(routes);
         RuleEndpoint.Map(routes.MapGroup("").WithTags("Rules"));
         OverrideEndpoint.Map(routes.MapGroup("").WithTags("Overrides"));
         if (services.GetService<IWorkQueues>() is { } queues)
@@ -75,6 +77,8 @@ internal sealed class HttpFront : IFront
 
         routes.MapMethods("/v1/explain", ApiRoutes.Reading, ActivatorUtilities.CreateInstance<ExplainEndpoint>(services).ShowAsync)
             .WithTags("Buckets").AsApi("explain").Fails(400, 404).RequireAuthorization(TokenPolicies.Read);
+        routes.MapMethods("/v1/search", ApiRoutes.Reading, ActivatorUtilities.CreateInstance<SearchEndpoint>(services).FindAsync)
+            .WithTags("Buckets").AsApi("search").Fails(400).RequireAuthorization(TokenPolicies.Read);
         if (services.GetService<IRecentDecisions>() is not null)
         {
             ActivityEndpoint.Map(routes.MapGroup("").WithTags("Usage"));

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Server.Envoy;
 using Throttle.Server.Grpc;
 using Throttle.Server.Hosting;
 
@@ -10,5 +11,5 @@ internal sealed class KuadrantFront : IFront
 {
     public void AddServices(IServiceCollection services) => services.AddSingleton<KuadrantGrpc>();
 
-    public void MapEndpoints(IEndpointRouteBuilder routes) => routes.MapGrpc<KuadrantGrpc>(checksRules: true);
+    public void MapEndpoints(IEndpointRouteBuilder routes) => routes.MapGrpc<KuadrantGrpc>(checksRules: true, EnvoyGrpc.MaxMessageBytes);
 }

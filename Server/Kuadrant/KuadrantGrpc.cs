@@ -1,10 +1,13 @@
+using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Throttle.Core;
 using Throttle.Core.Limiters;
-using Throttle.Core.Time;
+using Throttle.Core.Rules;
+using Throttle.Server.Audit;
 using Throttle.Server.Envoy;
 using Throttle.Server.Envoy.Protocol;
+using Throttle.Server.Grpc;
 using Throttle.Server.Http;
 using Throttle.Server.Kuadrant.Protocol;
 using Code = Throttle.Server.Envoy.Protocol.RateLimitResponse.Types.Code;
@@ -16,10 +19,17 @@ namespace Throttle.Server.Kuadrant;
 /// Kuadrant's gRPC service, answered by Throttle's rules. A reservation is a hold on the permits of all rules that match. If nobody commits it,
 /// the permits come back.
 /// </summary>
-internal sealed class KuadrantGrpc(IThrottle throttle, EnvoyRules rules) : RateLimitService.RateLimitServiceBase
+[BindServiceMethod(typeof(KuadrantGrpc), nameof(BindService))]
+internal sealed class KuadrantGrpc(IThrottle throttle, EnvoyRules rules, IRules store, EnvoyOptions options) : RateLimitService.RateLimitServiceBase
 {
+    /// <summary>Describes the service for gRPC reflection.</summary>
+    public static ServiceDescriptor Descriptor => RateLimitService.Descriptor;
+
+    public static void BindService(ServiceBinderBase binder, RateLimitService.RateLimitServiceBase? service) => RateLimitService.BindService(new RawTextBinder(binder), service);
+
     /// <inheritdoc/>
     /// <remarks>Takes nothing, whatever the hits of the request.</remarks>
+    [OwnIdempotency]
     public override async Task<RateLimitResponse> CheckRateLimit(RateLimitRequest request, ServerCallContext context)
     {
         var asked = EnvoyMessages.Read(request);
@@ -28,9 +38,10 @@ internal sealed class KuadrantGrpc(IThrottle throttle, EnvoyRules rules) : RateL
     }
 
     /// <inheritdoc/>
+    [ChecksScope]
     public override async Task<RateLimitResponse> Report(RateLimitRequest request, ServerCallContext context)
     {
-        await ReportAsync(context.GetHttpContext(), EnvoyMessages.Read(request), context.CancellationToken).ConfigureAwait(false);
+        await ReportAsync(context.GetHttpContext(), EnvoyMessages.Read(request)).ConfigureAwait(false);
         return new() { OverallCode = Code.Ok };
     }
 
@@ -40,11 +51,17 @@ internal sealed class KuadrantGrpc(IThrottle throttle, EnvoyRules rules) : RateL
     {
         var asked = EnvoyMessages.Read(request.Domain, request.Descriptors, 0);
         var lifetime = LifetimeOf(request);
-        var holds = new List<string>();
-        for (var i = 0; i < asked.Descriptors.Length; i++)
+        var matched = rules.Match(context.GetHttpContext(), asked);
+        var refusal = new ReserveResponse { Code = options.Shadow ? Code.Ok : Code.OverLimit };
+        if (Array.Exists(matched, one => one.Refusal is not null))
         {
-            var one = rules.RequestOf(context.GetHttpContext(), asked, i) with { Cost = (long)Math.Min(request.Amount, Limits.MaxPermits), Id = NewId(lifetime) };
-            var decision = await HoldAsync(one, context.CancellationToken).ConfigureAwait(false);
+            return refusal;
+        }
+
+        var holds = new List<string>();
+        foreach (var one in matched.SelectMany(descriptor => descriptor.RequestsFor((long)Math.Min(request.Amount, Limits.MaxPermits), takesLeases: true)))
+        {
+            var decision = await HoldAsync(one with { Id = NewId(lifetime) }, context.CancellationToken).ConfigureAwait(false);
             if (decision is { NeverFits: true, Limit: > 0 })
             {
                 decision = await HoldAsync(one with { Cost = Math.Max(1, decision.Limit / 2), Id = NewId(lifetime) }, context.CancellationToken).ConfigureAwait(false);
@@ -53,7 +70,7 @@ internal sealed class KuadrantGrpc(IThrottle throttle, EnvoyRules rules) : RateL
             if (!decision.IsAllowed)
             {
                 await SettleAsync(string.Join('.', holds), 0).ConfigureAwait(false);
-                return new() { Code = Code.OverLimit };
+                return refusal;
             }
 
             holds.AddRange(decision.Hold is { } hold ? [hold] : []);
@@ -67,14 +84,14 @@ internal sealed class KuadrantGrpc(IThrottle throttle, EnvoyRules rules) : RateL
     public override async Task<CommitResponse> Commit(CommitRequest request, ServerCallContext context)
     {
         var amount = (long)Math.Min(request.ActualAmount, Limits.MaxPermits);
-        var isReleased = await SettleAsync(request.ReservationId, amount).ConfigureAwait(false);
-        if (!isReleased && amount > 0)
+        var settled = (await SettleAsync(request.ReservationId, amount, context.GetHttpContext()).ConfigureAwait(false)).OrThrow();
+        if (settled.All(rule => rule.Settlement is null) && amount > 0)
         {
             var asked = EnvoyMessages.Read(request.Domain, request.Descriptors, (uint)Math.Min(request.ActualAmount, uint.MaxValue));
-            await ReportAsync(context.GetHttpContext(), asked, context.CancellationToken).ConfigureAwait(false);
+            await ReportAsync(context.GetHttpContext(), asked).ConfigureAwait(false);
         }
 
-        return new() { ReservationReleased = isReleased };
+        return new() { ReservationReleased = settled.Any(rule => rule.Settlement is { IsLate: false }) };
     }
 
     private static RequestId NewId(TimeSpan lifetime) => new($"{Guid.NewGuid()}") { Lifetime = lifetime, OnExpiry = OnExpiry.Return };
@@ -93,64 +110,51 @@ internal sealed class KuadrantGrpc(IThrottle throttle, EnvoyRules rules) : RateL
             : lifetime;
     }
 
-    /// <summary>Returns how long a bucket needs to repay its whole debt. A hold that may wait as long can be taken while the debt is not used up.</summary>
-    private static TimeSpan DebtTimeOf(LimiterSpec limit) =>
-        limit is TokenBucketSpec { Debt: > 0 and var debt, Bandwidths: [var only] } ? Ticks.ToTimeSpan(only.Refill.TicksFor(debt)) : TimeSpan.Zero;
-
     private ValueTask<Decision> HoldAsync(ThrottleRequest request, CancellationToken cancellationToken) =>
         Misuse.CatchAsync(throttle.ReserveAsync, request, "", cancellationToken);
 
     /// <summary>Corrects holds to the real cost. A started correction is not cancelled, so that no permits stay taken.</summary>
-    /// <returns>Whether any bucket still knows the holds.</returns>
-    private async Task<bool> SettleAsync(string holds, long cost)
+    /// <param name="holds">The holds; empty for none.</param>
+    /// <param name="cost">The real cost.</param>
+    /// <param name="caller">The call that brought the holds; null if this service has just taken them.</param>
+    private async Task<IReadOnlyList<SettledRule>> SettleAsync(string holds, long cost, HttpContext? caller = null)
     {
         if (holds.Length == 0)
         {
-            return false;
+            return [];
         }
 
         try
         {
-            return (await throttle.SettleAsync(holds, cost, cancellationToken: CancellationToken.None).ConfigureAwait(false)).Any(rule => rule.Settlement is not null);
+            caller?.CheckProof(store.Current, holds);
+            return await Misuse.CatchAsync(throttle.SettleAsync(holds, cost, cancellationToken: CancellationToken.None), "actual_amount").ConfigureAwait(false);
         }
         catch (FormatException)
         {
             // This is not a reservation of ours.
-            return false;
+            return [];
         }
     }
 
     /// <summary>Takes permits for hits that were already used, as far as the buckets have them or may owe them. Gives permits back for negative hits.</summary>
-    /// <remarks>An empty bucket refuses the hold under all rules. Each rule is then charged by itself, so that the others still count.</remarks>
-    private async Task ReportAsync(HttpContext context, EnvoyRequest request, CancellationToken cancellationToken)
+    private async Task ReportAsync(HttpContext context, EnvoyRequest request)
     {
+        if (request.Asks)
+        {
+            context.RequireAsk();
+        }
+
         if (request.GivesBack)
         {
             await context.RequireAsync(TokenPolicies.Refund).ConfigureAwait(false);
         }
 
-        for (var i = 0; i < request.Descriptors.Length; i++)
+        foreach (var (i, matched) in rules.Match(context, request).Index())
         {
-            var used = rules.RequestOf(context, request, i);
-            if (request.Descriptors[i].IsNegative)
-            {
-                await Misuse.CatchAsync((asked, token) => throttle.ReturnAsync(asked, null, token), used, "", cancellationToken).ConfigureAwait(false);
-                continue;
-            }
-
-            var together = await ChargeAsync(used, cancellationToken).ConfigureAwait(false);
-            foreach (var rule in together.IsAllowed ? [] : together.Rules)
-            {
-                await ChargeAsync(used with { Rule = rule.Rule.Id, MaxWait = DebtTimeOf(rule.Rule.Limit) }, cancellationToken).ConfigureAwait(false);
-            }
+            var hits = request.HitsOf(request.Descriptors[i]);
+            _ = request.Descriptors[i].IsNegative
+                ? await rules.ReturnAsync(context, matched, hits, i).ConfigureAwait(false)
+                : await throttle.ChargeAsync(matched, hits).ConfigureAwait(false);
         }
-    }
-
-    /// <summary>Holds one hit, and corrects it to the real number, which may be more than the bucket has.</summary>
-    private async Task<Decision> ChargeAsync(ThrottleRequest used, CancellationToken cancellationToken)
-    {
-        var decision = await HoldAsync(used with { Cost = 1, Id = NewId(RequestId.DefaultLifetime) }, cancellationToken).ConfigureAwait(false);
-        await SettleAsync(decision.Hold ?? "", used.Cost).ConfigureAwait(false);
-        return decision;
     }
 }

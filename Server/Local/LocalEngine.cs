@@ -40,15 +40,18 @@ public sealed partial class LocalEngine : IEngine
                 .AddHostedService<RegionLifetime>();
         }
 
+        var state = new LocalState();
+        services.AddSingleton<INodeState>(state);
         services.AddSingleton(provider => RuleHistoryFile.Open(context.RuleFile, context.Clock, RulesLog(provider)))
             .AddSingleton<IRuleHistory>(provider => provider.GetRequiredService<RuleHistory>())
-            .AddSingleton(provider => OverrideFile.Open(context.RuleFile, context.Clock, RulesLog(provider)))
+            .AddSingleton(provider => OverrideFile.Open(context.RuleFile, context.Clock, RulesLog(provider), isSaved => state.AreOverridesUnsaved = !isSaved))
             .AddSingleton<IAuditLog>(provider => new LocalAuditLog(context.RuleFile, RulesLog(provider)))
             .AddSingleton(provider => Create(provider, context))
             .AddSingleton<IThrottle>(provider => provider.GetRequiredService<LocalThrottle>())
             .AddSingleton<IBucketList>(provider => provider.GetRequiredService<LocalThrottle>())
             .AddSingleton(provider => provider.GetRequiredService<LocalThrottle>().Usage)
             .AddSingleton<INodes, LocalNodes>()
+            .AddSingleton<IErasure, LocalErasure>()
 
             // There is no such service if the server does not remember decisions.
             .AddSingleton(provider => provider.GetRequiredService<LocalThrottle>().Recent!)

@@ -35,6 +35,7 @@ internal static class MetricsServices
             var throttle = provider.GetRequiredService<IThrottle>();
             MeasureThreadPool(meters.Create(ThreadPoolMeter));
             metrics.AddView(instrument => Configure(instrument, meters, throttle));
+            metrics.AddView(instrument => ReferenceEquals(instrument.Meter.Scope, meters) ? UnderOldName(instrument) : null);
         });
     }
 
@@ -57,6 +58,10 @@ internal static class MetricsServices
             // Prometheus reserves names that end in "count" for histograms.
             (_, RuntimeMeter, "dotnet.assembly.count" or "dotnet.process.cpu.count" or "dotnet.timer.count") =>
                 new() { Name = instrument.Name.Replace(".count", ".current", StringComparison.Ordinal) },
+
+            // These have no label for the rule, so they need no room for 10,000 series.
+            (_, ThrottleInstruments.MeterName, "throttle.waiters" or "throttle.silos.unreachable" or "throttle.decision.duration" or "throttle.buckets.max"
+                or "throttle.rules.version" or "throttle.requests" or "throttle.requests.unmatched" or "throttle.clock.difference") => new() { CardinalityLimit = 100 },
             (_, ThrottleInstruments.MeterName, var name) => new() { CardinalityLimit = MaxRules * OutcomesOf(name) },
             _ => null,
         };
@@ -71,4 +76,10 @@ internal static class MetricsServices
         meter.CreateObservableGauge(
             "dotnet.thread_pool.queue.length", () => ThreadPool.PendingWorkItemCount, "{work_item}", "The number of work items that wait for a thread of the pool.");
     }
+
+    /// <summary>Exports the metrics of regions a second time, under their names from before version 0.1.0.</summary>
+    private static MetricStreamConfiguration? UnderOldName(Instrument instrument) =>
+        instrument.Name.Split('.') is ["throttle", "regions", ("sent" or "failures" or "received" or "unused" or "buckets" or "behind") and var name]
+            ? new() { Name = $"throttle.replication.{name}", Description = $"The old name of {instrument.Name}." }
+            : null;
 }

@@ -1,120 +1,97 @@
-using Google.Protobuf.WellKnownTypes;
-using Microsoft.Extensions.Logging;
-using Throttle.Core;
-using Throttle.Core.Limiters;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 using Throttle.Server.Http;
 using Throttle.Server.Quotas.Protocol;
 
 namespace Throttle.Server.Quotas;
 
 /// <summary>
-/// Assigns quotas to all proxies of this server, once a second and after each change of the rules. It takes the permits from the rules before a proxy can
-/// use them. Safe for concurrent use.
+/// Starts the rounds for all proxies of this server: after reports, once a second, and after each change of the rules. Everything that comes
+/// during a round is handled together in the next. Safe for concurrent use.
 /// </summary>
-internal sealed partial class QuotaAssigner : IDisposable
+internal sealed class QuotaAssigner : IDisposable
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
-
-    private readonly IThrottle _throttle;
+    private readonly QuotaRounds _rounds;
     private readonly IRules _rules;
     private readonly TimeProvider _clock;
-    private readonly ILogger _log;
-    private readonly HashSet<QuotaSubscription> _all = new(ReferenceEqualityComparer.Instance);
+    private readonly ConcurrentQueue<(QuotaStream Stream, RateLimitQuotaUsageReports Message)> _reports = new();
     private readonly SemaphoreSlim _turn = new(1);
     private readonly ITimer _timer;
+    private ImmutableArray<QuotaStream> _streams = [];
+    private bool _isTickDue;
+    private bool _haveRulesChanged;
 
-    public QuotaAssigner(IThrottle throttle, IRules rules, ThrottleApiOptions api, ILogger<QuotaAssigner> log)
+    public QuotaAssigner(QuotaRounds rounds, IRules rules, ThrottleApiOptions api)
     {
-        (_throttle, _rules, _clock, _log) = (throttle, rules, api.Clock, log);
-        _timer = _clock.CreateTimer(_ => _ = AssignAllAsync(), null, Period, Period);
+        (_rounds, _rules, _clock) = (rounds, rules, api.Clock);
+        _timer = _clock.CreateTimer(_ => Tick(), null, QuotaRounds.Period, QuotaRounds.Period);
         _rules.Changed += OnChanged;
     }
 
     private long Now => _clock.GetUtcNow().UtcTicks;
 
-    /// <summary>Adds subscriptions, and sends their first quotas.</summary>
-    public async Task AddAsync(IReadOnlyCollection<QuotaSubscription> added)
-    {
-        lock (_all)
-        {
-            _all.UnionWith(added);
-        }
+    public void Add(QuotaStream stream) => ImmutableInterlocked.Update(ref _streams, all => all.Add(stream));
 
-        var keys = added.Select(one => one.Key).ToHashSet(StringComparer.Ordinal);
-        await AssignAsync(one => keys.Contains(one.Key)).ConfigureAwait(false);
+    /// <summary>Counts the reports of a message, and completes when their quotas are sent.</summary>
+    public Task ReportAsync(QuotaStream stream, RateLimitQuotaUsageReports message)
+    {
+        _reports.Enqueue((stream, message));
+        return TakeTurnAsync();
     }
 
-    /// <summary>Forgets the subscriptions of a proxy.</summary>
-    public void Remove(QuotaStream stream)
+    /// <summary>Forgets a proxy, after its last report.</summary>
+    public Task RemoveAsync(QuotaStream stream)
     {
-        lock (_all)
-        {
-            _all.RemoveWhere(one => one.Stream == stream);
-        }
+        ImmutableInterlocked.Update(ref _streams, all => all.Remove(stream));
+        return TakeTurnAsync(stream);
     }
 
     public void Dispose()
     {
         _rules.Changed -= OnChanged;
         _timer.Dispose();
-        _turn.Dispose();
     }
 
-    private static RateLimitQuotaResponse.Types.BucketAction ActionOf(QuotaSubscription one, long? rate)
+    private void OnChanged(RuleSet rules)
     {
-        var strategy = rate switch
-        {
-            null => new RateLimitStrategy { BlanketRule = RateLimitStrategy.Types.BlanketRule.AllowAll },
-            0 => new RateLimitStrategy { BlanketRule = RateLimitStrategy.Types.BlanketRule.DenyAll },
-            { } perMinute => new RateLimitStrategy { TokenBucket = BucketOf(perMinute) },
-        };
-        return new()
-        {
-            BucketId = one.Bucket,
-            QuotaAssignmentAction = new() { AssignmentTimeToLive = Duration.FromTimeSpan(Ticks.ToTimeSpan(QuotaAccount.LifeTicks)), RateLimitStrategy = strategy },
-        };
+        Volatile.Write(ref _haveRulesChanged, true);
+        _ = Task.Run(() => TakeTurnAsync());
     }
 
-    private static TokenBucket BucketOf(long rate)
+    private void Tick()
     {
-        // Rounded up, so that the bucket never fills faster than the rate.
-        var burst = QuotaAccount.BurstOf(rate);
-        var interval = ((burst * 60 * Ticks.PerSecond) + rate - 1) / rate;
-        return new() { MaxTokens = (uint)burst, TokensPerFill = (uint)burst, FillInterval = Duration.FromTimeSpan(Ticks.ToTimeSpan(interval)) };
-    }
-
-    private void OnChanged(RuleSet rules) => _ = AssignAllAsync();
-
-    private async Task AssignAllAsync()
-    {
-        try
+        foreach (var stream in _streams)
         {
-            await AssignAsync(_ => true).ConfigureAwait(false);
+            stream.Outbox.Renew(Now);
         }
-        catch (Exception e) when (e is not ObjectDisposedException)
+
+        if (!_streams.IsEmpty && !Interlocked.Exchange(ref _isTickDue, true))
         {
-            LogFailure(_log, e);
+            _ = TakeTurnAsync();
         }
     }
 
-    private async Task AssignAsync(Func<QuotaSubscription, bool> isConcerned)
+    private async Task TakeTurnAsync(QuotaStream? ended = null)
     {
         await _turn.WaitAsync().ConfigureAwait(false);
         try
         {
-            QuotaSubscription[][] groups;
-            lock (_all)
+            var (isTick, isForAll, now) = (Interlocked.Exchange(ref _isTickDue, false), Interlocked.Exchange(ref _haveRulesChanged, false), Now);
+            var due = ReadReports(now);
+            if (isTick || isForAll)
             {
-                groups = [.. _all.Where(isConcerned).GroupBy(one => one.Key, StringComparer.Ordinal).Select(group => group.ToArray())];
+                var all = _streams.SelectMany(stream => stream.Subscriptions);
+                Array.ForEach([.. all.Where(one => one.IsSilent(now))], _rounds.Abandon);
+                due.UnionWith(all.Where(one => isForAll || QuotaRounds.RunsOut(one, now)));
             }
 
-            var actions = await Task.WhenAll(groups.Select(AssignAsync)).ConfigureAwait(false);
-            foreach (var stream in actions.SelectMany(group => group).GroupBy(action => action.Stream, action => action.Action))
+            if (due.Count > 0)
             {
-                stream.Key.Send(new() { BucketAction = { stream } });
+                await _rounds.RunAsync(due, isTick, now).ConfigureAwait(false);
             }
+
+            Array.ForEach([.. ended?.Subscriptions ?? []], _rounds.Abandon);
         }
         finally
         {
@@ -122,46 +99,14 @@ internal sealed partial class QuotaAssigner : IDisposable
         }
     }
 
-    /// <summary>Takes permits for all proxies that use the same bucket, and divides them.</summary>
-    private async Task<IEnumerable<(QuotaStream Stream, RateLimitQuotaResponse.Types.BucketAction Action)>> AssignAsync(QuotaSubscription[] group)
+    private HashSet<QuotaSubscription> ReadReports(long now)
     {
-        var missing = Array.ConvertAll(group, one =>
+        var reported = new HashSet<QuotaSubscription>();
+        while (_reports.TryDequeue(out var report))
         {
-            lock (one.Account)
-            {
-                return one.Account.MissingAt(Now);
-            }
-        });
-        var taken = await TakeAsync(group[0].Request, missing.Aggregate(0L, (sum, permits) => Math.Min(Limits.MaxPermits, sum + permits))).ConfigureAwait(false);
-        var shares = QuotaShares.Divide(missing, taken ?? 0, (int)(Now / Ticks.PerSecond % group.Length));
-        return group.Select((one, i) =>
-        {
-            lock (one.Account)
-            {
-                one.Account.Grant(shares[i], Now);
-                return (one.Stream, ActionOf(one, taken is null ? null : one.Account.Rate));
-            }
-        }).ToArray();
-    }
-
-    /// <summary>Takes as many permits as possible, up to a number. Returns null if no rule limits these requests.</summary>
-    private async Task<long?> TakeAsync(ThrottleRequest request, long wanted)
-    {
-        while (wanted > 0)
-        {
-            var decision = await _throttle.ReserveAsync(request with { Cost = wanted }).ConfigureAwait(false);
-            if (decision.IsAllowed)
-            {
-                return decision.Rules.Count == 0 ? null : wanted;
-            }
-
-            // A rule can take several permits for each request, so this may need some steps.
-            wanted = decision.Remaining < wanted ? decision.Remaining : wanted / 2;
+            reported.UnionWith(report.Message.BucketQuotaUsages.Select(usage => report.Stream.Report(usage, now)).OfType<QuotaSubscription>());
         }
 
-        return 0;
+        return reported;
     }
-
-    [LoggerMessage(1, LogLevel.Error, "Quotas could not be assigned. The proxies go on by their own settings until they can")]
-    private static partial void LogFailure(ILogger log, Exception exception);
 }

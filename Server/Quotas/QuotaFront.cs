@@ -8,7 +8,7 @@ namespace Throttle.Server.Quotas;
 /// <summary>Envoy's service for quotas, which Throttle's rules answer.</summary>
 internal sealed class QuotaFront : IFront
 {
-    public void AddServices(IServiceCollection services) => services.AddSingleton<QuotaAssigner>().AddSingleton<QuotaGrpc>();
+    public void AddServices(IServiceCollection services) => services.AddSingleton<QuotaRounds>().AddSingleton<QuotaAssigner>().AddSingleton<QuotaGrpc>();
 
-    public void MapEndpoints(IEndpointRouteBuilder routes) => routes.MapGrpc<QuotaGrpc>(checksRules: true);
+    public void MapEndpoints(IEndpointRouteBuilder routes) => routes.MapGrpc<QuotaGrpc>(checksRules: true, QuotaGrpc.MaxMessageBytes);
 }

@@ -1,34 +1,40 @@
-using System.Globalization;
+using Google.Protobuf.Reflection;
 using Grpc.Core;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting;
-using Throttle.Core;
-using Throttle.Core.Time;
-using Throttle.Server.Envoy;
+using Throttle.Server.Access;
+using Throttle.Server.Grpc;
 using Throttle.Server.Http;
 using Throttle.Server.Quotas.Protocol;
 
 namespace Throttle.Server.Quotas;
 
-/// <summary>Envoy's service for quotas: a proxy reports what it has let pass, and gets a rate for the next seconds.</summary>
-internal sealed class QuotaGrpc(QuotaAssigner assigner, EnvoyRules rules, ThrottleApiOptions api, IHostApplicationLifetime lifetime)
+/// <summary>Envoy's service for quotas: a proxy reports what it has let pass, and gets a number of requests that may pass.</summary>
+[BindServiceMethod(typeof(QuotaGrpc), nameof(BindService))]
+internal sealed class QuotaGrpc(QuotaAssigner assigner, IHostApplicationLifetime lifetime)
     : RateLimitQuotaService.RateLimitQuotaServiceBase
 {
-    /// <summary>The most buckets of one proxy.</summary>
-    private const int MaxBuckets = 10_000;
+    /// <summary>The largest message. Envoy reports all its buckets in one.</summary>
+    public const int MaxMessageBytes = 64 * 1024 * 1024;
 
-    private const long MostSeconds = 1_000_000;
+    // Envoy announces each new bucket in a message of its own. Reading ahead lets one round answer many of them.
+    private const int ReadAheadBytes = 16 * 1024;
+
+    /// <summary>Describes the service for gRPC reflection.</summary>
+    public static ServiceDescriptor Descriptor => RateLimitQuotaService.Descriptor;
+
+    public static void BindService(ServiceBinderBase binder, RateLimitQuotaService.RateLimitQuotaServiceBase? service) => RateLimitQuotaService.BindService(new RawTextBinder(binder), service);
 
     /// <inheritdoc/>
     public override async Task StreamRateLimitQuotas(
         IAsyncStreamReader<RateLimitQuotaUsageReports> requestStream, IServerStreamWriter<RateLimitQuotaResponse> responseStream, ServerCallContext context)
     {
-        var stream = new QuotaStream();
+        var stream = new QuotaStream(context.GetHttpContext().User.Identity as CallerIdentity);
+        assigner.Add(stream);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
-        var reading = ReadAsync(requestStream, stream, context.GetHttpContext(), ended.Token);
+        var reading = ReadAsync(requestStream, stream, ended.Token);
         try
         {
-            await foreach (var answer in stream.Answers.ReadAllAsync(ended.Token).ConfigureAwait(false))
+            while (await stream.Outbox.ReadAsync(ended.Token).ConfigureAwait(false) is { } answer)
             {
                 await responseStream.WriteAsync(answer, ended.Token).ConfigureAwait(false);
             }
@@ -39,63 +45,42 @@ internal sealed class QuotaGrpc(QuotaAssigner assigner, EnvoyRules rules, Thrott
         }
         finally
         {
-            assigner.Remove(stream);
             await ended.CancelAsync().ConfigureAwait(false);
             await reading.ConfigureAwait(false);
+            await assigner.RemoveAsync(stream).ConfigureAwait(false);
         }
     }
 
-    private async Task ReadAsync(IAsyncStreamReader<RateLimitQuotaUsageReports> reports, QuotaStream stream, HttpContext context, CancellationToken cancellationToken)
+    private async Task ReadAsync(IAsyncStreamReader<RateLimitQuotaUsageReports> reports, QuotaStream stream, CancellationToken cancellationToken)
     {
         try
         {
-            var domain = "";
+            var (answering, ahead) = (Task.CompletedTask, 0);
             while (await reports.MoveNext(cancellationToken).ConfigureAwait(false))
             {
-                domain = domain.Length == 0 ? reports.Current.Domain : domain;
-                var added = new List<QuotaSubscription>();
-                foreach (var usage in reports.Current.BucketQuotaUsages)
+                var message = reports.Current;
+                stream.Domain = stream.Domain.Length == 0 ? message.Domain : stream.Domain;
+                if (stream.Domain.Length == 0 && message.BucketQuotaUsages.Count > 0)
                 {
-                    Report(stream, context, domain, usage, added);
+                    throw new ApiProblemException(new ApiProblem(400, "missing-field", "domain is empty or missing; use the domain of the limits.") { Field = "domain" });
                 }
 
-                if (added.Count > 0)
+                ahead += 1 + message.CalculateSize();
+                answering = assigner.ReportAsync(stream, message);
+                if (ahead > ReadAheadBytes || answering.IsCompleted)
                 {
-                    await assigner.AddAsync(added).ConfigureAwait(false);
+                    await answering.ConfigureAwait(false);
+                    ahead = 0;
                 }
             }
 
-            stream.End();
+            await answering.ConfigureAwait(false);
+            stream.Outbox.End();
         }
         catch (Exception e)
         {
             // The other half of the stream answers with the error.
-            stream.End(e);
-        }
-    }
-
-    private void Report(
-        QuotaStream stream, HttpContext context, string domain, RateLimitQuotaUsageReports.Types.BucketQuotaUsage usage, List<QuotaSubscription> added)
-    {
-        var (now, pairs) = (api.Clock.GetUtcNow().UtcTicks, usage.BucketId?.Bucket.OrderBy(pair => pair.Key, StringComparer.Ordinal).ToArray() ?? []);
-        var key = BucketKey.Of([domain, .. pairs.SelectMany(pair => new[] { pair.Key, pair.Value })]);
-        if (!stream.Subscriptions.TryGetValue(key, out var one))
-        {
-            if (stream.Subscriptions.Count == MaxBuckets)
-            {
-                throw new ApiProblemException(429, "too-many-buckets", string.Create(CultureInfo.InvariantCulture, $"The stream has more than {MaxBuckets} buckets."));
-            }
-
-            // The checks are those of a request to Envoy's other service.
-            var request = EnvoyRequestJson.RequestOf(domain, [new([.. pairs.Select(pair => new EnvoyEntry(pair.Key, pair.Value))])], 0);
-            one = new(stream, usage.BucketId ?? new(), key, rules.RequestOf(context, request, 0), new(now));
-            stream.Subscriptions.Add(key, one);
-            added.Add(one);
-        }
-
-        lock (one.Account)
-        {
-            one.Account.Report(usage.NumRequestsAllowed, usage.NumRequestsDenied, Math.Clamp(usage.TimeElapsed?.Seconds ?? 0, 0, MostSeconds) * Ticks.PerSecond, now);
+            stream.Outbox.End(e);
         }
     }
 }

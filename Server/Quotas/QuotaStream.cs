@@ -1,32 +1,85 @@
-using System.Threading.Channels;
-using Throttle.Server.Http;
+using Throttle.AspNetCore.Requests;
+using Throttle.Core;
+using Throttle.Server.Access;
+using Throttle.Server.Envoy;
 using Throttle.Server.Quotas.Protocol;
 
 namespace Throttle.Server.Quotas;
 
-/// <summary>The connection of one proxy, with the buckets for which it wants quotas.</summary>
-internal sealed class QuotaStream
+/// <summary>The connection of one proxy, with the buckets for which it wants quotas. Only the assigner's turn uses the buckets.</summary>
+/// <param name="caller">The proxy's identity; null if it has none.</param>
+/// <param name="maxBytes">The room for buckets. Each counts as the size of its id, and <see cref="BucketBytes"/>.</param>
+internal sealed class QuotaStream(CallerIdentity? caller, long maxBytes = QuotaGrpc.MaxMessageBytes / 2)
 {
-    // One message a second. A proxy that does not read for a minute has forgotten its quotas.
-    private const int MaxUnread = 60;
+    private const int BucketBytes = 256;
 
-    private readonly Channel<RateLimitQuotaResponse> _answers = Channel.CreateBounded<RateLimitQuotaResponse>(MaxUnread);
+    private readonly Dictionary<string, QuotaSubscription> _subscriptions = new(StringComparer.Ordinal);
+    private long _bytes;
 
-    /// <summary>The subscriptions by the keys of their buckets. Only the reader of the stream uses them.</summary>
-    public Dictionary<string, QuotaSubscription> Subscriptions { get; } = new(StringComparer.Ordinal);
+    public CallerIdentity? Caller => caller;
 
-    /// <summary>The messages for the proxy.</summary>
-    public ChannelReader<RateLimitQuotaResponse> Answers => _answers.Reader;
+    /// <summary>The domain of the first message; empty before that.</summary>
+    public string Domain { get; set; } = "";
 
-    /// <summary>Sends a message, or ends a stream whose proxy does not read.</summary>
-    public void Send(RateLimitQuotaResponse answer)
+    public QuotaOutbox Outbox { get; } = new();
+
+    public IReadOnlyCollection<QuotaSubscription> Subscriptions => _subscriptions.Values;
+
+    /// <summary>Whether unused buckets should go at once, to leave room for new ones.</summary>
+    public bool IsCrowded => _bytes > maxBytes / 2;
+
+    /// <summary>Counts a report. A bucket that is too large or finds no room is denied while it is in use, and then abandoned.</summary>
+    /// <returns>The bucket's subscription; null if it has none.</returns>
+    public QuotaSubscription? Report(RateLimitQuotaUsageReports.Types.BucketQuotaUsage usage, long now)
     {
-        if (!_answers.Writer.TryWrite(answer))
+        // Envoy ignores an answer without an id.
+        if (usage.BucketId is not { Bucket.Count: > 0 } id)
         {
-            End(new ApiProblemException(429, "not-reading", "The client does not read its quotas; open a new stream."));
+            return null;
         }
+
+        var subscription = Subscribe(id, now);
+        if (subscription is not null)
+        {
+            subscription.Report(usage, now);
+        }
+        else if (usage is { NumRequestsAllowed: 0, NumRequestsDenied: 0 })
+        {
+            Outbox.Abandon(id);
+        }
+        else
+        {
+            Outbox.Deny(id);
+        }
+
+        return subscription;
     }
 
-    /// <summary>Ends the stream, with the exception if there is one.</summary>
-    public void End(Exception? reason = null) => _answers.Writer.TryComplete(reason);
+    /// <summary>Ends a subscription, here and in the proxy.</summary>
+    public void Abandon(QuotaSubscription subscription)
+    {
+        _subscriptions.Remove(subscription.Key);
+        _bytes -= SizeOf(subscription.Bucket);
+        Outbox.Abandon(subscription.Bucket);
+    }
+
+    private static long SizeOf(BucketId id) => id.CalculateSize() + BucketBytes;
+
+    private QuotaSubscription? Subscribe(BucketId id, long now)
+    {
+        if (id.Bucket.Count > EnvoyConfig.MaxEntries || id.Bucket.Values.Any(value => value.Length > AttributeNames.MaxValueLength))
+        {
+            return null;
+        }
+
+        EnvoyEntry[] entries = [.. id.Bucket.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => new EnvoyEntry(pair.Key, pair.Value))];
+        var key = BucketKey.Of([.. entries.SelectMany(entry => new[] { entry.Key, entry.Value })]);
+        if (!_subscriptions.TryGetValue(key, out var subscription) && _bytes + SizeOf(id) <= maxBytes)
+        {
+            _bytes += SizeOf(id);
+            _subscriptions.Add(key, subscription = new(this, id, new(entries), key, now));
+        }
+
+        return subscription;
+    }
 }

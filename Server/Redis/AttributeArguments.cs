@@ -17,7 +17,7 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
 
     /// <summary>Reads the attributes, and checks the same limits as the HTTP API.</summary>
     /// <param name="arguments">A command whose second argument is <c>ATTR</c>.</param>
-    /// <param name="mayWait">Whether the command supports <c>WAIT</c> and <c>ID</c>.</param>
+    /// <param name="mayWait">Whether the command supports <c>WAIT</c>.</param>
     /// <param name="mayBePast">Whether the command supports <c>AT</c>.</param>
     /// <exception cref="RedisException">The syntax is wrong, or a value is out of range.</exception>
     public static AttributeArguments Read(RespParser arguments, bool mayWait, bool mayBePast)
@@ -64,7 +64,7 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
             var wait = RedisNumber.Read(value, "WAIT", 0, (long)ApiLimits.MaxWait.TotalMilliseconds);
             read = this with { Request = Request with { MaxWait = TimeSpan.FromMilliseconds(wait) } };
         }
-        else if (mayWait && Ascii.EqualsIgnoreCase(word, "ID"u8))
+        else if (Ascii.EqualsIgnoreCase(word, "ID"u8))
         {
             read = this with { Request = Request with { Id = new(RedisText.Of(value, "ID")) } };
         }

@@ -2,6 +2,7 @@ using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Server.Audit;
 
 namespace Throttle.Server.Redis;
 
@@ -17,11 +18,17 @@ internal static class DecisionReply
     private const int MaxSeconds = 32;
 
     /// <summary>Writes the decision of all matching rules.</summary>
-    public static void Write(RespWriter writer, Decision decision)
+    /// <param name="writer">Writes the reply.</param>
+    /// <param name="decision">The decision.</param>
+    /// <param name="id">The id of the command, for its repeat if the outcome is unknown.</param>
+    /// <param name="isPeek">Whether the command could change nothing.</param>
+    public static void Write(RespWriter writer, Decision decision, string? id = null, bool isPeek = false)
     {
-        var at = decision.IsAllowed && decision.Rules.Count > 0 ? decision.At : (DateTimeOffset?)null;
+        var rules = decision.Rules;
+        var isUnknown = !isPeek && rules.IsOutcomeUnknown();
+        var at = decision.IsAllowed && rules.Count > 0 ? decision.At : (DateTimeOffset?)null;
         var retry = Retry(decision.IsAllowed, decision.NeverFits, decision.RetryAfter);
-        var rest = new Rest(at, decision.Lease, decision.Hold, decision.Error, Mode: null, decision.Reason);
+        var rest = new Rest(at, decision.Lease, decision.Hold, decision.Error, Mode: null, decision.Reason, decision.IsRepeated, isUnknown, isUnknown ? id : null);
         WriteHead(writer, decision.IsAllowed, rest);
         WriteLevel(writer, decision.Rule, decision.Key, decision.Error is null ? (decision.Limit, decision.Remaining) : null);
         WriteTimes(writer, retry, decision.ResetAfter, decision.Delay);
@@ -87,6 +94,17 @@ internal static class DecisionReply
         WriteIfAny(writer, "error"u8, rest.Error?.ToString());
         WriteIfAny(writer, "mode"u8, rest.Mode);
         WriteIfAny(writer, "reason"u8, rest.Reason);
+        if (rest.IsRepeated)
+        {
+            WriteNumber(writer, "repeated"u8, 1);
+        }
+
+        if (rest.IsOutcomeUnknown)
+        {
+            WriteNumber(writer, "outcome-unknown"u8, 1);
+        }
+
+        WriteIfAny(writer, "id"u8, rest.Id);
     }
 
     private static void WriteIfAny(RespWriter writer, ReadOnlySpan<byte> name, string? value)
@@ -126,9 +144,11 @@ internal static class DecisionReply
     private static long MillisecondsUp(TimeSpan time) =>
         (time.Ticks / TimeSpan.TicksPerMillisecond) + (time.Ticks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0);
 
-    /// <summary>The fields that are left out if they are null.</summary>
-    private readonly record struct Rest(DateTimeOffset? At, string? Lease, string? Hold, Failure? Error, string? Mode, string? Reason)
+    /// <summary>The fields that are left out if they are null or false.</summary>
+    private readonly record struct Rest(
+        DateTimeOffset? At, string? Lease, string? Hold, Failure? Error, string? Mode, string? Reason, bool IsRepeated = false, bool IsOutcomeUnknown = false, string? Id = null)
     {
-        public int Count => (At is null ? 0 : 1) + (Lease is null ? 0 : 1) + (Hold is null ? 0 : 1) + (Error is null ? 0 : 1) + (Mode is null ? 0 : 1) + (Reason is null ? 0 : 1);
+        public int Count => (At is null ? 0 : 1) + (Lease is null ? 0 : 1) + (Hold is null ? 0 : 1) + (Error is null ? 0 : 1) + (Mode is null ? 0 : 1) + (Reason is null ? 0 : 1)
+            + (IsRepeated ? 1 : 0) + (IsOutcomeUnknown ? 1 : 0) + (Id is null ? 0 : 1);
     }
 }

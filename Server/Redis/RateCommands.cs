@@ -12,7 +12,7 @@ namespace Throttle.Server.Redis;
 internal static class RateCommands
 {
     /// <summary>The space of the keys of all these commands.</summary>
-    public const string Space = "redis";
+    public const string Space = InlineChange.RedisSpace;
 
     private const int Key = 1;
     private const int Burst = 2;

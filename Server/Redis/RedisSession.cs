@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Runtime.CompilerServices;
+using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
@@ -36,6 +37,10 @@ internal sealed class RedisSession(
     private RespParser _arguments = arguments;
     private RedisTransaction? _transaction;
     private RedisWatch? _watch;
+    private PendingRequests? _requests;
+
+    // The token that allowed the current command, if it is only for some rules.
+    private AccessToken? _limited;
 
     public RedisState Front => front;
 
@@ -88,6 +93,17 @@ internal sealed class RedisSession(
             return QueueAsync(command, transaction);
         }
 
+        if (_pending.Count == 0 && command is { Name: "throttle.acquire" } && (command.FaultOf(_arguments) ?? AccessFault(command)) is null
+            && RuleCommands.TryReadPlain(this, out var request))
+        {
+            return (_requests ??= new(this)).AskAsync(request);
+        }
+
+        if (_requests is { Count: > 0 })
+        {
+            return DrainAndDoAsync();
+        }
+
         if (command is not null && command.IsRate)
         {
             return !command.Takes(_arguments.Count) ? Refuse(command.WrongArity)
@@ -95,7 +111,7 @@ internal sealed class RedisSession(
                 : command.Run(this);
         }
 
-        return _pending.Count > 0 ? DrainAndDoAsync(command) : DoOtherAsync(command);
+        return _pending.Count > 0 ? DrainAndDoAsync() : DoOtherAsync(command);
     }
 
     /// <summary>Asks a bucket at once if it is in this process, otherwise together with those of the next commands.</summary>
@@ -123,7 +139,7 @@ internal sealed class RedisSession(
     }
 
     /// <summary>Asks the delayed buckets and writes the answers.</summary>
-    public ValueTask DrainAsync() => _pending.Count == 0 ? default : DrainAllAsync();
+    public ValueTask DrainAsync() => _pending.Count > 0 ? DrainAllAsync() : _requests?.DrainAsync() ?? default;
 
     /// <summary>The size of the session's buffers.</summary>
     public int Capacity => _received.Capacity + (_transaction?.Commands.Length ?? 0) + (_pending.Capacity * Unsafe.SizeOf<PendingRate>());
@@ -189,9 +205,25 @@ internal sealed class RedisSession(
         }
     }
 
+    /// <summary>Throws if the token that allowed the command is not valid for every rule of a request.</summary>
+    public void CheckRules(in ThrottleRequest request) => ThrowIfUncovered(_limited?.FindUncovered(front.Rules.Current, request));
+
+    /// <summary>Throws if the token that allowed the command is not valid for every rule of a lease or a hold.</summary>
+    public void CheckProof(string leaseOrHold) => ThrowIfUncovered(_limited?.FindUncovered(front.Rules.Current, leaseOrHold));
+
+    private void ThrowIfUncovered(string? rule)
+    {
+        if (rule is not null && _limited is { IsLimited: true } token)
+        {
+            throw new RedisException(
+                $"NOPERM The token '{token.Name}' is valid for the rules {string.Join(", ", token.Rules)}; this command concerns the rule '{ShownText.Of(rule)}'.");
+        }
+    }
+
     /// <summary>Returns the reason why the client may not use a command, or null.</summary>
     private string? AccessFault(RedisCommand command)
     {
+        _limited = null;
         var hasProof = command.HasProof?.Invoke(_arguments) == true;
         var scope = hasProof ? AccessScopes.Ask : command.Scope;
         if (scope == AccessScopes.None || (scope == AccessScopes.Ask && !front.AskNeedsToken) || front.TrustsUnauthenticated(remote))
@@ -213,7 +245,9 @@ internal sealed class RedisSession(
             return $"NOPERM The token '{Token.Name}' has the scopes {Token.Scopes.ToString().ToLowerInvariant()}; this command needs {scope.ToString().ToLowerInvariant()}.";
         }
 
-        return hasProof || !Token.IsLimited || (command.HasRule && !AttributeArguments.AreNamed(_arguments) && Token.Covers(RedisText.Of(_arguments[1], "rule")))
+        // A command with a proof or with attributes checks its rules when it has read them.
+        _limited = Token.IsLimited ? Token : null;
+        return hasProof || !Token.IsLimited || (command.HasRule && (AttributeArguments.AreNamed(_arguments) || Token.Covers(RedisText.Of(_arguments[1], "rule"))))
             ? null
             : $"NOPERM The token '{Token.Name}' is valid for the rules {string.Join(", ", Token.Rules)}; name one of them and a key.";
     }
@@ -284,10 +318,10 @@ internal sealed class RedisSession(
         await command.Run(this).ConfigureAwait(false);
     }
 
-    private async ValueTask DrainAndDoAsync(RedisCommand? command)
+    private async ValueTask DrainAndDoAsync()
     {
-        await DrainAllAsync().ConfigureAwait(false);
-        await DoOtherAsync(command).ConfigureAwait(false);
+        await DrainAsync().ConfigureAwait(false);
+        await DoAsync().ConfigureAwait(false);
     }
 
     private async ValueTask DrainAllAsync()
@@ -377,7 +411,7 @@ internal sealed class RedisSession(
     }
 
     /// <summary>Returns the error reply for an exception; null if a wait was cancelled.</summary>
-    private string? ReplyTo(Exception e)
+    public string? ReplyTo(Exception e)
     {
         switch (e)
         {

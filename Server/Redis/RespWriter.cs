@@ -13,6 +13,7 @@ internal sealed class RespWriter(PipeWriter output)
     public const int MaxWaiting = 32 * 1024;
 
     private const int MaxNumber = 24;
+    private const int MaxShort = 64;
 
     /// <summary>The version of the protocol: 2 or 3.</summary>
     public int Protocol { get; set; } = 2;
@@ -48,6 +49,17 @@ internal sealed class RespWriter(PipeWriter output)
 
     public void Bulk(ReadOnlySpan<byte> bytes)
     {
+        if (bytes.Length <= MaxShort)
+        {
+            // Each step of the pipe takes its lock, and a decision has a dozen short texts.
+            var span = output.GetSpan(MaxNumber + bytes.Length);
+            var head = WriteNumber(span, (byte)'$', bytes.Length);
+            bytes.CopyTo(span[head..]);
+            "\r\n"u8.CopyTo(span[(head + bytes.Length)..]);
+            output.Advance(head + bytes.Length + 2);
+            return;
+        }
+
         Head((byte)'$', bytes.Length);
         output.Write(bytes);
         output.Write("\r\n"u8);
@@ -55,6 +67,13 @@ internal sealed class RespWriter(PipeWriter output)
 
     public void Bulk(string text)
     {
+        Span<byte> bytes = stackalloc byte[MaxShort];
+        if (Encoding.UTF8.TryGetBytes(text, bytes, out var length))
+        {
+            Bulk(bytes[..length]);
+            return;
+        }
+
         Head((byte)'$', Encoding.UTF8.GetByteCount(text));
         Encoding.UTF8.GetBytes(text, output);
         output.Write("\r\n"u8);

@@ -1,8 +1,10 @@
 using System.Text;
 using Throttle.Core;
+using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Server.Access;
+using Throttle.Server.Audit;
 using Throttle.Server.Http;
 
 namespace Throttle.Server.Redis;
@@ -16,41 +18,33 @@ internal static class RuleCommands
     /// <c>THROTTLE.ACQUIRE rule key [cost] [ID id]</c>, or <c>ATTR … [COST n] [WAIT ms] [ID id]</c>. With a wait, the answer comes when the permits may
     /// be used.
     /// </summary>
-    public static async ValueTask AcquireAsync(RedisSession session)
+    public static ValueTask AcquireAsync(RedisSession session) => TakeAsync(session, isHold: false);
+
+    /// <summary>Reads a valid <c>THROTTLE.ACQUIRE</c> without an id or a wait. <see cref="AcquireAsync"/> answers any other, in its turn.</summary>
+    public static bool TryReadPlain(RedisSession session, out ThrottleRequest request)
     {
-        if (AttributeArguments.AreNamed(session.Arguments))
+        try
         {
-            var (request, _) = AttributeArguments.Read(session.Arguments, mayWait: true, mayBePast: false);
-            KeyLength.Check(session.Front.Rules.Current, request.Attributes, "");
-            if (session.IsExecuting)
-            {
-                // Like a blocking command of Redis, this one does not wait inside a transaction.
-                request = request with { MaxWait = TimeSpan.Zero };
-            }
-
-            if (request.MaxWait > TimeSpan.Zero)
-            {
-                // Send the answers to earlier commands before this one waits.
-                await session.FlushAsync().ConfigureAwait(false);
-            }
-
-            DecisionReply.Write(session.Writer, await session.Front.Throttle.AcquireAsync(request, Until(session, request)).ConfigureAwait(false));
-            return;
+            request = Read(session, isReturn: false).Request;
+            return request is { Id: null, MaxWait.Ticks: 0 };
         }
-
-        var (id, count) = ReadId(session.Arguments);
-        var byKey = ReadByKey(session, count) with { Id = id };
-        WriteByKey(session, await session.Front.Throttle.AcquireAsync(byKey, CancellationToken.None).ConfigureAwait(false));
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            request = default;
+            return false;
+        }
     }
+
+    /// <summary><c>THROTTLE.HOLD</c>, with the arguments of <c>THROTTLE.ACQUIRE</c>. Without an id, the server makes one.</summary>
+    public static ValueTask HoldAsync(RedisSession session) => TakeAsync(session, isHold: true);
 
     /// <summary><c>THROTTLE.PEEK rule key</c>, or <c>ATTR … [COST n] [WAIT ms]</c>.</summary>
     public static async ValueTask PeekAsync(RedisSession session)
     {
         if (AttributeArguments.AreNamed(session.Arguments))
         {
-            var (request, _) = AttributeArguments.Read(session.Arguments, mayWait: true, mayBePast: false);
-            KeyLength.Check(session.Front.Rules.Current, request.Attributes, "");
-            DecisionReply.Write(session.Writer, await session.Front.Throttle.PeekAsync(request, CancellationToken.None).ConfigureAwait(false));
+            var (request, _) = Read(session, isReturn: false);
+            DecisionReply.Write(session.Writer, await session.Front.Throttle.PeekAsync(request, CancellationToken.None).ConfigureAwait(false), isPeek: true);
             return;
         }
 
@@ -59,27 +53,24 @@ internal static class RuleCommands
         DecisionReply.Write(session.Writer, said ?? throw NoSuchRule(session, rule));
     }
 
-    /// <summary><c>THROTTLE.RETURN rule key [cost]</c>, <c>ATTR … [COST n] [AT seconds]</c>, or <c>LEASE lease</c>.</summary>
+    /// <summary><c>THROTTLE.RETURN rule key [cost] [ID id]</c>, <c>ATTR … [COST n] [AT seconds] [ID id]</c>, or <c>LEASE lease</c>.</summary>
     public static async ValueTask ReturnAsync(RedisSession session)
     {
-        var (arguments, admin) = (session.Arguments, session.Front.Admin);
-        if (AttributeArguments.AreNamed(arguments))
+        if (NamesLease(session.Arguments))
         {
-            var (request, at) = AttributeArguments.Read(arguments, mayWait: false, mayBePast: true);
-            KeyLength.Check(session.Front.Rules.Current, request.Attributes, "");
-            DecisionReply.Write(session.Writer, await admin.ReturnAsync(NoteOf(session), request, at, CancellationToken.None).ConfigureAwait(false));
+            var lease = RedisText.Of(session.Arguments[2], "lease");
+            session.Writer.Integer(await OfLeaseAsync(session.Front.Throttle.EndLeaseAsync, lease, session).ConfigureAwait(false) ? 1 : 0);
+            return;
         }
-        else if (NamesLease(arguments))
+
+        var (request, at) = Read(session, isReturn: true);
+        if (request.Rule is { } rule)
         {
-            var lease = RedisText.Of(arguments[2], "lease");
-            session.Writer.Integer(await OfLeaseAsync(session.Front.Throttle.EndLeaseAsync, lease, CancellationToken.None).ConfigureAwait(false) ? 1 : 0);
+            RefuseLeases(session, rule);
         }
-        else
-        {
-            var byKey = ReadByKey(session, arguments.Count);
-            RefuseLeases(session, byKey.Rule!);
-            WriteByKey(session, await admin.ReturnAsync(NoteOf(session), byKey, at: null, CancellationToken.None).ConfigureAwait(false));
-        }
+
+        var (state, id) = await session.Front.Admin.ReturnAsync(NoteOf(session), request with { Id = null }, at, request.Id?.Text).ConfigureAwait(false);
+        Write(session, request, CallOutcomes.FailureOf(state) is { } failure ? throw Failed(failure, id) : state);
     }
 
     /// <summary>Whether <c>THROTTLE.RETURN</c> names a lease. A lease proves that its holder took the permits.</summary>
@@ -89,7 +80,7 @@ internal static class RuleCommands
     public static async ValueTask RenewAsync(RedisSession session)
     {
         var lease = RedisText.Of(session.Arguments[1], "lease");
-        if (await OfLeaseAsync(session.Front.Throttle.RenewLeaseAsync, lease, CancellationToken.None).ConfigureAwait(false) is { } endsAt)
+        if (await OfLeaseAsync(session.Front.Throttle.RenewLeaseAsync, lease, session).ConfigureAwait(false) is { } endsAt)
         {
             DecisionReply.WriteInstant(session.Writer, endsAt);
         }
@@ -100,14 +91,16 @@ internal static class RuleCommands
     }
 
     /// <summary>
-    /// <c>THROTTLE.SETTLE hold cost</c>: returns the permits that stay taken, by rule, or null for a rule that does not know the hold.
+    /// <c>THROTTLE.SETTLE hold cost</c>: returns the permits that stay taken, by rule, or null for a rule that does not know the hold. The answer
+    /// to a repeat ends with the entry <c>_repeated</c>, which no rule can have as its id.
     /// </summary>
     public static async ValueTask SettleAsync(RedisSession session)
     {
         var hold = RedisText.Of(session.Arguments[1], "hold");
         var cost = RedisNumber.Read(session.Arguments[2], "cost", 0, Limits.MaxPermits);
-        var settled = await OfLeaseAsync((text, stop) => session.Front.Throttle.SettleAsync(text, cost, default, stop), hold, CancellationToken.None).ConfigureAwait(false);
-        session.Writer.Map(settled.Count);
+        var settled = await OfLeaseAsync((text, stop) => session.Front.Throttle.SettleAsync(text, cost, default, stop), hold, session).ConfigureAwait(false);
+        var isRepeated = settled.OrThrow().IsRepeated();
+        session.Writer.Map(settled.Count + (isRepeated ? 1 : 0));
         foreach (var rule in settled)
         {
             session.Writer.Bulk(rule.Rule.Id);
@@ -120,15 +113,85 @@ internal static class RuleCommands
                 session.Writer.Null();
             }
         }
+
+        if (isRepeated)
+        {
+            session.Writer.Bulk("_repeated"u8);
+            session.Writer.Integer(1);
+        }
     }
 
-    /// <summary><c>THROTTLE.RESET rule key</c>: returns 1 if the bucket was in use, and 0 otherwise.</summary>
+    /// <summary>
+    /// <c>THROTTLE.RESET rule key [ID id]</c>: returns 1 if the bucket was in use, and 0 otherwise. With an id, the answer is a map with
+    /// <c>reset</c> and <c>repeated</c>.
+    /// </summary>
     public static async ValueTask ResetAsync(RedisSession session)
     {
-        var (rule, key) = ReadBucket(session, session.Arguments.Count, MaxByKey - 1);
-        var wasUsed = await session.Front.Admin.ResetAsync(NoteOf(session), rule, key, CancellationToken.None).ConfigureAwait(false);
-        session.Writer.Integer(wasUsed is { } used ? used ? 1 : 0 : throw NoSuchRule(session, rule));
+        var (id, count) = ReadId(session.Arguments);
+        var (rule, key) = ReadBucket(session, count, MaxByKey - 1);
+        id?.Check();
+        try
+        {
+            var (wasUsed, isRepeated) = await session.Front.Admin.ResetAsync(NoteOf(session), rule, key, id?.Text).ConfigureAwait(false) ?? throw NoSuchRule(session, rule);
+            if (id is null)
+            {
+                session.Writer.Integer(wasUsed ? 1 : 0);
+                return;
+            }
+
+            session.Writer.Map(2);
+            session.Writer.Bulk("reset"u8);
+            session.Writer.Integer(wasUsed ? 1 : 0);
+            session.Writer.Bulk("repeated"u8);
+            session.Writer.Integer(isRepeated ? 1 : 0);
+        }
+        catch (FailureException e)
+        {
+            throw Failed(e.Failure, id?.Text);
+        }
     }
+
+    private static async ValueTask TakeAsync(RedisSession session, bool isHold)
+    {
+        var (request, _) = Read(session, isReturn: false);
+        if (isHold)
+        {
+            request = request.Cost > 0
+                ? request with { Id = new(request.Id?.Text ?? $"{Guid.NewGuid()}") { IsHold = true } }
+                : throw new RedisException($"ERR The cost of a hold is 0; use 1 to {Limits.MaxPermits}.");
+        }
+
+        if (session.IsExecuting)
+        {
+            // Like a blocking command of Redis, this one does not wait inside a transaction.
+            request = request with { MaxWait = TimeSpan.Zero };
+        }
+
+        if (request.MaxWait > TimeSpan.Zero)
+        {
+            // Send the answers to earlier commands before this one waits.
+            await session.FlushAsync().ConfigureAwait(false);
+        }
+
+        Write(session, request, await session.Front.Throttle.AcquireAsync(request, Until(session, request)).ConfigureAwait(false));
+    }
+
+    /// <summary>Reads a request by attributes, or by a rule and a key.</summary>
+    private static AttributeArguments Read(RedisSession session, bool isReturn)
+    {
+        if (!AttributeArguments.AreNamed(session.Arguments))
+        {
+            var (id, count) = ReadId(session.Arguments);
+            return new(ReadByKey(session, count) with { Id = id }, null);
+        }
+
+        var read = AttributeArguments.Read(session.Arguments, mayWait: !isReturn, mayBePast: isReturn);
+        KeyLength.Check(session.Front.Rules.Current, read.Request.Attributes, "");
+        session.CheckRules(read.Request);
+        return read;
+    }
+
+    private static RedisException Failed(Failure failure, string? id) => new($"TRYAGAIN {failure} {CallOutcomes.AdviceFor(failure, id)}");
 
     private static EditNote NoteOf(RedisSession session) => new(session.Token?.Name ?? Callers.Local);
 
@@ -180,25 +243,26 @@ internal static class RuleCommands
         }
     }
 
-    private static void WriteByKey(RedisSession session, Decision decision)
+    public static void Write(RedisSession session, in ThrottleRequest request, Decision decision)
     {
-        // A rule that is off makes no decision, and only a whole decision has a hold.
-        if (decision.Rules is [var said] && decision.Hold is null)
+        // A rule that is off makes no decision, and only a whole decision has a hold and an outcome.
+        if (request.Rule is not null && decision is { Rules: [{ Error: not { IsOutcomeUnknown: true } } said], Hold: null, IsRepeated: false })
         {
             DecisionReply.Write(session.Writer, said);
         }
         else
         {
-            DecisionReply.Write(session.Writer, decision);
+            DecisionReply.Write(session.Writer, decision, request.Id?.Text);
         }
     }
 
     private static async ValueTask<T> OfLeaseAsync<T>(
-        Func<string, CancellationToken, ValueTask<T>> use, string lease, CancellationToken cancellationToken)
+        Func<string, CancellationToken, ValueTask<T>> use, string lease, RedisSession session)
     {
         try
         {
-            return await use(lease, cancellationToken).ConfigureAwait(false);
+            session.CheckProof(lease);
+            return await use(lease, CancellationToken.None).ConfigureAwait(false);
         }
         catch (FormatException)
         {

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.AspNetCore.Regions;
 using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 

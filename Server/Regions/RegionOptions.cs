@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Throttle.AspNetCore.Regions;
 using Throttle.Core.Regions;
 using Throttle.Server.Hosting;
 
@@ -34,10 +35,10 @@ public sealed class RegionOptions : IValidatableObject
     public string? Token { get; set; }
 
     /// <summary>The time for which changes are collected before they are sent; 100 ms by default.</summary>
-    public TimeSpan Interval { get; set; } = TimeSpan.FromMilliseconds(100);
+    public TimeSpan Interval { get; set; } = PeerSettings.Default.Interval;
 
     /// <summary>The interval at which the server checks, without a change, whether a peer lacks anything; 30 s by default.</summary>
-    public TimeSpan CheckInterval { get; set; } = TimeSpan.FromSeconds(30);
+    public TimeSpan CheckInterval { get; set; } = PeerSettings.Default.CheckInterval;
 
     /// <summary>Whether the server exchanges by itself. Tests turn this off and start each exchange.</summary>
     internal bool IsAutomatic { get; set; } = true;
@@ -49,16 +50,10 @@ public sealed class RegionOptions : IValidatableObject
     internal int? JitterSeed { get; set; }
 
     /// <summary>Creates the HTTP handler for requests to peers. Tests replace it.</summary>
-    internal Func<HttpMessageHandler> CreateHandler { get; set; } = () => new SocketsHttpHandler
-    {
-        // A redirect must not send the token to another address.
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-    };
+    internal Func<HttpMessageHandler> CreateHandler { get; set; } = PeerSettings.Default.CreateHandler;
 
     /// <summary>The endpoints of the peers, without the invalid ones that <see cref="Validate"/> reports.</summary>
-    internal IReadOnlyList<Uri> Endpoints => [.. Peers.Select(EndpointOf).OfType<Uri>().Distinct()];
+    internal IReadOnlyList<Uri> Endpoints => [.. Peers.Select(PeerSettings.EndpointOf).OfType<Uri>().Distinct()];
 
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
@@ -87,26 +82,29 @@ public sealed class RegionOptions : IValidatableObject
             yield return new($"{{Peers}} has {Peers.Count} addresses; use 1 to {MaxPeers}.");
         }
 
-        foreach (var peer in Peers.Where(peer => EndpointOf(peer) is null))
+        foreach (var peer in Peers.Where(peer => PeerSettings.EndpointOf(peer) is null))
         {
             yield return new($"{{Peers}} has '{peer}'; use an address such as https://us.example.com.");
         }
 
-        foreach (var open in Endpoints.Where(peer => peer.Scheme == Uri.UriSchemeHttp && !peer.IsLoopback))
+        foreach (var open in Endpoints.Where(PeerSettings.IsExposed))
         {
             yield return new($"{{Peers}} has 'http://{open.Authority}', which would send the peer token without encryption; use https.");
         }
 
-        foreach (var twice in Peers.GroupBy(EndpointOf).Where(same => same.Key is not null && same.Count() > 1))
+        foreach (var twice in Peers.GroupBy(PeerSettings.EndpointOf).Where(same => same.Key is not null && same.Count() > 1))
         {
             yield return new($"{{Peers}} has '{twice.Last()}' twice; remove one of them.");
         }
     }
 
-    private static Uri? EndpointOf(string peer) =>
-        Uri.TryCreate(peer, UriKind.Absolute, out var uri)
-        && (uri.Scheme == Uri.UriSchemeHttp || uri.Scheme == Uri.UriSchemeHttps)
-        && uri is { Query: "", Fragment: "", UserInfo: "" }
-            ? new Uri($"{uri.AbsoluteUri.TrimEnd('/')}{RegionEndpoint.Path}")
-            : null;
+    internal PeerSettings ToSettings() => new(Name!, Endpoints, () => Token)
+    {
+        Interval = Interval,
+        CheckInterval = CheckInterval,
+        IsAutomatic = IsAutomatic,
+        Time = Time,
+        JitterSeed = JitterSeed,
+        CreateHandler = CreateHandler,
+    };
 }

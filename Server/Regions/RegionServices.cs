@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Throttle.AspNetCore.Regions;
 using Throttle.Core.Regions;
 using Throttle.Server.Access;
 using Throttle.Server.Hosting;
@@ -31,6 +32,6 @@ public static class RegionServices
             .AddSingleton(provider => new RegionEndpoint(
                 provider.GetRequiredService<IRegionInbox>(), provider.GetRequiredService<RegionMeter>()))
             .AddSingleton<IPeerExchange>(provider => new PeerExchange(
-                options, provider.GetRequiredService<RegionMeter>(), provider.GetRequiredService<ILoggerFactory>()));
+                options.ToSettings(), provider.GetRequiredService<RegionMeter>(), provider.GetRequiredService<ILoggerFactory>()));
     }
 }

@@ -18,7 +18,9 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
     /// <summary>Writes a decision.</summary>
     /// <param name="decision">The decision.</param>
     /// <param name="withGrants">Whether the caller needs the grants.</param>
-    public static Wire.Decision Write(Decision decision, bool withGrants)
+    /// <param name="id">The id of the call, or null.</param>
+    /// <param name="isPeek">Whether the call could change nothing.</param>
+    public static Wire.Decision Write(Decision decision, bool withGrants, string? id, bool isPeek = false)
     {
         var message = new Wire.Decision
         {
@@ -27,6 +29,7 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
             At = MessageTime.Write(decision.At),
             Lease = decision.Lease ?? "",
             Hold = decision.Hold ?? "",
+            Repeated = decision.IsRepeated,
             Reason = decision.Reason ?? "",
             ExpiresAt = decision.IsAllowed && decision.ExpiresAt is var expiresAt && expiresAt < NeverExpires ? MessageTime.Write(expiresAt) : null,
         };
@@ -36,6 +39,11 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
             if (decision.Rule is { } decisive && ReferenceEquals(answer.Rule, decisive))
             {
                 message.Rule = written;
+            }
+
+            if (answer.Error is { } error && !isPeek)
+            {
+                (message.OutcomeUnknown, message.Id) = (message.OutcomeUnknown || error.IsOutcomeUnknown, id ?? "");
             }
 
             message.Rules.Add(written);
@@ -60,7 +68,7 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
                 : await throttle.ReserveEachAsync(asked, cancellationToken).ConfigureAwait(false);
             for (var i = 0; i < decisions.Count; i++)
             {
-                answer.Decisions.Add(Write(decisions[i], message.Requests[i].WithGrants));
+                answer.Decisions.Add(Write(decisions[i], message.Requests[i].WithGrants, asked[i].Id?.Text, message.Peek));
             }
         }
         catch (InvalidRequestsException e)

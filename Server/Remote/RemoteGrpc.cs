@@ -5,6 +5,7 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Remote.Messages;
 using Throttle.Server.Audit;
+using Throttle.Server.Grpc;
 using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 using Service = Throttle.Remote.Protocol.Throttle;
@@ -14,39 +15,42 @@ namespace Throttle.Server.Remote;
 
 /// <summary>Throttle's own gRPC service. Its words, limits and scopes are those of the HTTP API.</summary>
 internal sealed partial class RemoteGrpc(
-    IThrottle throttle, AdminBuckets admin, IRules rules, RemoteRequests requests, RemoteAnswers answers, ServerOptions? options = null) : Service.ThrottleBase
+    IThrottle throttle, AdminBuckets admin, IRules rules, RemoteRequests requests, RemoteAnswers answers, GrpcReplay replay, ServerOptions? options = null)
+    : Service.ThrottleBase
 {
     // An application that embeds the API has no options of a server.
     private readonly int _maxRequests = (options ?? new()).MaxRequests;
 
     /// <inheritdoc/>
+    [OwnIdempotency]
     public override Task<Wire.Decision> Acquire(Wire.AcquireRequest request, ServerCallContext context) => AskAsync(throttle.ReserveAsync, request, context);
 
     /// <inheritdoc/>
-    public override Task<Wire.Decision> Peek(Wire.AcquireRequest request, ServerCallContext context) => AskAsync(throttle.PeekAsync, request, context);
+    [OwnIdempotency]
+    public override Task<Wire.Decision> Peek(Wire.AcquireRequest request, ServerCallContext context) => AskAsync(throttle.PeekAsync, request, context, isPeek: true);
 
     /// <inheritdoc/>
+    [OwnIdempotency]
     public override Task<Wire.Decision> Hold(Wire.AcquireRequest request, ServerCallContext context)
     {
-        if (!request.HasId)
-        {
-            request.Id = $"{Guid.NewGuid()}";
-        }
-
+        request.Hold = true;
         return AskAsync(throttle.AcquireAsync, request, context);
     }
 
     /// <inheritdoc/>
     public override Task AcquireEach(
         IAsyncStreamReader<Wire.AcquireEachRequest> requestStream, IServerStreamWriter<Wire.AcquireEachResponse> responseStream, ServerCallContext context) =>
-        new RemoteStream(answers, context.GetHttpContext(), _maxRequests, context.CancellationToken).RunAsync(requestStream, responseStream);
+        new RemoteStream(answers, new(rules, context.GetHttpContext()), context.GetHttpContext(), _maxRequests, context.CancellationToken)
+            .RunAsync(requestStream, responseStream);
 
     /// <inheritdoc/>
+    [OwnIdempotency]
     public override async Task<Wire.SettleResponse> Settle(Wire.SettleRequest request, ServerCallContext context)
     {
         IReadOnlyList<SettledRule> settled;
         try
         {
+            context.GetHttpContext().CheckProof(rules.Current, request.Hold);
             settled = await throttle.SettleAsync(
                 request.Hold, request.HasCost ? request.Cost : null, RemoteRequests.AttributesOf(request.Attributes), context.CancellationToken).ConfigureAwait(false);
         }
@@ -59,6 +63,7 @@ internal sealed partial class RemoteGrpc(
             throw new ApiProblemException(Misuse.ProblemOf(e, ""));
         }
 
+        context.GetHttpContext().MarkRepeated((request.WithGrants ? settled : settled.OrThrow()).IsRepeated());
         var response = new Wire.SettleResponse();
         response.Rules.Add(settled.Select(rule => new Wire.SettledRule
         {
@@ -70,42 +75,9 @@ internal sealed partial class RemoteGrpc(
             Charged = rule.Settlement?.Charged ?? 0,
             Uncharged = rule.Settlement?.Uncharged ?? 0,
             Late = rule.Settlement?.IsLate ?? false,
+            Repeated = rule.IsRepeated,
         }));
         return response;
-    }
-
-    /// <inheritdoc/>
-    public override async Task<Wire.ReturnResponse> Return(Wire.ReturnRequest request, ServerCallContext context)
-    {
-        if (request.PermitsCase == Wire.ReturnRequest.PermitsOneofCase.Lease)
-        {
-            return new() { Returned = await UseAsync(throttle.EndLeaseAsync, request.Lease, context).ConfigureAwait(false) };
-        }
-
-        if (request.PermitsCase == Wire.ReturnRequest.PermitsOneofCase.None)
-        {
-            throw RemoteRequests.Missing("permits");
-        }
-
-        var http = context.GetHttpContext();
-        if (request.Granted is { } granted)
-        {
-            // Leases are proofs. Nobody can guess them.
-            if (granted.Rules.Any(rule => rule.Grant?.Lease.Length is null or 0))
-            {
-                await AuthorizeAsync(http, TokenPolicies.Refund).ConfigureAwait(false);
-            }
-
-            return new() { Returned = await throttle.ReturnAsync(requests.Read(http, granted), context.CancellationToken).ConfigureAwait(false) };
-        }
-
-        var note = await AuthorizeAsync(http, TokenPolicies.Refund).ConfigureAwait(false);
-        var state = await Misuse.CatchAsync(
-            (asked, cancelled) => admin.ReturnAsync(note, asked, RemoteRequests.InstantOf(request.At), cancelled),
-            requests.Read(http, request.Request),
-            "",
-            context.CancellationToken).ConfigureAwait(false);
-        return new() { Returned = state.Rules.Count > 0, State = RemoteAnswers.Write(state, request.Request.WithGrants) };
     }
 
     /// <inheritdoc/>
@@ -115,6 +87,7 @@ internal sealed partial class RemoteGrpc(
     };
 
     /// <inheritdoc/>
+    [OwnIdempotency]
     public override async Task<Wire.StartResponse> Start(Wire.StartRequest request, ServerCallContext context)
     {
         var http = context.GetHttpContext();
@@ -161,13 +134,25 @@ internal sealed partial class RemoteGrpc(
     private ThrottleRequest CallOf(HttpContext http, Wire.StartRequest call) => requests.Read(http, call.Request ?? throw RemoteRequests.Missing("call"));
 
     private async Task<Wire.Decision> AskAsync(
-        Func<ThrottleRequest, CancellationToken, ValueTask<Decision>> ask, Wire.AcquireRequest request, ServerCallContext context) => RemoteAnswers.Write(
-            await Misuse.CatchAsync(ask, requests.Read(context.GetHttpContext(), request), "", context.CancellationToken).ConfigureAwait(false), request.WithGrants);
+        Func<ThrottleRequest, CancellationToken, ValueTask<Decision>> ask, Wire.AcquireRequest request, ServerCallContext context, bool isPeek = false)
+    {
+        var http = context.GetHttpContext();
+        if (http.ReadId(request.HasId ? request.Id : null) is { } id)
+        {
+            request.Id = id;
+        }
 
-    private static async ValueTask<T> UseAsync<T>(Func<string, CancellationToken, ValueTask<T>> use, string lease, ServerCallContext context)
+        var asked = requests.Read(http, request);
+        var decision = await Misuse.CatchAsync(ask, asked, "", context.CancellationToken).ConfigureAwait(false);
+        http.MarkRepeated(decision.IsRepeated);
+        return RemoteAnswers.Write(decision, request.WithGrants, asked.Id?.Text, isPeek);
+    }
+
+    private async ValueTask<T> UseAsync<T>(Func<string, CancellationToken, ValueTask<T>> use, string lease, ServerCallContext context)
     {
         try
         {
+            context.GetHttpContext().CheckProof(rules.Current, lease);
             return await use(lease, context.CancellationToken).ConfigureAwait(false);
         }
         catch (FormatException)
@@ -186,11 +171,7 @@ internal sealed partial class RemoteGrpc(
     /// <param name="key">The key of the bucket.</param>
     private async Task<EditNote> AuthorizeAsync(HttpContext http, string policy, string? rule = null, string key = "")
     {
-        if (!await http.MayAsync(policy).ConfigureAwait(false))
-        {
-            await http.RequireAsync(policy).ConfigureAwait(false);
-        }
-
+        await http.RequireAsync(policy).ConfigureAwait(false);
         if (rule is not null)
         {
             http.CheckRules(rules.Current, new ThrottleRequest([]) { Rule = rule });

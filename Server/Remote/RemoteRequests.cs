@@ -40,7 +40,7 @@ internal sealed class RemoteRequests(IRules rules)
         {
             Rule = request.HasRule ? request.Rule : null,
             Key = request.HasKey ? request.Key : null,
-            Id = request.HasId ? IdOf(request) : null,
+            Id = request.HasId || request.Hold ? IdOf(context, request) : null,
         };
         if (asked.Key is { } key)
         {
@@ -81,8 +81,14 @@ internal sealed class RemoteRequests(IRules rules)
             }
 
             KeyLength.Check(one.Key, "key");
-            context.CheckRules(rules.Current, new ThrottleRequest([]) { Rule = one.Rule });
-            answers.Add(new(TermsOf(one), one.Key, LimiterDecision.Allowed(0, 0, 0, 0, RuleMessages.Read(one.Grant))));
+
+            // The terms come from the caller, and they name the buckets. So the token must cover the rule that has those buckets now.
+            var (set, terms) = (rules.Current, TermsOf(one));
+            context.CheckRules(set, new ThrottleRequest([]) { Rule = set.RuleIdOf(terms.BucketsId) });
+
+            // This time tells the bucket whether the permits came from its balance or from its quota. A client may have left the field out.
+            var resetAfter = one.ResetAfter is null && terms.Limit is not CreditsSpec ? 0 : Math.Max(0, MessageTime.ReadEnd(one.ResetAfter));
+            answers.Add(new(terms, one.Key, LimiterDecision.Allowed(0, 0, 0, resetAfter, RuleMessages.Read(one.Grant))));
         }
 
         return Decision.Of(default, answers, -1, isAllowed: true, TimeSpan.Zero, InstantOf(granted.At) ?? throw Missing("granted.at"));
@@ -136,8 +142,16 @@ internal sealed class RemoteRequests(IRules rules)
         }
     }
 
-    private static RequestId IdOf(Wire.AcquireRequest request) => new(request.Id)
+    /// <summary>Whether the caller is the .NET client of version 0.1.0, which ignores the hold in the answer. It asks only over the stream, with grants.</summary>
+    private static bool ComputesHolds(HttpRequest http, Wire.AcquireRequest request) => request is { WithGrants: true, Hold: false }
+        && !http.Headers.ContainsKey(ClientHeaders.ReadsHolds)
+        && http.Headers.UserAgent.ToString().StartsWith("grpc-dotnet", StringComparison.Ordinal)
+        && http.Path.Value!.EndsWith("/AcquireEach", StringComparison.Ordinal);
+
+    private static RequestId IdOf(HttpContext context, Wire.AcquireRequest request) => new(request.HasId ? request.Id : $"{Guid.NewGuid()}")
     {
+        IsHold = request.Hold,
+        HasDerivedHold = ComputesHolds(context.Request, request),
         Lifetime = request.IdLifetime is null ? RequestId.DefaultLifetime : MessageTime.Read(request.IdLifetime),
         OnExpiry = request.ReturnAtEnd ? OnExpiry.Return : OnExpiry.Keep,
     };

@@ -11,7 +11,7 @@ namespace Throttle.Server.Remote;
 /// Answers the requests of one stream. They start in the order in which they come, and those that wait hold up no other. A client that does not read
 /// its answers is not read, either.
 /// </summary>
-internal sealed class RemoteStream(RemoteAnswers answers, HttpContext context, int maxRequests, CancellationToken aborted)
+internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClosed, HttpContext context, int maxRequests, CancellationToken aborted)
 {
     private const int MaxUnsent = 1_000;
     private const int MaxUnflushed = 100;
@@ -32,6 +32,11 @@ internal sealed class RemoteStream(RemoteAnswers answers, HttpContext context, i
                 .UnsafeRegister(_ => _answered.Writer.TryWrite(new()), null);
             while (await requests.MoveNext(aborted).ConfigureAwait(false))
             {
+                if (failClosed.TakeChange() is { } rules)
+                {
+                    await SendAsync(new Wire.AcquireEachResponse { FailClosed = rules }).ConfigureAwait(false);
+                }
+
                 await StartAsync(requests.Current).ConfigureAwait(false);
             }
         }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Text;
 
 namespace Throttle.Server.Replay;
 
@@ -121,7 +122,7 @@ internal readonly ref struct AccessLogLine
         }
 
         var time = text.Slice(open + 2, length);
-        if (!LogTime.TryParse(time, out at))
+        if (!LogTime.TryParse(time, out at) && !TryParseOtherTime(time, out at))
         {
             fault = $"'{LineText.Excerpt(time)}' is not a time; use a form like 17/May/2015:10:05:03 +0000";
             return false;
@@ -129,6 +130,13 @@ internal readonly ref struct AccessLogLine
 
         rest = text[(open + 2 + length + 1)..];
         return true;
+    }
+
+    /// <summary>Servers can be told to write ISO 8601, or fractions of a second.</summary>
+    private static bool TryParseOtherTime(ReadOnlySpan<byte> time, out long at)
+    {
+        at = 0;
+        return (time is [_, _, _, _, (byte)'-', ..] || time.Contains((byte)'.')) && RecordedTime.TryParse(Encoding.UTF8.GetString(time), out at);
     }
 
     /// <summary>Reads what follows the time.</summary>
@@ -157,7 +165,9 @@ internal readonly ref struct AccessLogLine
 
             Request = request;
             Status = ReadWord();
-            if (Status is not ([(byte)'-'] or [>= (byte)'1' and <= (byte)'9', >= (byte)'0' and <= (byte)'9', >= (byte)'0' and <= (byte)'9']))
+
+            // Without an answer, nginx writes 000 and Traefik 0.
+            if (Status is not ([(byte)'-' or (byte)'0'] or [>= (byte)'0' and <= (byte)'9', >= (byte)'0' and <= (byte)'9', >= (byte)'0' and <= (byte)'9']))
             {
                 fault = Missing("status", Status, "three digits or -");
                 return false;

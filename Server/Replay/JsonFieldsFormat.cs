@@ -5,15 +5,32 @@ using System.Text.Json;
 namespace Throttle.Server.Replay;
 
 /// <summary>JSON lines as other programs write them: fields become attributes by a table, by the command line, or by both.</summary>
-/// <param name="name">What it is called.</param>
-/// <param name="fieldOf">What becomes of a field of the line; null for a log of which only the given fields are read.</param>
+/// <param name="log">The table.</param>
 /// <param name="given">Fields by name that count before all others; <c>a.b</c> is the field b of the object a.</param>
 /// <param name="form">How the application reads paths.</param>
-internal sealed class JsonFieldsFormat(
-    string name, Func<string, LogField?>? fieldOf, IReadOnlyList<(string Name, LogField Field)> given, RequestForm form) : IReplayFormat
+internal sealed class JsonFieldsFormat(JsonLog log, IReadOnlyList<(string Name, LogField Field)> given, RequestForm form) : IReplayFormat
 {
+    /// <summary>The fault of a line that is one of the program's own messages.</summary>
+    public const string NotARequest = "the line is a message, not a request";
+
+    private readonly (string Name, LogField Field)[] _fields = [.. given, .. log.Fields];
+    private readonly HashSet<string> _ofLog = [.. log.Fields.Select(one => one.Name)];
+
     /// <inheritdoc/>
-    public string Name => name;
+    public string Name => log.Name;
+
+    public JsonLog Log => log;
+
+    /// <summary>The fields that the user has named.</summary>
+    public IReadOnlyList<(string Name, LogField Field)> Given => given;
+
+    /// <summary>Returns those of some fields that have a value in a line that could be read.</summary>
+    public static List<string> PresentIn(ReadOnlySpan<byte> line, IEnumerable<string> paths)
+    {
+        var reader = new Utf8JsonReader(line);
+        var root = JsonElement.ParseValue(ref reader);
+        return [.. paths.Where(path => Find(root, path) is { ValueKind: not (JsonValueKind.Object or JsonValueKind.Null) })];
+    }
 
     /// <inheritdoc/>
     public bool TryReadInstant(ReadOnlySpan<byte> line, out long at, [NotNullWhen(false)] out string? fault)
@@ -39,6 +56,7 @@ internal sealed class JsonFieldsFormat(
             using var document = JsonDocument.ParseValue(ref reader);
             fault = reader.Read() ? "more than one JSON value"
                 : document.RootElement.ValueKind != JsonValueKind.Object ? "not a JSON object"
+                : log.IsMessage?.Invoke(document.RootElement) == true ? NotARequest
                 : Add(document.RootElement, request);
         }
         catch (JsonException e)
@@ -56,7 +74,7 @@ internal sealed class JsonFieldsFormat(
 
     private string? Add(JsonElement line, RecordedRequest request)
     {
-        foreach (var (path, field) in given)
+        foreach (var (path, field) in _fields)
         {
             if (Find(line, path) is { } element && AddValue(element, field, request) is { } fault)
             {
@@ -64,19 +82,26 @@ internal sealed class JsonFieldsFormat(
             }
         }
 
-        foreach (var property in fieldOf is null ? default : line.EnumerateObject())
+        return AddEach(line, log.FieldOf, request)
+            ?? (log.Headers is not null && Find(line, log.Headers) is { ValueKind: JsonValueKind.Object } headers ? AddEach(headers, LogField.OfHeader, request) : null)
+            ?? (request.At is null ? request.DateFault ?? $"no time in {TimeFields}" : null);
+    }
+
+    private string? AddEach(JsonElement fields, Func<string, LogField?>? fieldOf, RecordedRequest request)
+    {
+        foreach (var property in fieldOf is null ? default : fields.EnumerateObject())
         {
-            if (fieldOf!(property.Name) is { } field && AddValue(property.Value, field, request) is { } fault)
+            var name = property.Name;
+            if (!_ofLog.Contains(name) && fieldOf!(name) is { } field && AddValue(property.Value, field, request) is { } fault)
             {
-                return $"{property.Name}: {fault}";
+                return $"{name}: {fault}";
             }
         }
 
-        return request.At is null ? $"no time in {TimeFields}" : null;
+        return null;
     }
 
-    private string TimeFields => given.FirstOrDefault(one => one.Field.Kind == PartKind.At).Name
-        ?? (string.Equals(name, ReplayFormats.Cloudflare, StringComparison.Ordinal) ? "EdgeStartTimestamp" : "time_iso8601, time_local or msec");
+    private string TimeFields => given.FirstOrDefault(one => one.Field.Kind == PartKind.At).Name ?? log.TimeFields;
 
     private static string? AddValue(JsonElement element, LogField field, RecordedRequest request) =>
         TextOf(element) is not { } text || request.TryAdd(field, text, out var fault) ? null : fault;

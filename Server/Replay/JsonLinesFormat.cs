@@ -88,6 +88,8 @@ internal sealed class JsonLinesFormat : IReplayFormat
                 case "attributes":
                     Set(ref _attributes, name, ReadAttributes(ref reader));
                     break;
+                case "cost" or "op" or "wait" when reader.TokenType == JsonTokenType.Null:
+                    break;
                 case "cost":
                     Set(ref _cost, name, ReadCost(ref reader));
                     break;
@@ -134,7 +136,7 @@ internal sealed class JsonLinesFormat : IReplayFormat
             var isRead = reader.TokenType switch
             {
                 JsonTokenType.Number => DecimalSeconds.TryParse(reader.ValueSpan, out var at) ? at : -1,
-                JsonTokenType.String => IsoTime.TryParse(reader.ValueSpan, out var at) ? at : -1,
+                JsonTokenType.String => RecordedTime.TryParseText(reader.GetString()!, out var at) ? at : -1,
                 _ => -1,
             };
             return isRead >= 0
@@ -159,7 +161,10 @@ internal sealed class JsonLinesFormat : IReplayFormat
                 }
 
                 reader.Read();
-                items.Add((name, ReadValue(ref reader, name)));
+                if (reader.TokenType != JsonTokenType.Null)
+                {
+                    items.Add((name, ReadValue(ref reader, name)));
+                }
             }
 
             return AttributesBuilder.Create(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(items));

@@ -1,6 +1,6 @@
 namespace Throttle.Server.Replay;
 
-/// <summary>Lines of a stream as bytes, without their ends (LF or CR LF) and without a byte order mark.</summary>
+/// <summary>Lines of a stream as bytes, without their ends (LF, CR LF or CR) and without a byte order mark.</summary>
 internal sealed class LineReader(Stream stream)
 {
     /// <summary>The longest line that is read, in bytes; the rest of a longer one is passed over.</summary>
@@ -12,6 +12,7 @@ internal sealed class LineReader(Stream stream)
     private int _start;
     private int _end;
     private bool _isAtEnd;
+    private bool _isAfterReturn;
 
     /// <summary>The number of the line last read, from 1.</summary>
     public long LineNumber { get; private set; }
@@ -30,6 +31,7 @@ internal sealed class LineReader(Stream stream)
         }
 
         line = _buffer.AsSpan(_start, length);
+        _isAfterReturn = _start + length < _end && _buffer[_start + length] == '\r';
         _start = Math.Min(_end, _start + length + 1);
         if (length > MaxLineBytes)
         {
@@ -43,11 +45,6 @@ internal sealed class LineReader(Stream stream)
         }
 
         LineNumber++;
-        if (line is [.., (byte)'\r'])
-        {
-            line = line[..^1];
-        }
-
         return true;
     }
 
@@ -57,7 +54,13 @@ internal sealed class LineReader(Stream stream)
         var searched = 0;
         while (true)
         {
-            var found = _buffer.AsSpan(_start + searched, _end - _start - searched).IndexOf((byte)'\n');
+            if (_isAfterReturn && _start < _end)
+            {
+                _start += _buffer[_start] == '\n' ? 1 : 0;
+                _isAfterReturn = false;
+            }
+
+            var found = _buffer.AsSpan(_start + searched, _end - _start - searched).IndexOfAny((byte)'\n', (byte)'\r');
             if (found >= 0 || _isAtEnd)
             {
                 length = found >= 0 ? searched + found : _end - _start;

@@ -21,7 +21,7 @@ internal static class LineText
                 return shown.Append('…').ToString();
             }
 
-            shown.Append(Rune.IsControl(rune) || rune == Rune.ReplacementChar ? new Rune('?') : rune);
+            shown.Append(Core.ShownText.IsHidden(rune.Value) || rune == Rune.ReplacementChar ? new Rune('?') : rune);
         }
 
         return shown.ToString();

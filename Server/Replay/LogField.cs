@@ -17,4 +17,12 @@ internal readonly record struct LogField(PartKind Kind, string Attribute)
             _ => PartKind.Text,
         },
         attribute);
+
+    /// <summary>The use of a request header; null for one with which a client could set an attribute that the log defines.</summary>
+    public static LogField? OfHeader(string name) => name.ToLowerInvariant() switch
+    {
+        "user-agent" => For("agent"),
+        "" or "ip" or "host" or "method" or "path" or "query" or "user" or "status" or "bytes" or "agent" => null,
+        var other => new LogField(PartKind.Text, other),
+    };
 }

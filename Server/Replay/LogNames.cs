@@ -35,6 +35,7 @@ internal static class LogNames
         ["timestamp"] = RoughAt,
         ["@timestamp"] = RoughAt,
         ["ts"] = RoughAt,
+        ["date"] = new(PartKind.Date, "date"),
         ["remote_addr"] = Ip,
         ["remote_ip"] = Ip,
         ["client_ip"] = Ip,

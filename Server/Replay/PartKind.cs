@@ -32,4 +32,10 @@ internal enum PartKind
 
     /// <summary>The instant, used if there is no field of the kind <see cref="At"/>.</summary>
     RoughAt,
+
+    /// <summary>The date for a field that has only the time of day, or a whole instant.</summary>
+    Date,
+
+    /// <summary><c>X-Forwarded-For</c>. Its last address is the client if there is no field of the kind <see cref="Ip"/>.</summary>
+    ForwardedFor,
 }

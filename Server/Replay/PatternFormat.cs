@@ -151,7 +151,7 @@ internal sealed class PatternFormat : IReplayFormat
             var wanted = isLast && After is [(byte)'"', ..] ? After.AsSpan(0, 1) : After;
             if (After[0] != '"')
             {
-                return text.IndexOf(wanted);
+                return After[0] == ' ' && Field?.Kind is PartKind.At or PartKind.RoughAt ? EndOfTime(text) : text.IndexOf(wanted);
             }
 
             for (var i = 0; i < text.Length; i++)
@@ -167,6 +167,20 @@ internal sealed class PatternFormat : IReplayFormat
             }
 
             return -1;
+        }
+
+        /// <summary>A time can have blanks of its own: after its date, and before its offset.</summary>
+        private int EndOfTime(ReadOnlySpan<byte> text)
+        {
+            var inside = text is [_, _, _, _, (byte)'-' or (byte)'/', _, _, _, _, _, (byte)' ', _, _, (byte)':', ..] ? "yyyy-MM-dd ".Length : 0;
+            var blank = text[inside..].IndexOf((byte)' ');
+            if (blank >= 0 && text[..(inside + blank)].Contains((byte)':')
+                && text[(inside + blank + 1)..] is [(byte)'+' or (byte)'-', (byte)'0' or (byte)'1', >= (byte)'0' and <= (byte)'9', _, _, ..])
+            {
+                inside += blank + 1;
+            }
+
+            return text[inside..].IndexOf(After) is >= 0 and var end ? inside + end : -1;
         }
     }
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
@@ -13,6 +12,10 @@ internal sealed class RecordedRequest(RequestForm form)
     private readonly List<(string Name, string Value)> _items = new(10);
     private long? _at;
     private long? _roughAt;
+    private long? _datedAt;
+    private string? _date;
+    private string? _timeOfDay;
+    private string? _forwardedFor;
     private string? _decodedPath;
     private string? _pathFault;
     private bool _hasRequest;
@@ -23,9 +26,12 @@ internal sealed class RecordedRequest(RequestForm form)
     /// <summary>The instant in ticks; null when no field has told it.</summary>
     public long? At
     {
-        get => _at ?? _roughAt;
+        get => _at ?? _roughAt ?? _datedAt;
         set => _at = value;
     }
+
+    /// <summary>Why a date is no instant; null if there is no date.</summary>
+    public string? DateFault => _date is null ? null : $"'{LineText.Excerpt(_date)}' is not a time; use {RecordedTime.Forms}";
 
     /// <summary>Adds a field. If two fields become the same attribute, the first one counts. A dash or an empty field has no value.</summary>
     /// <param name="field">What becomes of it.</param>
@@ -39,6 +45,10 @@ internal sealed class RecordedRequest(RequestForm form)
         {
             PartKind.Bytes => Add(field.Attribute, isMissing ? "0" : value),
             _ when isMissing => null,
+            PartKind.RoughAt when _at is not null => null,
+            PartKind.At or PartKind.RoughAt when RecordedTime.IsTimeOfDay(value) => JoinTime(_date, value),
+            PartKind.Date => Add(field.Attribute, value) ?? JoinTime(value, _timeOfDay),
+            PartKind.ForwardedFor => Add(field.Attribute, _forwardedFor ??= value),
             PartKind.At => SetInstant(ref _at, value),
             PartKind.RoughAt => SetInstant(ref _roughAt, value),
             PartKind.Ip => AddClient(field.Attribute, value),
@@ -57,8 +67,13 @@ internal sealed class RecordedRequest(RequestForm form)
     public ReplayEntry ToEntry(bool isCutOff)
     {
         Add(AttributeNames.Path, _decodedPath);
+        if (_forwardedFor is { } chain && NormalForm.TryEndPoint(chain[(chain.LastIndexOf(',') + 1)..].Trim(), out var nearest))
+        {
+            Add(AttributeNames.Ip, nearest.ToString());
+        }
+
         var at = At ?? throw new InvalidOperationException("No field has told the instant.");
-        var attributes = AttributesBuilder.Create(CollectionsMarshal.AsSpan(_items)).Ignoring(form.Ignored).BoundInKeys();
+        var attributes = RequestReader.AttributesOf(_items, form.Ignored);
         return new ReplayEntry(at, ReplayOp.Acquire, new ThrottleRequest(attributes))
         {
             IsCutOff = isCutOff,
@@ -76,15 +91,28 @@ internal sealed class RecordedRequest(RequestForm form)
         return instant is null ? $"'{LineText.Excerpt(value)}' is not a time; use {RecordedTime.Forms}" : null;
     }
 
+    private string? JoinTime(string? date, string? timeOfDay)
+    {
+        (_date, _timeOfDay) = (date, timeOfDay);
+        if (date is null)
+        {
+            return null;
+        }
+
+        _datedAt ??= date.Length > "yyyy-MM-dd".Length && RecordedTime.TryParseText(date, out var whole) ? whole : null;
+        return timeOfDay is null || At is not null ? null : SetInstant(ref _datedAt, $"{date} {timeOfDay}");
+    }
+
     private string? SetDecodedPath(string value)
     {
         _decodedPath ??= value.StartsWith('/') ? NormalForm.PathOf(new PathString(value)) : null;
         return null;
     }
 
-    /// <summary>A server that looks names up writes a name instead of an address.</summary>
+    /// <summary>A server that looks names up writes a name instead of an address. A client on a Unix socket has neither.</summary>
     private string? AddClient(string attribute, string value) =>
         NormalForm.TryEndPoint(value, out var address) ? Add(attribute, address.ToString())
+        : value is "@" or "unix" or "unix:" ? null
         : HostName.IsValid(value) ? Add(attribute, value)
         : $"the client is '{LineText.Excerpt(value)}', which is neither an address nor a name";
 
@@ -104,7 +132,7 @@ internal sealed class RecordedRequest(RequestForm form)
         if (!NormalForm.TryPath(target, form.EncodedSlash, out var path, out var fault))
         {
             _pathFault ??= $"the path is '{LineText.Excerpt(target)}', which {fault}";
-            path = ApplicationPath(WithoutHostAndQuery(target));
+            path = RequestReader.PathOf(target);
         }
 
         Add(AttributeNames.Path, path);
@@ -117,24 +145,6 @@ internal sealed class RecordedRequest(RequestForm form)
         return target.StartsWith('/') || !Uri.TryCreate(target, UriKind.Absolute, out var url)
             ? null
             : Add(AttributeNames.Host, NormalForm.HostOf(url.Authority));
-    }
-
-    /// <summary>What ASP.NET Core sees. Its server refuses an encoded null, so that the path stays as it is written.</summary>
-    private static string ApplicationPath(string written) =>
-        written.Contains("%00", StringComparison.Ordinal) ? written : NormalForm.PathOf(PathString.FromUriComponent(written));
-
-    private static string WithoutHostAndQuery(string target)
-    {
-        var end = target.AsSpan().IndexOfAny('?', '#');
-        var written = end < 0 ? target : target[..end];
-        var scheme = written.IndexOf("://", StringComparison.Ordinal);
-        if (written.StartsWith('/') || scheme < 0)
-        {
-            return written.StartsWith('/') ? written : $"/{written}";
-        }
-
-        var start = written.IndexOf('/', scheme + "://".Length);
-        return start < 0 ? "/" : written[start..];
     }
 
     private string? Add(string name, string? value)

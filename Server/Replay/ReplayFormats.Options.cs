@@ -17,6 +17,8 @@ public sealed partial class ReplayFormats
             return WithFields(name, at, attributes);
         }
 
+        // These two are the names from before version 0.1.0.
+        name = name switch { "log" => Combined, "json" => JsonLines, _ => name };
         if (!name.Contains('$', StringComparison.Ordinal))
         {
             return Names.Contains(name, StringComparer.Ordinal)
@@ -47,11 +49,11 @@ public sealed partial class ReplayFormats
 
         return name switch
         {
-            Cloudflare => new JsonFieldsFormat(name, LogNames.Cloudflare, fields, Form),
-            NginxJson => new JsonFieldsFormat(name, LogNames.Nginx, fields, Form),
-            Auto when at is not null => new JsonFieldsFormat("JSON lines with these fields", null, fields, Form),
-            Auto => throw new FormatException("--attribute needs --at, or --format cloudflare or nginx-json; add one of them."),
-            _ => throw new FormatException($"--at and --attribute are for JSON lines, and --format is '{name}'; leave it out, or use cloudflare or nginx-json."),
+            Auto when at is not null => new(new("JSON lines with these fields", at), fields, Form),
+            Auto => throw new FormatException("--attribute needs --at, or a --format with named fields, such as csv or nginx-json; add one of them."),
+            _ => Find(name) is JsonFieldsFormat known
+                ? new(known.Log, fields, Form)
+                : throw new FormatException($"--at and --attribute are for JSON lines, CSV and W3C logs, and --format is '{name}'; leave it out."),
         };
     }
 }

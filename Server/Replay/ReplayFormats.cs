@@ -25,7 +25,7 @@ public sealed partial class ReplayFormats
     public const string JsonLines = "jsonl";
 
     /// <summary>The names that <c>--format</c> takes.</summary>
-    public static IReadOnlyList<string> Names { get; } = [Auto, Combined, VhostCombined, Alb, Cloudflare, NginxJson, JsonLines];
+    public static IReadOnlyList<string> Names { get; } = [Auto, .. new ReplayFormats(new())._all.Select(format => format.Name).Order(StringComparer.Ordinal)];
 
     private readonly IReplayFormat[] _all;
 
@@ -41,8 +41,8 @@ public sealed partial class ReplayFormats
             new AccessLogFormat(hasHost: false, form),
             new AccessLogFormat(hasHost: true, form),
             PatternFormat.Alb(form),
-            new JsonFieldsFormat(Cloudflare, LogNames.Cloudflare, [], form),
-            new JsonFieldsFormat(NginxJson, LogNames.Nginx, [], form),
+            .. RegexFormat.All(form),
+            .. JsonLog.All.Append(JsonLog.Csv).Select(log => new JsonFieldsFormat(log, [], form)),
         ];
     }
 
@@ -55,9 +55,11 @@ public sealed partial class ReplayFormats
     /// <summary>The first format by which a line can be read; null for none.</summary>
     public IReplayFormat? Guess(ReadOnlySpan<byte> line)
     {
+        var isJson = line.TrimStart(" \t"u8) is [(byte)'{', ..];
         foreach (var format in _all)
         {
-            if (format.TryReadInstant(line, out _, out _))
+            if (format.Name != JsonLog.Csv.Name && isJson == (format is JsonLinesFormat or JsonFieldsFormat) && format.TryReadInstant(line, out _, out _)
+                && (format is not JsonFieldsFormat { Log.Marks: [_, ..] marks } || JsonFieldsFormat.PresentIn(line, marks).Count > 0))
             {
                 return format;
             }

@@ -1,14 +1,19 @@
+using Throttle.Core.Time;
+
 namespace Throttle.Server.Replay;
 
 /// <summary>A whole recording, read and put in order, ready to be replayed.</summary>
-public sealed class ReplayLines : IDisposable
+public sealed partial class ReplayLines : IDisposable
 {
-    private const int LinesBetweenReports = 4096;
-
-    private ReplayLines(SortedLines sorted) => Sorted = sorted;
+    private ReplayLines(ReplayFormats formats, IReplayFormat? format, long budgetBytes)
+    {
+        (_formats, _given, _budgetBytes) = (formats, format, budgetBytes);
+        (Format, Sorted) = (format, new(budgetBytes));
+        _unseenFields = [.. (format as JsonFieldsFormat)?.Given.Select(one => one.Name) ?? []];
+    }
 
     /// <summary>The lines that could be read, in order.</summary>
-    public SortedLines Sorted { get; }
+    public SortedLines Sorted { get; private set; }
 
     /// <summary>How they are written; null where no line could be read and no format was given.</summary>
     public IReplayFormat? Format { get; private set; }
@@ -28,6 +33,24 @@ public sealed class ReplayLines : IDisposable
     /// <summary>How many lines hold nothing but blanks.</summary>
     public long Blank { get; private set; }
 
+    /// <summary>How many lines are no requests by their format: headers, comments, and a proxy's own messages.</summary>
+    public long Skipped { get; private set; }
+
+    /// <summary>Returns the signs that the recording was misread.</summary>
+    internal IEnumerable<string> Warnings()
+    {
+        foreach (var name in _unseenFields)
+        {
+            yield return $"No line has a value in the field '{name}'.";
+        }
+
+        // A spreadsheet counts days since 1900. These are its numbers for the years 2009 to 2050.
+        if (_table is not null && Sorted.First > Ticks.UnixEpoch + (40_000 * Ticks.PerSecond) && Sorted.Last < Ticks.UnixEpoch + (55_000 * Ticks.PerSecond))
+        {
+            yield return "The times look like a spreadsheet's day numbers, but count as seconds. Export them as yyyy-mm-dd hh:mm:ss.";
+        }
+    }
+
     /// <summary>Reads all lines.</summary>
     /// <param name="input">The recording.</param>
     /// <param name="formats">The formats there are.</param>
@@ -45,11 +68,10 @@ public sealed class ReplayLines : IDisposable
         long budgetBytes = SortedLines.DefaultBudgetBytes,
         CancellationToken cancellationToken = default)
     {
-        var lines = new ReplayLines(new SortedLines(budgetBytes));
+        var lines = new ReplayLines(formats, format, budgetBytes);
         try
         {
-            lines.Format = format;
-            lines.ReadAll(input, formats, progress, cancellationToken);
+            lines.ReadAll(input, progress, cancellationToken);
             return lines;
         }
         catch
@@ -61,47 +83,4 @@ public sealed class ReplayLines : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Sorted.Dispose();
-
-    private void ReadAll(ReplayInput input, ReplayFormats formats, Action<long>? progress, CancellationToken cancellationToken)
-    {
-        while (input.Lines.TryRead(out var line, out var isTooLong, cancellationToken))
-        {
-            if (input.Lines.LineNumber % LinesBetweenReports == 0)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                progress?.Invoke(input.Position);
-            }
-
-            if (!line.ContainsAnyExcept(" \t"u8))
-            {
-                Blank++;
-                continue;
-            }
-
-            Format ??= isTooLong ? null : formats.Guess(line);
-            AddLine(formats, input.Lines.LineNumber, line, isTooLong);
-        }
-
-        progress?.Invoke(input.Position);
-        LineCount = input.Lines.LineNumber;
-        EndsEarly = input.EndsEarly;
-    }
-
-    private void AddLine(ReplayFormats formats, long number, ReadOnlySpan<byte> line, bool isTooLong)
-    {
-        var format = Format ?? formats.Resembling(line);
-        string? fault = null;
-        if (isTooLong)
-        {
-            fault = $"the line is longer than {LineReader.MaxLineBytes} bytes";
-        }
-        else if (format.TryReadInstant(line, out var at, out fault))
-        {
-            Sorted.Add(new LineKey(at, number), line);
-            return;
-        }
-
-        FirstUnread ??= new UnreadLine(number, LineText.Excerpt(line), format.Name, fault, isTooLong ? null : formats.Guess(line)?.Name);
-        Unreadable.Add(number, fault);
-    }
 }

@@ -28,12 +28,14 @@ internal sealed class ReplayRun(IThrottle throttle, RuleSet rules, VirtualTimePr
         ReplayLines lines, ReplayWriter? writer, ReplayPace? pace, Action<long>? progress, CancellationToken cancellationToken)
     {
         var done = 0L;
+        var seen = new SeenAttributes(rules);
         var format = lines.Format!;
         lines.Sorted.Restart();
         while (lines.Sorted.MoveNext())
         {
             var number = lines.Sorted.CurrentKey.Number;
             var entry = format.Read(lines.Sorted.CurrentText);
+            seen.Add(entry.Request.Attributes);
             if (pace is not null)
             {
                 await pace.WaitAsync(entry.At, cancellationToken).ConfigureAwait(false);
@@ -54,6 +56,7 @@ internal sealed class ReplayRun(IThrottle throttle, RuleSet rules, VirtualTimePr
             }
         }
 
+        totals.Warnings = done == 0 ? [] : [.. lines.Warnings(), .. seen.Warnings()];
         writer?.Flush();
         progress?.Invoke(done);
     }

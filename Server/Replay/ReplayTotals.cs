@@ -19,6 +19,9 @@ public sealed class ReplayTotals
     /// <summary>The part of each rule, in their order. A rule that is enforced for a share of keys has another part for the other keys.</summary>
     public IReadOnlyList<RuleTotals> Rules { get; }
 
+    /// <summary>Reasons to distrust the totals, as sentences: rules whose attributes no line has, and named fields that no line has.</summary>
+    public IReadOnlyList<string> Warnings { get; internal set; } = [];
+
     /// <summary>Requests over time.</summary>
     public TimeSlices Slices { get; }
 

@@ -17,6 +17,7 @@ internal static class WhatIfComparison
         var (old, edited) = (RulesOf(before), RulesOf(after));
         var keys = KeysOf(before, after);
         return new(
+            [.. after.Warnings.Union(before.Warnings, StringComparer.Ordinal)],
             lines.LineCount,
             lines.Unreadable.Count,
             lines.FirstUnread is { } first ? $"Line {first.Number}: {first.Fault}." : null,

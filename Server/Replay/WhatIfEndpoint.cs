@@ -2,7 +2,6 @@ using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Throttle.Core.Rules;
 using Throttle.Server.Http;
@@ -34,23 +33,12 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
     /// <param name="cancellationToken">Cancels the comparison.</param>
     public async Task<ServerSentEventsResult<Bodies.WhatIfStep>> CompareAsync(HttpRequest request, CancellationToken cancellationToken)
     {
-        if (!request.HasFormContentType)
-        {
-            throw new ApiProblemException(415, "not-a-form", "The body is not a form; send multipart/form-data with the files log and rules.");
-        }
-
-        var form = await request.ReadFormAsync(new FormOptions { MultipartBodyLengthLimit = MaxLogBytes }, cancellationToken).ConfigureAwait(false);
-        var log = form.Files.GetFile("log") ?? throw Missing("log", "an access log");
-        using var reader = new StreamReader((form.Files.GetFile("rules") ?? throw Missing("rules", "the edited rules")).OpenReadStream());
-        var edited = new RuleSet(RuleFileReader.Read(await reader.ReadToEndAsync(cancellationToken).ConfigureAwait(false)));
-        return TypedResults.ServerSentEvents(StepsAsync(log, rules.Current, edited, cancellationToken));
+        var upload = await WhatIfUpload.ReadAsync(request, cancellationToken).ConfigureAwait(false);
+        return TypedResults.ServerSentEvents(StepsAsync(upload, rules.Current, new RuleSet(RuleFileReader.Read(upload.Rules)), cancellationToken));
     }
 
-    private static ApiProblemException Missing(string name, string content) =>
-        new(new ApiProblem(400, "missing-field", $"{name} is missing; add a file with this name that contains {content}.") { Field = name });
-
     private async IAsyncEnumerable<SseItem<Bodies.WhatIfStep>> StepsAsync(
-        IFormFile log, RuleSet before, RuleSet after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        WhatIfUpload upload, RuleSet before, RuleSet after, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         if (!await _turn.WaitAsync(0, cancellationToken).ConfigureAwait(false))
         {
@@ -61,7 +49,7 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
         // A slow reader sees fewer steps, and delays nothing.
         var steps = Channel.CreateBounded<Bodies.WhatIfStep>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
         using var left = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var work = Task.Run(() => CompareAsync(log, before, after, steps.Writer, left.Token), CancellationToken.None);
+        var work = Task.Run(() => CompareAsync(upload, before, after, steps.Writer, left.Token), CancellationToken.None);
         try
         {
             await foreach (var step in steps.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
@@ -77,14 +65,13 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
         }
     }
 
-    private static async Task CompareAsync(IFormFile log, RuleSet before, RuleSet after, ChannelWriter<Bodies.WhatIfStep> steps, CancellationToken cancellationToken)
+    private static async Task CompareAsync(WhatIfUpload upload, RuleSet before, RuleSet after, ChannelWriter<Bodies.WhatIfStep> steps, CancellationToken cancellationToken)
     {
         try
         {
-            using var stream = log.OpenReadStream();
-            using var input = ReplayInput.Open(stream, log.FileName, MaxUnpackedBytes);
+            using var input = ReplayInput.Open(upload.Log, upload.LogName, MaxUnpackedBytes);
             using var lines = ReplayLines.Read(
-                input, new ReplayFormats(new RequestForm()), null, position => Tell(0.2 * position / Math.Max(1, log.Length)), MemoryBytes, cancellationToken);
+                input, new ReplayFormats(new RequestForm()), null, position => Tell(0.2 * position / Math.Max(1, upload.Log.Length)), MemoryBytes, cancellationToken);
             if (lines.Sorted.Count == 0)
             {
                 throw new FormatException(lines.FirstUnread is { } first ? $"No line can be read. Line {first.Number}: {first.Fault}." : "The log is empty.");

@@ -96,6 +96,9 @@ internal abstract class FollowedFile<TContent, TValue> : IAsyncDisposable
     /// <summary>Describes a value that came into force, in words that follow "was read;".</summary>
     protected abstract string Describe(TValue value);
 
+    /// <summary>Raises <see cref="Reported"/> without changing <see cref="LastError"/>.</summary>
+    protected void Announce(Exception? error, string message) => Reported?.Invoke(error, message);
+
     /// <summary>Checks the files once. The watch continues after any error.</summary>
     private async Task LookAsync(CancellationToken cancellationToken)
     {

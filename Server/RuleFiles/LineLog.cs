@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Throttle.Core.Failures;
 
 namespace Throttle.Server.RuleFiles;
 
@@ -15,6 +16,9 @@ internal sealed partial class LineLog(string path, int maxLines, ILogger log)
     private readonly Lock _gate = new();
     private int _lines;
     private bool _isFailing;
+
+    /// <summary>Whether the last line could not be written.</summary>
+    public bool IsFailing => _isFailing;
 
     /// <summary>Reads the older file and then the newer one.</summary>
     /// <param name="read">
@@ -61,6 +65,30 @@ internal sealed partial class LineLog(string path, int maxLines, ILogger log)
                     _isFailing = true;
                     LogUnwritten(log, path, e.Message);
                 }
+            }
+        }
+    }
+
+    /// <summary>Replaces both files by one with these lines, if there is any file.</summary>
+    /// <exception cref="FailureException">The old lines may still be on the disk.</exception>
+    public void Replace(string[] lines)
+    {
+        lock (_gate)
+        {
+            try
+            {
+                if (File.Exists(path) || File.Exists($"{path}.1"))
+                {
+                    File.WriteAllText($"{path}.new", string.Concat(lines.Select(line => line + "\n")));
+                    File.Move($"{path}.new", path, overwrite: true);
+                    File.Delete($"{path}.1");
+                    _lines = lines.Length;
+                }
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                LogUnwritten(log, path, e.Message);
+                throw new FailureException(Failure.Of(FailureReason.Storage));
             }
         }
     }

@@ -23,7 +23,8 @@ internal static class OverrideFile
     /// <param name="ruleFile">The path of the rule file; null to keep the overrides in memory.</param>
     /// <param name="clock">Tells which overrides have ended, and need not be written anew.</param>
     /// <param name="log">Records when the file cannot be read or written.</param>
-    public static KeyOverrides Open(string? ruleFile, TimeProvider clock, ILogger log)
+    /// <param name="saved">Learns after each change whether the file has it.</param>
+    public static KeyOverrides Open(string? ruleFile, TimeProvider clock, ILogger log, Action<bool>? saved = null)
     {
         var overrides = new KeyOverrides();
         if (ruleFile is null)
@@ -34,9 +35,13 @@ internal static class OverrideFile
         var lines = new LineLog($"{ruleFile}.overrides", MaxLines, log);
         lines.Read((line, isFirst) => Read(line, isFirst, overrides));
         overrides.Changed += (rule, key, value) => lines.Add(isFirst => isFirst
-            ? new JsonArray([.. overrides.All().Where(one => one.IsInForce(clock.GetUtcNow().UtcTicks)).Select(OverrideFields.ToJson)]).ToJsonString(Plain)
+            ? WriteAll()
             : (value is null ? Name(rule, key) : OverrideFields.ToJson(value)).ToJsonString(Plain));
+        overrides.Changed += (_, _, _) => saved?.Invoke(!lines.IsFailing);
+        overrides.Erased += () => lines.Replace([WriteAll()]);
         return overrides;
+
+        string WriteAll() => new JsonArray([.. overrides.All().Where(one => one.IsInForce(clock.GetUtcNow().UtcTicks)).Select(OverrideFields.ToJson)]).ToJsonString(Plain);
     }
 
     private static void Read(string line, bool isFirst, KeyOverrides overrides)

@@ -13,7 +13,7 @@ namespace Throttle.Server.Webhooks;
 /// <summary>Posts work to the URL in its rule.</summary>
 /// <remarks>
 /// <para>A delivery has the body and the content type of the queued work. <c>Throttle-Rule</c>, <c>Throttle-Key</c> (percent-encoded),
-/// <c>Throttle-Id</c> and <c>Throttle-Attempt</c> identify it; <c>Idempotency-Key</c> also contains the id.</para>
+/// <c>Throttle-Id</c> and <c>Throttle-Attempt</c> identify it; <c>Idempotency-Key</c> is unique across rules and keys.</para>
 /// <para>The status decides about the result. After 2xx the work is done. After 4xx it has failed for good, except after 408, 421, 423, 425
 /// and 429, which concern only this attempt. After any other status, or without an answer, the delivery is retried. If the answer has
 /// <c>Retry-After</c> or <c>RateLimit</c> fields, they set the time of the retry. Redirects are not followed.</para>
@@ -27,7 +27,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
     private readonly HttpClient _client;
     private readonly TimeProvider _time;
     private readonly DeliveryRoom _room;
-    private readonly WebhookSecret? _secret;
+    private readonly WebhookOptions _options;
 
     /// <summary>Creates a processor with its own connections.</summary>
     /// <param name="time">The clock for dates in <c>Retry-After</c> and for signatures.</param>
@@ -38,7 +38,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
         ArgumentNullException.ThrowIfNull(time);
         options ??= new();
         OptionTable.Require(new("Webhooks", options));
-        (_time, _secret) = (time, options.Secret);
+        (_time, _options) = (time, options);
         _room = new(options.MaxDeliveries, options.MaxDeliveriesPerTarget);
         var handler = new SocketsHttpHandler
         {
@@ -123,7 +123,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
         request.Headers.Add("Throttle-Key", Uri.EscapeDataString(delivery.Key));
         request.Headers.TryAddWithoutValidation("Throttle-Id", delivery.Work.Id);
         request.Headers.Add("Throttle-Attempt", delivery.Attempt.ToString(CultureInfo.InvariantCulture));
-        request.Headers.TryAddWithoutValidation("Idempotency-Key", delivery.Work.Id);
+        request.Headers.Add("Idempotency-Key", MessageId(delivery));
         if (delivery.Work.TraceParent is { } trace)
         {
             request.Headers.TryAddWithoutValidation("traceparent", trace);
@@ -135,19 +135,19 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
 
     private void Sign(HttpRequestMessage request, WorkDelivery delivery)
     {
-        if (_secret is not null)
+        if (_options.Secret is { } secret)
         {
             var (id, now) = (MessageId(delivery), _time.GetUtcNow().ToUnixTimeSeconds());
             request.Headers.Add("webhook-id", id);
             request.Headers.Add("webhook-timestamp", now.ToString(CultureInfo.InvariantCulture));
-            request.Headers.TryAddWithoutValidation("webhook-signature", _secret.Sign(id, now, delivery.Work.Payload.Span));
+            request.Headers.TryAddWithoutValidation("webhook-signature", secret.Sign(id, now, delivery.Work.Payload.Span));
         }
     }
 
     /// <summary>Returns an id that is unique across all rules and keys. It has no dots, because dots separate the signed parts.</summary>
     private static string MessageId(WorkDelivery delivery)
     {
-        var name = BucketKey.Of(delivery.Rule.Id, delivery.Key, delivery.Work.Id);
+        var name = BucketKey.Of(delivery.Rule.BucketsId, delivery.Key, delivery.Work.Id);
         return "msg_" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16));
     }
 

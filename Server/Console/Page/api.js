@@ -7,6 +7,7 @@ export class Problem extends Error {
   constructor(status, body) {
     super(body.detail ?? `The server answered ${status}.`);
     this.status = status;
+    this.body = body;
     this.code = body.code;
     this.faults = body.faults ?? [];
   }

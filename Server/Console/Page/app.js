@@ -1,19 +1,22 @@
 // The frame of the page: who is signed in, and which screen the address names.
 
 import * as api from './api.js';
-import { fill, h } from './dom.js';
+import { fill, h, visible } from './dom.js';
 import { audit } from './audit.js';
 import { cluster } from './cluster.js';
+import { watchHealth } from './health.js';
 import { history } from './history.js';
 import { keys } from './keys.js';
+import { overrides } from './overrides.js';
 import { overview } from './overview.js';
 import { rule } from './rule.js';
 import { rules } from './rules.js';
+import { search, searchBox } from './search.js';
 import { whatIf } from './whatif.js';
 
-const screens = { '': overview, rules, rule, history, keys, cluster, 'what-if': whatIf, audit };
-const tabs = [['', 'Overview'], ['rules', 'Rules'], ['keys', 'Keys'], ['cluster', 'Cluster'], ['what-if', 'What if'], ['audit', 'Audit']];
-const parents = { rule: 'rules', history: 'rules' };
+const screens = { '': overview, rules, rule, history, keys, search, overrides, cluster, 'what-if': whatIf, audit };
+const tabs = [['', 'Overview'], ['rules', 'Rules'], ['keys', 'Keys'], ['overrides', 'Overrides'], ['cluster', 'Cluster'], ['what-if', 'What if'], ['audit', 'Audit']];
+const parents = { rule: 'rules', history: 'rules', search: 'keys' };
 
 let session = null;
 let shown = new AbortController();
@@ -28,21 +31,25 @@ function show() {
   const screen = screens[name] ?? overview;
   const main = h('main', { id: 'main', tabindex: '-1' });
   const title = tabs.find(([tab]) => tab === (parents[name] ?? name))?.[1] ?? 'Overview';
-  document.title = `${path[0] ? `${path.at(-1)} · ` : ''}${title} · Throttle`;
-  fill(document.body, header(parents[name] ?? name), main);
+  document.title = `${path[0] ? `${visible(path.at(-1))} · ` : ''}${title} · Throttle`;
+  fill(document.body, header(parents[name] ?? name, name === 'search' ? path[0] ?? '' : ''), main);
   const { signal } = shown;
-  Promise.resolve(screen(main, path, { signal, session, may })).catch(error => {
+  const health = watchHealth(signal);
+  fill(main, health.element, title === 'Rules' && session.rulesReadOnly &&
+    h('p', { class: 'note effect' }, 'The rules are read-only here, because a file is their source. Change them in that file. Overrides still work.'));
+  Promise.resolve(screen(main, path, { signal, session, may, health, editsRules: may('edit') && !session.rulesReadOnly })).catch(error => {
     if (!signal.aborted) {
       main.append(h('p', { class: 'note error', role: 'alert' }, error.message));
     }
   });
 }
 
-function header(current) {
+function header(current, wanted) {
   return h('header', null,
     h('a', { class: 'skip', href: '#main', onclick: event => { event.preventDefault(); document.getElementById('main').focus(); } }, 'Skip to the content'),
     h('a', { class: 'brand', href: '#/' }, h('img', { src: 'console/icon.svg', alt: '', width: '22', height: '22' }), 'Throttle'),
     h('nav', { 'aria-label': 'Screens' }, tabs.map(([tab, name]) => h('a', { href: `#/${tab}`, 'aria-current': tab === current ? 'page' : null }, name))),
+    searchBox(wanted),
     h('div', { class: 'who' },
       h('span', { title: `Scopes: ${session.scopes}` }, session.name),
       session.hasToken && h('button', { type: 'button', class: 'quiet', onclick: leave }, 'Sign out')));

@@ -2,10 +2,11 @@
 
 import { get } from './api.js';
 import { h, instant, keyName, link, row, table } from './dom.js';
+import { overrideLink } from './overrides.js';
 
 const actions = {
-  'edit-rules': 'changed the rules', 'set-override': 'set another limit', 'remove-override': 'removed a limit', reset: 'reset',
-  credit: 'added permits', 'set-factor': 'set the factor', return: 'gave permits back',
+  'edit-rules': 'changed the rules', purge: 'purged all buckets', 'set-override': 'set another limit', 'remove-override': 'removed a limit', reset: 'reset',
+  credit: 'added permits', debit: 'took permits', 'set-factor': 'set the factor', return: 'gave permits back',
 };
 
 export async function audit(main, _, { signal }) {
@@ -20,9 +21,9 @@ export async function audit(main, _, { signal }) {
     const found = entries.filter(entry => !wanted || JSON.stringify(Object.values(entry)).toLowerCase().includes(wanted));
     list.replaceChildren(table('Changes by administrators', [['Time'], ['Who'], ['What'], ['Rule'], ['Key'], ['Before → after', 'long'], ['Reason', 'long']], found.map(entry => row(
       instant(entry.at), entry.author, actions[entry.action] ?? entry.action,
-      entry.rule ? link(entry.rule, 'rule', entry.rule) : link('history', 'history'),
-      entry.key === undefined ? '' : entry.key.includes('*') ? entry.key : link(keyName(entry.key), 'keys', entry.rule, entry.key),
-      [`${entry.before ?? 'none'} → ${entry.after ?? 'none'}`, 'long'], [entry.comment ?? '', 'long'])), entries.length ? 'No change on this page contains this text.' : 'Nobody has changed anything.'));
+      entry.action === 'edit-rules' ? link(entry.rule ?? 'history', 'history') : entry.rule ? link(entry.rule, 'rule', entry.rule) : '',
+      entry.key === undefined ? '' : !entry.rule ? entry.key : entry.action.endsWith('-override') ? overrideLink(entry) : link(keyName(entry.key), 'keys', entry.rule, entry.key),
+      [`${entry.action === 'edit-rules' ? 'version ' : ''}${entry.before ?? 'none'} → ${entry.after ?? 'none'}`, 'long'], [entry.comment ?? '', 'long'])), entries.length ? 'No change on this page contains this text.' : 'Nobody has changed anything.'));
   };
   const load = async () => {
     const page = await get('v1/audit', { limit: 200, before: next }, signal);

@@ -16,16 +16,37 @@ export function h(tag, attributes, ...children) {
   return element;
 }
 
-const present = children => children.flat(Infinity).filter(child => child !== null && child !== undefined && child !== false);
+const present = children => children.flat(Infinity).filter(child => child !== null && child !== undefined && child !== false)
+  .map(child => typeof child === 'string' ? visible(child) : child);
+
+/** Names the characters that are invisible or move the text around them. Some scripts and emoji need the two joiners. */
+export const visible = text => text.replace(/(?![\n\t\u200C\u200D])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, hidden => `<U+${hidden.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}>`);
 
 /** Replaces the children of an element. */
 export const fill = (element, ...children) => element.replaceChildren(...present(children));
+
+/** Replaces the children only if they look different, so that focus and selection outlast a poll. */
+export function refresh(element, ...children) {
+  const next = h('div', null, children);
+  if (next.innerHTML !== element.innerHTML) {
+    element.replaceChildren(...next.childNodes);
+  }
+}
+
+/** Loads the present screen again. */
+export const reload = () => dispatchEvent(new HashChangeEvent('hashchange'));
+
+/** Pairs of a name and a value. */
+export const facts = pairs => h('dl', { class: 'facts' }, pairs.filter(Boolean).map(([name, value]) => h('div', null, h('dt', null, name), h('dd', null, value))));
 
 const whole = new Intl.NumberFormat('en');
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
 
 /** A count, such as 12,345 or 1.2M. */
 export const count = number => number === null || number === undefined ? '–' : Math.abs(number) < 1e6 ? whole.format(Math.round(number)) : short.format(number);
+
+/** A count with all its digits, as a balance needs. */
+export const exact = number => whole.format(number);
 
 /** A number per second. */
 export const rate = number => !Number.isFinite(number) ? '–' : number === 0 ? '0' : number < 0.1 ? '< 0.1' : number < 10 ? number.toFixed(1) : count(number);
@@ -74,7 +95,7 @@ export function limitText(limit) {
   if (!limit) {
     return '';
   }
-  if (limit.by) {
+  if (limit.default) {
     return `by ${limit.by}: ${Object.entries(limit).filter(([name]) => name !== 'by').map(([name, own]) => `${name} ${limitText(own)}`).join('; ')}`;
   }
   const { algorithm, ...numbers } = limit;
@@ -101,8 +122,13 @@ export function coverage(nodes, what = 'The numbers lack its part.') {
     `${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer. ${silent.length === 1 ? what : what.replace('its part', 'their part')}`);
 }
 
-/** A link to a screen. */
-export const link = (text, ...path) => h('a', { href: `#/${path.map(encodeURIComponent).join('/')}` }, text);
+/** Whether a name in the counts is the id of a rule, unlike inline/redis or (others). */
+export const isRule = name => !/[/(]/.test(name);
+
+/** A link to a screen. What is counted without a rule has no screen. */
+export const link = (text, ...path) => ['rule', 'keys'].includes(path[0]) && !isRule(path[1] ?? '')
+  ? h('span', { title: path[1].startsWith('inline/') ? 'This limit comes with each call, so it has no rule.' : null }, text)
+  : h('a', { href: `#/${path.map(encodeURIComponent).join('/')}` }, text);
 
 /** The name of a key; a rule without key attributes has one bucket for everybody. */
 export const keyName = key => key === '' ? 'everybody' : key;

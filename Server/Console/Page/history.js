@@ -1,10 +1,10 @@
 // History: who changed the rules, when, why and how, and the way back.
 
 import { get, send } from './api.js';
-import { ask, field } from './dialog.js';
+import { ask, effectsOf, field, unknownEffects } from './dialog.js';
 import { fill, h, instant, limitText, link } from './dom.js';
 
-export async function history(main, _, { signal, may }) {
+export async function history(main, _, { signal, editsRules }) {
   const list = h('ol', { class: 'versions' });
   const more = h('button', { type: 'button', onclick: () => load() }, 'Earlier versions');
   main.append(h('h1', null, 'History of the rules'), list, more);
@@ -13,14 +13,14 @@ export async function history(main, _, { signal, may }) {
   const load = async () => {
     const page = await get('v1/history', { limit: 30, before: next }, signal);
     newest ??= page.versions[0]?.version;
-    list.append(...page.versions.map(version => entry(version, version.version === newest, may)));
+    list.append(...page.versions.map(version => entry(version, newest, editsRules)));
     next = page.next;
     more.hidden = next === null;
   };
   await load();
 }
 
-function entry(own, isNewest, may) {
+function entry(own, newest, editsRules) {
   const changes = [[own.added, 'added'], [own.changed, 'changed'], [own.removed, 'removed']].filter(([number]) => number > 0).map(([number, word]) => `${number} ${word}`);
   const difference = h('div', { class: 'difference' });
   const open = async event => {
@@ -29,9 +29,10 @@ function entry(own, isNewest, may) {
     }
   };
   const back = async () => {
+    const preview = await get(`v1/history/${own.version}/diff`, { from: newest }).then(differenceOf, unknownEffects);
     if (await ask(`Go back to version ${own.version}?`, 'Roll back',
-      [h('p', null, 'All rules become what they were in this version. This makes a new version, so you can undo it as well.'), field('reason', 'Reason')],
-      values => send('POST', 'v1/rollback', { comment: values.reason }, { version: own.version }))) {
+      [h('p', null, 'All rules become what they were in this version. This makes a new version. It does not undo resets or purges.'), preview, field('reason', 'Reason')],
+      values => send('POST', 'v1/rollback', { comment: values.reason }, { version: own.version }, { 'If-Match': `"${newest}"` }))) {
       dispatchEvent(new HashChangeEvent('hashchange'));
     }
   };
@@ -40,16 +41,16 @@ function entry(own, isNewest, may) {
       h('summary', null, h('strong', null, `Version ${own.version}`), ' ', instant(own.at), h('span', { class: 'by' }, ` by ${own.author}`),
         h('span', { class: 'what' }, own.comment ?? ''), h('span', { class: 'hint' }, changes.join(', ') || 'no change of a rule')),
       difference),
-    isNewest ? h('span', { class: 'mode enforce' }, 'in force') : may('edit') && h('button', { type: 'button', onclick: back }, 'Roll back'));
+    own.version === newest ? h('span', { class: 'mode enforce' }, 'in force') : editsRules && h('button', { type: 'button', onclick: back }, 'Roll back'));
 }
 
 /** Shows the difference between two versions, field by field. */
-export function differenceOf({ added, removed, changed, reordered }) {
+export function differenceOf({ added, removed, changed, reordered, effects }) {
   const whole = (sign, kind, word) => rule => h('li', { class: kind }, h('span', { class: 'sign', 'aria-hidden': 'true' }, sign), h('span', null, `${word} `, h('strong', null, rule.id), ` ${limitText(rule.limit)}`));
   const value = text => text === null ? h('em', null, 'none') : h('code', null, text);
-  return h('ul', { class: 'diff' },
+  return h('div', null, h('ul', { class: 'diff' },
     added.map(whole('+', 'plus', 'New:')), removed.map(whole('−', 'minus', 'Removed:')),
     changed.flatMap(({ id, fields }) => fields.map(({ name, old, new: after }) =>
       h('li', { class: 'change' }, h('span', { class: 'sign', 'aria-hidden': 'true' }, '~'), h('span', null, link(id, 'rule', id), ` ${name}: `, value(old), ' → ', value(after))))),
-    reordered && h('li', { class: 'change' }, 'The rules have another order.'));
+    reordered && h('li', { class: 'change' }, 'The rules have another order.')), effectsOf(effects));
 }

@@ -1,34 +1,26 @@
 // Keys: who is refused, why, and what to do about it.
 
-import { get, listen, repeat, send } from './api.js';
-import { choice } from './charts.js';
-import { ask, field } from './dialog.js';
-import { count, coverage, fill, h, instant, keyName, limitText, link, row, table, time } from './dom.js';
+import { actionsFor } from './actions.js';
+import { get, listen, repeat } from './api.js';
+import { actionButton } from './dialog.js';
+import { count, coverage, exact, facts, fill, h, instant, keyName, limitText, link, refresh, row, table, time } from './dom.js';
 import { howMany } from './overview.js';
+import { queue } from './queue.js';
 
 const outcomes = { allowed: 'allowed', refused: 'refused', shadowRefused: 'would refuse', error: 'no answer' };
 
 export async function keys(main, [rule, key], context) {
   const { rules } = await get('v1/rules', null, context.signal);
-  main.append(h('h1', null, 'Keys'), finder(rules, rule, key));
-  await (key === undefined ? lists(main, rule, context) : explain(main, rules.find(own => own.id === rule), rule, key, context));
-}
-
-function finder(rules, rule, key) {
-  const select = h('select', { id: 'rule', onchange: () => { if (key === undefined) { location.hash = select.value ? `#/keys/${encodeURIComponent(select.value)}` : '#/keys'; } } },
-    h('option', { value: '' }, 'All rules'), rules.map(own => h('option', { value: own.id, selected: own.id === rule }, own.id)));
-  const input = h('input', { id: 'key', type: 'search', value: key ?? '', placeholder: 'such as 42', autocomplete: 'off', spellcheck: 'false' });
-  const fault = h('p', { class: 'note error', role: 'alert', hidden: true }, 'Choose the rule whose key you look for.');
-  const submit = event => {
-    event.preventDefault();
-    fault.hidden = select.value !== '';
-    if (select.value) {
-      location.hash = `#/keys/${encodeURIComponent(select.value)}/${encodeURIComponent(input.value)}`;
-    } else {
-      select.focus();
-    }
-  };
-  return h('form', { class: 'finder', role: 'search', onsubmit: submit }, h('label', { for: 'rule' }, 'Rule'), select, h('label', { for: 'key' }, 'Key'), input, h('button', { class: 'primary' }, 'Explain'), fault);
+  if (key === undefined) {
+    const select = h('select', { 'aria-label': 'Rule', onchange: () => { location.hash = select.value ? `#/keys/${encodeURIComponent(select.value)}` : '#/keys'; } },
+      h('option', { value: '' }, 'All rules'), rules.map(own => h('option', { value: own.id, selected: own.id === rule }, own.id)));
+    main.append(h('div', { class: 'title' }, h('h1', null, 'Keys'), select));
+    await lists(main, rule, context);
+    return;
+  }
+  main.append(h('div', { class: 'title' }, h('h1', null, h('bdi', null, keyName(key)), ' ', h('span', { class: 'hint' }, 'under ', link(rule, 'rule', rule))),
+    key !== '' && link('This key under all rules', 'search', key)));
+  await (rules.find(own => own.id === rule)?.limit.algorithm === 'queue' ? queue : explain)(main, rule, key, context);
 }
 
 async function lists(main, rule, { signal }) {
@@ -69,15 +61,25 @@ function tail(main, rule, signal) {
   }, reason => reason && fill(state, `${reason} The page tries again by itself.`)).catch(error => fill(state, error.message));
 }
 
-async function explain(main, own, rule, key, context) {
-  const answer = h('section', { 'aria-live': 'polite' });
+async function explain(main, rule, key, context) {
+  const answer = h('div', { 'aria-live': 'polite' });
+  const buttons = h('div', { class: 'buttons' });
+  const done = h('div', { role: 'status' });
   const past = h('section');
-  main.append(answer, past);
+  main.append(h('section', null, answer, buttons, done), past);
+  let found = null;
+  const changed = result => {
+    fill(done, typeof result === 'string' && h('p', { class: 'note effect' }, result));
+
+    // The next poll shows a failure.
+    load().catch(() => {});
+  };
   const load = async () => {
-    const found = await get('v1/explain', { rule, key }, context.signal);
-    if (!answer.contains(document.activeElement)) {
-      show(answer, own, found, context, load);
-    }
+    found = await get('v1/explain', { rule, key }, context.signal);
+    refresh(answer, h('p', { class: `answer ${!found.wouldAllow ? 'bad' : found.used ? 'good' : 'unknown'}` }, found.explanation), factsOf(found));
+
+    // A button outlasts the poll, and its dialog must show the newest numbers.
+    refresh(buttons, actionsFor(found).map(([name, scope], i) => actionButton([name, scope, () => actionsFor(found)[i][2]()], context.may, changed)));
     fill(past, h('h2', null, 'Last decisions'),
       table('Last decisions', [['Time'], ['Answer'], ['Permits', 'number spare'], ['Left', 'number'], ['Retry after', 'number']],
         found.decisions.map(one => row(instant(one.at), h('span', { class: `outcome ${one.outcome}` }, outcomes[one.outcome] ?? one.outcome),
@@ -86,62 +88,28 @@ async function explain(main, own, rule, key, context) {
       coverage(found.nodes, 'Its decisions are missing.'),
       found.watchedUntil && h('p', { class: 'hint' }, 'The server remembers the decisions of this key while this page is open, and then until ', instant(found.watchedUntil), '.'));
   };
-  await repeat(2_000, context.signal, load, reason => reason && fill(past, h('p', { class: 'note error', role: 'alert' }, reason)));
+  await repeat(2_000, context.signal, load, reason => {
+    answer.classList.toggle('old', !!reason);
+    if (reason) {
+      fill(past, h('p', { class: 'note error', role: 'alert' }, reason));
+    }
+  });
 }
 
-function show(element, own, found, { may }, reload) {
-  const { rule, key, override } = { ...found, rule: found.rule.id };
-  const facts = [
-    ['Left', `${count(found.remaining)} of ${count(found.limit)}`],
+function factsOf(found) {
+  const { rule, override, plans, balance } = found;
+  const limit = override?.limit ?? (plans ? rule.limit[plans[0]] : rule.limit);
+  return facts([
+    found.key !== '' && rule.key?.length > 0 && [rule.key.join(', '), found.key],
+    balance !== undefined && [balance < 0 ? 'Debt' : 'Balance', exact(Math.abs(balance))],
+    found.limit !== null && (limit.algorithm !== 'credits' || balance === undefined) && ['Left', `${count(found.remaining)} of ${count(found.limit)}`],
+    found.used === false && ['Bucket', 'unused, like that of any unknown key'],
     found.retryAfter === null ? ['Next permit', 'no wait helps'] : found.retryAfter > 0 && ['Next permit in', time(found.retryAfter)],
-    found.fullAt && ['Full again', instant(found.fullAt)],
+    found.used && found.fullAt && ['Full again', instant(found.fullAt)],
     found.waiting > 0 && ['Waiting callers', count(found.waiting)],
     found.leases?.length > 0 && ['Leases', h('ul', { class: 'plain' }, found.leases.map(lease => h('li', null, count(lease.permits), ' until ', instant(lease.endsAt))))],
-    ['Limit', limitText(override?.limit ?? own?.limit)],
+    rule.limit.default && ['Plan', plans?.join(' or ') ?? (override ? 'overridden' : 'not known; each request names it')],
+    ['Limit', limitText(limit)],
     override && ['Set by', h('span', null, override.author, override.until ? [', until ', instant(override.until)] : ', without end', override.reason && `: ${override.reason}`)],
-  ].filter(Boolean);
-  const change = async action => { if (await action()) { document.activeElement?.blur(); await reload(); } };
-  const buttons = [
-    [true, 'Other limit…', 'edit', () => setOverride(own, rule, key)],
-    [override?.key === key, 'Remove the other limit', 'edit', () => ask(`Remove the limit of ${keyName(key)}?`, 'Remove', field('reason', 'Reason'), values => send('DELETE', `v1/overrides/${encodeURIComponent(rule)}`, { key, reason: values.reason }))],
-    [true, 'Reset', 'edit', () => ask(`Reset ${keyName(key)}?`, 'Reset', [h('p', null, 'The key gets all its permits at once.'), field('reason', 'Reason')], values => send('DELETE', `v1/buckets/${encodeURIComponent(rule)}`, { key, reason: values.reason }))],
-    [true, 'Give back…', 'refund', () => ask(`Give permits back to ${keyName(key)}`, 'Give back',
-      [field('cost', 'Permits', { type: 'number', min: '1', value: '1' }), field('reason', 'Reason')], values => send('POST', 'v1/return', null, { rule, key, cost: Number(values.cost), reason: values.reason }))],
-    [true, 'Block…', 'edit', () => ask(`Block ${keyName(key)}?`, 'Block', [h('p', null, 'Every request of this key is refused.'), until(), field('reason', 'Reason')],
-      values => put(rule, key, { algorithm: 'block' }, values))],
-  ];
-  fill(element,
-    h('h2', null, keyName(key), ' ', h('span', { class: 'hint' }, 'under ', link(rule, 'rule', rule))),
-    h('p', { class: `answer ${found.wouldAllow ? 'good' : 'bad'}` }, found.explanation),
-    h('dl', { class: 'facts' }, facts.map(([name, value]) => h('div', null, h('dt', null, name), h('dd', null, value)))),
-    h('div', { class: 'buttons' }, buttons.filter(([isShown]) => isShown).map(([, name, scope, action]) =>
-      h('button', { type: 'button', disabled: !may(scope), title: may(scope) ? null : `This needs a token with the scope ${scope}.`, onclick: () => change(action) }, name))));
-}
-
-const put = (rule, key, limit, values) => send('PUT', `v1/overrides/${encodeURIComponent(rule)}`, { key },
-  { limit, reason: values.reason, ...(values.until ? { until: new Date(values.until).toISOString() } : {}) });
-
-/** Asks for other numbers: those of the rule, to be changed. */
-function setOverride(own, rule, key) {
-  const limit = own.limit.by ? own.limit.default ?? Object.values(own.limit).find(value => typeof value === 'object') : own.limit;
-  const numbers = Object.entries(limit).filter(([name, value]) => name !== 'algorithm' && typeof value !== 'object');
-  const kept = Object.fromEntries(Object.entries(limit).filter(([, value]) => typeof value === 'object'));
-  const inputs = h('fieldset', null, h('legend', null, limit.algorithm), numbers.map(([name, value]) => field(`limit.${name}`, name, { value: String(value) })));
-  const kind = choice('Kind of limit', [['own', 'Other numbers'], ['unlimited', 'No limit']], 'own', value => { inputs.disabled = inputs.hidden = value !== 'own'; });
-  return ask(`Another limit for ${keyName(key)}`, 'Set', [kind, inputs, until(), field('reason', 'Reason')], values => put(rule, key, inputs.disabled
-    ? { algorithm: 'unlimited' }
-    : { ...kept, algorithm: limit.algorithm, ...Object.fromEntries(numbers.map(([name, value]) => [name, valueOf(values[`limit.${name}`], value)])) }, values));
-}
-
-/** A text as the type that the value had before. A text that is no number stays one, so that the server can name it in its fault. */
-const valueOf = (text, before) => typeof before === 'number' && Number.isFinite(Number(text)) ? Number(text) : text;
-
-/** Asks when something ends. Tonight is the default, because a forgotten exception is a limit nobody knows of. */
-function until() {
-  const local = date => new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
-  const midnight = new Date(new Date().setHours(24, 0, 0, 0));
-  const input = h('input', { name: 'until', type: 'datetime-local', value: local(midnight) });
-  const set = (text, value) => h('button', { type: 'button', onclick: () => { input.value = value(); } }, text);
-  return h('div', { class: 'until' }, h('label', null, 'Until', input),
-    set('In an hour', () => local(new Date(Date.now() + 3_600_000))), set('Tonight', () => local(midnight)), set('No end', () => ''));
+  ]);
 }

@@ -10,14 +10,16 @@ const none = () => Object.fromEntries(fields.map(field => [field, new Array(slot
 
 /**
  * Follows the decisions of one rule or of all.
- * @param onChange Gets the recent decisions after every second: from (the first slot), rules (by id, a list for each field), nodes, latency.
+ * @param onChange Gets the recent decisions after every second: from (the first slot), rules (by id, a list for each field), nodes, latency,
+ * requests (the counts of up to five last seconds).
  * @param onState Gets the reason while the server does not send, and null when it sends again.
  */
 export async function follow(rule, signal, onChange, onState) {
-  const recent = { from: 0, rules: new Map(), nodes: null, latency: null };
+  const recent = { from: 0, rules: new Map(), nodes: null, latency: null, requests: [] };
   const load = async () => {
     const series = await get('v1/series', { rule, span: '10m' }, signal);
     recent.from = series.from;
+    recent.requests = [];
     recent.nodes = series.nodes;
     recent.latency = series.latency;
     recent.rules = new Map(series.rules.map(({ rule: id, ...lists }) => [id, Object.fromEntries(fields.map(field =>
@@ -38,6 +40,7 @@ export async function follow(rule, signal, onChange, onState) {
 
 function move(recent, passed, frame) {
   recent.from += Math.max(0, passed);
+  recent.requests = [...recent.requests.filter(({ at }) => at < frame.at && at > frame.at - 5), { at: frame.at, ...frame.requests }];
   recent.nodes = frame.nodes;
   recent.latency = frame.latency;
   frame.rules.filter(({ rule }) => !recent.rules.has(rule)).forEach(({ rule }) => recent.rules.set(rule, none()));

@@ -2,14 +2,13 @@
 
 import { get, repeat } from './api.js';
 import { decisions, sparkline } from './charts.js';
-import { count, coverage, fill, h, keyName, link, rate, row, share, table, time } from './dom.js';
+import { count, coverage, fill, h, keyName, link, rate, refresh, row, share, table, time } from './dom.js';
 import { follow, last, total } from './live.js';
 
 const listed = 8;
 
-export async function overview(main, _, { signal }) {
-  const state = h('p', { class: 'state', role: 'status' });
-  const notes = h('div');
+export async function overview(main, _, { signal, health }) {
+  const state = h('p', { class: 'state', role: 'status' }, h('strong', null, 'Checking…'));
   const broken = h('div', { role: 'status' });
   const tiles = h('dl', { class: 'tiles' });
   const chart = decisions(signal, 'Decisions a second in the last ten minutes');
@@ -17,51 +16,56 @@ export async function overview(main, _, { signal }) {
   const top = h('div');
   const spans = {};
   main.append(
-    h('h1', null, 'Overview'), state, broken, notes, tiles,
+    h('h1', null, 'Overview'), state, broken, tiles,
     h('section', null, h('h2', null, 'Decisions a second'), chart.element),
     h('div', { class: 'two' },
       h('section', null, h('h2', null, 'Rules that changed most'), h('p', { class: 'hint' }, 'The last minute against the nine before.'), changes),
       h('section', null, h('h2', null, 'Refused most'), h('p', { class: 'hint' }, link('All keys', 'keys')), top)));
 
-  const lost = reason => {
+  const failures = {};
+  let rules = null;
+  const lost = source => failure => {
+    failures[source] = failure;
+    const reason = Object.values(failures).find(Boolean);
     main.classList.toggle('stale', !!reason);
     fill(broken, reason && h('p', { class: 'note error' }, `${reason} The numbers below are old. The page tries again by itself.`));
+    if (reason) {
+      fill(state, h('strong', { class: 'warn' }, 'State unknown'));
+    }
   };
   repeat(10_000, signal, async () => {
-    const [rules, ready] = await Promise.all([get('v1/rules', null, signal), get('health/ready', null, signal)]);
-    showState(state, rules.rules, spans);
-    fill(notes, [ready.warning, ready.ruleFileError && `The rule file has a fault, so the rules from before this edit stay in force: ${ready.ruleFileError}`]
-      .filter(Boolean).map(text => h('p', { class: 'note warn' }, text)));
-  }, lost);
-  repeat(10_000, signal, async () => {
-    [spans.short, spans.long] = await Promise.all(['5m', '1h'].map(span => get('v1/series', { span }, signal)));
-  }, lost);
-  repeat(5_000, signal, async () => showTop(top, await get('v1/top', { outcome: 'refused', count: listed }, signal)), lost);
+    [{ rules }, spans.short, spans.long] = await Promise.all([get('v1/rules', null, signal), ...['5m', '1h'].map(span => get('v1/series', { span }, signal))]);
+  }, lost('spans'));
+  repeat(5_000, signal, async () => showTop(top, await get('v1/top', { outcome: 'refused', count: listed }, signal)), lost('top'));
   await follow(null, signal, recent => {
     const all = total(recent.rules);
+    if (rules && health.trouble !== undefined && !Object.values(failures).some(Boolean)) {
+      showState(state, rules, last(all.errors, 300), health.trouble);
+    }
     showTiles(tiles, spans, all, recent);
     chart.draw(recent.from, 1, all);
     showChanges(changes, recent.rules);
-  }, lost);
+  }, lost('live'));
 }
 
-function showState(state, rules, { short }) {
+function showState(state, rules, errors, trouble) {
   const counted = mode => rules.filter(rule => (rule.mode ?? 'enforce') === mode).length;
   const [enforced, shadow, off] = ['enforce', 'shadow', 'off'].map(counted);
-  const errors = short ? short.rules.reduce((all, rule) => all + last(rule.errors, rule.errors.length), 0) : 0;
-  const [kind, word] = enforced === 0 ? ['warn', 'Nothing is enforced'] : errors > 0 ? ['warn', 'Enforcing with errors'] : ['good', 'Enforcing'];
+  const [kind, word] = trouble ? ['warn', trouble] : enforced === 0 ? ['warn', 'Nothing is enforced'] : errors > 0 ? ['warn', 'Enforcing with errors'] : ['good', 'Enforcing'];
   const texts = [`${enforced} ${enforced === 1 ? 'rule refuses' : 'rules refuse'}`, shadow && `${shadow} only ${shadow === 1 ? 'counts' : 'count'}`, off && `${off} ${off === 1 ? 'is' : 'are'} off`];
-  fill(state, h('strong', { class: kind }, word), ` ${texts.filter(Boolean).join(', ')}.`,
+  refresh(state, h('strong', { class: kind }, word), ` ${texts.filter(Boolean).join(', ')}.`,
     errors > 0 && ` In the last 5 minutes, ${count(errors)} decisions were made by on-error, because a rule could not be asked.`);
 }
 
-const spanOf = series => series && { seconds: series.slot * (series.rules[0]?.allowed.length ?? 1), latency: series.latency, ...Object.fromEntries(
-  ['allowed', 'refused', 'errors'].map(field => [field, series.rules.reduce((all, rule) => all + last(rule[field], rule[field].length), 0)])) };
+const spanOf = (series, seconds) => series && {
+  seconds, latency: series.latency, ...series.requests, errors: series.rules.reduce((all, rule) => all + last(rule.errors, rule.errors.length), 0),
+};
 
 function showTiles(tiles, { short, long }, all, recent) {
-  const now = { seconds: 5, latency: recent.latency, ...Object.fromEntries(['allowed', 'refused', 'errors'].map(field => [field, last(all[field], 5)])) };
-  const columns = [now, spanOf(short), spanOf(long)];
-  const sumOf = span => span.allowed + span.refused + span.errors;
+  const [allowed, refused] = ['allowed', 'refused'].map(field => last(recent.requests.map(second => second[field]), 5));
+  const now = { seconds: recent.requests.length, latency: recent.latency, allowed, refused, errors: last(all.errors, 5) };
+  const columns = [now, spanOf(short, 300), spanOf(long, 3600)];
+  const sumOf = span => span.allowed + span.refused;
   const tile = (name, text, hint, alarm) => {
     const [first, five, hour] = columns.map(span => span ? text(span) : '–');
     return h('div', { class: alarm ? 'alarm' : null }, h('dt', { title: hint }, name), h('dd', { class: 'now' }, first),
@@ -73,8 +77,8 @@ function showTiles(tiles, { short, long }, all, recent) {
   };
   fill(tiles,
     coverageTile(recent.nodes),
-    tile('Decisions a second', span => rate(sumOf(span) / span.seconds), 'Each rule that matches a request makes one decision.'),
-    tile('Refused', span => share(span.refused, sumOf(span)), 'The share of decisions that refused.'),
+    tile('Requests a second', span => rate(sumOf(span) / span.seconds), 'A request counts once, however many rules it matches.'),
+    tile('Refused', span => share(span.refused, sumOf(span)), 'The share of requests that were refused.'),
     tile('On-error answers', span => count(span.errors), 'Decisions for which a rule could not be asked.', now.errors > 0),
     tile('Half are faster than', span => slowest(span, 'p50'), 'The median time of a decision (p50).'),
     tile('99 % are faster than', span => slowest(span, 'p99'), 'The 99th percentile of the time of a decision (p99).'));

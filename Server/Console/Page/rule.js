@@ -2,10 +2,11 @@
 
 import { get, getYaml, repeat, send } from './api.js';
 import { choice, decisions } from './charts.js';
-import { ask, field } from './dialog.js';
+import { ask, field, foresee } from './dialog.js';
 import { count, coverage, fill, h, instant, keyName, limitText, link, row, share, table, time } from './dom.js';
 import { differenceOf } from './history.js';
 import { last } from './live.js';
+import { overrideLink } from './overrides.js';
 import { howMany } from './overview.js';
 import { mode } from './rules.js';
 
@@ -16,7 +17,11 @@ limit: { algorithm: token-bucket, capacity: 20, refill: 10/s }
 mode: shadow
 `;
 
-export async function rule(main, [id], { signal, may }) {
+export async function rule(main, [id], { signal, editsRules }) {
+  if (!id && !editsRules) {
+    location.replace('#/rules');
+    return;
+  }
   if (!id) {
     main.append(h('div', { class: 'title' }, h('h1', null, 'New rule')),
       h('p', null, 'A rule in the mode shadow refuses nobody. It shows what it would do before you enforce it.'));
@@ -28,14 +33,15 @@ export async function rule(main, [id], { signal, may }) {
   const own = await get(`v1/rules/${encodeURIComponent(id)}`, null, signal);
   const text = h('section');
   main.append(
-    h('div', { class: 'title' }, h('h1', null, id), mode(own), h('a', { class: 'button', href: `#/keys/${encodeURIComponent(id)}` }, 'Find a key')),
+    h('div', { class: 'title' }, h('h1', null, id), mode(own),
+      h('a', { class: 'button', href: `#/keys/${encodeURIComponent(id)}${own.key?.length ? '' : '/'}` }, own.key?.length ? 'Its keys' : own.limit.algorithm === 'queue' ? 'Its queue' : 'Its bucket')),
     h('p', { class: 'lead' }, limitText(own.limit)));
   series(main, own, signal);
   const lists = h('div', { class: 'two' });
   main.append(lists, text);
   topKeys(lists, id, own.mode === 'shadow' ? ['shadowRefused', 'Would be refused most'] : ['refused', 'Refused most'], signal);
   overrides(lists, id, signal);
-  await definition(text, id, may);
+  await definition(text, id, editsRules);
 }
 
 function series(main, own, signal) {
@@ -83,25 +89,25 @@ async function overrides(parent, id, signal) {
   parent.append(h('section', null, h('h2', null, 'Other limits for single keys'), list));
   const { overrides: found, next } = await get('v1/overrides', { rule: id, limit: 50 }, signal);
   fill(list, table('Overrides', [['Key'], ['Limit'], ['Until']],
-    found.map(own => row(own.key.includes('*') ? own.key : link(keyName(own.key), 'keys', id, own.key), h('span', { title: own.reason }, limitText(own.limit)), own.until ? instant(own.until) : 'no end')),
-    'No key has a limit of its own.'), next && h('p', { class: 'hint' }, 'There are more: ', h('code', null, `throttle overrides list ${id}`)));
+    found.map(own => row(overrideLink(own), h('span', { title: own.reason }, limitText(own.limit)), own.until ? instant(own.until) : 'no end')),
+    'No key has a limit of its own.'), next && h('p', { class: 'hint' }, link('All overrides of this rule', 'overrides', id)));
 }
 
-async function definition(element, id, may) {
+async function definition(element, id, editsRules) {
   const loaded = await getYaml(`v1/rules/${encodeURIComponent(id)}`);
   const remove = async () => {
-    if (await ask(`Delete the rule ${id}?`, 'Delete', [h('p', null, 'Requests that only this rule limits are then allowed. The history keeps the rule.'), field('reason', 'Reason')],
+    if (await ask(`Delete the rule ${id}?`, 'Delete', [h('p', null, 'Requests that only this rule limits are then allowed. The history keeps the rule.'), await foresee(id, 'remove'), field('reason', 'Reason')],
       values => send('DELETE', `v1/rules/${encodeURIComponent(id)}`, { comment: values.reason }, undefined, { 'If-Match': loaded.tag }))) {
       location.hash = '#/rules';
     }
   };
   const edit = () => {
     fill(element, h('h2', null, 'Edit the rule'));
-    editor(element, id, loaded, () => definition(element, id, may));
+    editor(element, id, loaded, () => definition(element, id, editsRules));
     element.querySelector('textarea').focus();
   };
   fill(element, h('div', { class: 'title' }, h('h2', null, 'Rule'),
-    may('edit') && [h('button', { type: 'button', onclick: edit }, 'Edit'), h('button', { type: 'button', class: 'danger', onclick: remove }, 'Delete')]),
+    editsRules && [h('button', { type: 'button', onclick: edit }, 'Edit'), h('button', { type: 'button', class: 'danger', onclick: remove }, 'Delete')]),
   h('pre', { tabindex: '0' }, loaded.text));
 }
 
@@ -118,7 +124,9 @@ function editor(parent, id, { text, tag }, onCancel) {
     apply.disabled = true;
     try {
       const difference = await send('POST', `${path()}/diff`, null, area.value);
-      if (mine === turn) {
+      if (mine === turn && !id && difference.added.length === 0) {
+        fill(check, h('p', { class: 'note error', role: 'alert' }, 'A rule with this id exists. Choose another id, or edit that rule.'));
+      } else if (mine === turn) {
         const isSame = difference.added.length + difference.changed.length === 0;
         apply.disabled = isSame;
         fill(check, isSame ? h('p', { class: 'hint' }, 'No change so far.') : differenceOf(difference));
@@ -130,7 +138,7 @@ function editor(parent, id, { text, tag }, onCancel) {
     }
   };
   let timer = 0;
-  area.addEventListener('input', () => { clearTimeout(timer); apply.disabled = true; timer = setTimeout(preview, 300); });
+  area.addEventListener('input', () => { clearTimeout(timer); turn++; apply.disabled = true; timer = setTimeout(preview, 300); });
   const submit = async event => {
     event.preventDefault();
     const target = path();

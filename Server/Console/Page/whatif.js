@@ -50,6 +50,7 @@ function reportOf(report) {
   const keys = (title, list, none) => h('section', null, h('h2', null, title), table(title, [['Key'], ['Rule'], ['Refused now', 'number'], ['Then', 'number']],
     list.map(own => row(keyName(own.key), own.rule, [count(own.before), 'number'], [count(own.after), 'number'])), none));
   return [
+    ...report.warnings.map(text => h('p', { class: 'note warn', role: 'status' }, text)),
     h('section', null, h('h2', null, 'Result'),
       h('p', { class: 'answer' }, `Of ${count(total)} requests, ${count(report.after.refused)} would be refused instead of ${count(report.before.refused)}.`),
       h('p', { class: 'hint' }, instant(report.first), ' to ', instant(report.last), report.unread > 0 && `. ${count(report.unread)} of ${count(report.lines)} lines could not be read. ${report.firstUnread}`),

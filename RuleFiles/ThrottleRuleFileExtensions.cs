@@ -1,0 +1,58 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Throttle.Core;
+using Throttle.Core.Local;
+using Throttle.Core.Regions;
+using Throttle.Core.Rules;
+using Throttle.Server.RuleFiles;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>A throttle in the application's own process, with the rules of a YAML file.</summary>
+public static partial class ThrottleRuleFileExtensions
+{
+    /// <summary>
+    /// Adds <see cref="IThrottle"/> and <see cref="IRules"/>, unless they are there already. A valid edit of the file is in force within a
+    /// second. A faulty one changes nothing, and is logged as a warning. Edits through <see cref="IRules"/> are written to the file.
+    /// </summary>
+    /// <param name="services">The application's services. Its <see cref="TimeProvider"/> is used unless the options name another clock.</param>
+    /// <param name="path">The file. A relative path starts at the current directory.</param>
+    /// <param name="options">The options of the throttle; null for the defaults.</param>
+    /// <exception cref="InvalidRulesException">The file has faults. The exception lists all of them with their lines.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    public static IServiceCollection AddThrottleRuleFile(this IServiceCollection services, string path, LocalThrottleOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentException.ThrowIfNullOrWhiteSpace(path);
+
+        // A fault must stop the start, not the first request. The watch begins only when a service provider can end it.
+        var first = Open(path, new() { IsWatched = false });
+        services.TryAddSingleton<IRules>(provider => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
+        services.TryAddSingleton<IThrottle>(provider => Create(provider, options ?? new(), LogOf(provider)));
+        return services;
+    }
+
+    private static RuleFile Open(string path, RuleFileOptions? options) => RuleFile.OpenAsync(path, options).GetAwaiter().GetResult();
+
+    private static RuleFile Watch(string path, ILogger log)
+    {
+        var file = Open(path, null);
+        file.Reported += report => Log(log, report.Error is null ? LogLevel.Information : LogLevel.Warning, report.Message);
+        return file;
+    }
+
+    private static LocalThrottle Create(IServiceProvider provider, LocalThrottleOptions options, ILogger log) => new(
+        provider.GetRequiredService<IRules>(),
+        options with
+        {
+            TimeProvider = options.TimeProvider == TimeProvider.System ? provider.GetService<TimeProvider>() ?? TimeProvider.System : options.TimeProvider,
+            RegionCounts = options.RegionCounts ?? provider.GetService<RegionCounts>(),
+            OnUnmatched = options.OnUnmatched ?? (sentence => Log(log, LogLevel.Warning, sentence)),
+        });
+
+    private static ILogger LogOf(IServiceProvider provider) => provider.GetService<ILoggerFactory>()?.CreateLogger("Throttle.Rules") ?? NullLogger.Instance;
+
+    [LoggerMessage(EventId = 1, Message = "{Sentence}")]
+    private static partial void Log(ILogger log, LogLevel level, string sentence);
+}

@@ -1,0 +1,59 @@
+using Throttle.Core;
+using Throttle.Core.Rules;
+
+namespace Throttle.Server.Access;
+
+/// <summary>Finds a rule that an operation would affect although the caller's token is not valid for it. Every protocol uses these checks.</summary>
+internal static class TokenCoverage
+{
+    /// <summary>Returns an uncovered rule that a request names or matches; null if there is none.</summary>
+    public static string? FindUncovered(this AccessToken token, RuleSet rules, in ThrottleRequest request)
+    {
+        if (request.Rule is { } named)
+        {
+            return token.Covers(named) ? null : named;
+        }
+
+        var matches = new MatchBuffer(stackalloc int[16]);
+        try
+        {
+            rules.Match(request.Attributes, ref matches);
+            foreach (var index in matches.Items)
+            {
+                if (!token.Covers(rules.Rules[index].Id))
+                {
+                    return rules.Rules[index].Id;
+                }
+            }
+
+            return null;
+        }
+        finally
+        {
+            matches.Dispose();
+        }
+    }
+
+    /// <summary>Returns an uncovered rule of a lease or a hold; null if there is none.</summary>
+    /// <exception cref="FormatException">The text is not a lease or a hold.</exception>
+    public static string? FindUncovered(this AccessToken token, RuleSet rules, string leaseOrHold) =>
+        LeaseText.Parse(leaseOrHold).Select(part => rules.RuleIdOf(part.RuleId)).FirstOrDefault(rule => !token.Covers(rule));
+
+    /// <summary>Explains how a new or edited rule would affect an uncovered one; null if it would not. The text continues a sentence.</summary>
+    /// <remarks>
+    /// The covered rules in force show which requests, and which exceptions from other rules, the token was given. The mode does not matter:
+    /// the token may change it, and even a shadow rule makes the server refuse the tokens of others for the requests that it matches.
+    /// </remarks>
+    public static string? FaultOfEdit(this AccessToken token, RuleSet rules, Rule rule)
+    {
+        var wider = rules.Rules.Where(own => token.Covers(own.Id) && RuleReach.IsWithin(rule, own)).ToArray();
+        if (rule.InsteadOf.FirstOrDefault(id => !token.Covers(id) && !wider.Any(own => own.InsteadOf.Contains(id, StringComparer.Ordinal))) is { } replaced)
+        {
+            return $"instead-of would switch off the rule '{replaced}'";
+        }
+
+        return wider.Length == 0 && rules.Rules.FirstOrDefault(other => !token.Covers(other.Id) && !RuleReach.AreDisjoint(rule, other)) is { } shared
+            ? $"this rule could match requests of the rule '{shared.Id}'. Add the conditions of one of the token's rules, or one that excludes those requests"
+            : null;
+    }
+}

@@ -1,0 +1,112 @@
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Server.Envoy;
+
+/// <summary>Asks a throttle about the hits of a descriptor. A started call is not cancelled, because a proxy that gives up lets the request pass.</summary>
+internal static class DescriptorCalls
+{
+    /// <summary>Returns the state of all buckets, and takes nothing.</summary>
+    public static async ValueTask<Decision> LookAsync(this IThrottle throttle, MatchedRules matched)
+    {
+        var all = matched.Refusal;
+        foreach (var request in matched.RequestsFor(0))
+        {
+            all = Join(all, await throttle.PeekAsync(request).ConfigureAwait(false));
+        }
+
+        return all ?? new(0);
+    }
+
+    /// <summary>Takes hits from all buckets, or from none.</summary>
+    public static async ValueTask<Decision> TakeAsync(this IThrottle throttle, MatchedRules matched, long hits, TimeSpan maxWait = default)
+    {
+        var all = matched.Refusal;
+        foreach (var request in all is null ? matched.RequestsFor(hits) : [])
+        {
+            var decision = await ReserveAsync(throttle, request with { MaxWait = maxWait }).ConfigureAwait(false);
+            if (!decision.IsAllowed)
+            {
+                await throttle.ReturnAsync(all ?? decision).ConfigureAwait(false);
+                return decision;
+            }
+
+            all = Join(all, decision);
+        }
+
+        return all ?? new(0);
+    }
+
+    /// <summary>Counts hits that were already used: in each bucket as many as it has or may owe.</summary>
+    /// <returns>The answer to the attempt to take them all.</returns>
+    public static async ValueTask<Decision> ChargeAsync(this IThrottle throttle, MatchedRules matched, long hits)
+    {
+        var all = matched.Refusal;
+        foreach (var request in matched.RequestsFor(hits))
+        {
+            var together = await ReserveAsync(throttle, request).ConfigureAwait(false);
+            foreach (var rule in together.Rules.Where(rule => rule is { Error: null, Rule.Limit.HasBuckets: true } && !(together.IsAllowed && rule.IsAllowed)))
+            {
+                var named = request with { Rule = rule.Rule.Id };
+                if (!rule.IsAllowed || (await ReserveAsync(throttle, named).ConfigureAwait(false)).Rules is [{ IsAllowed: false }])
+                {
+                    await DrainAsync(throttle, named, rule).ConfigureAwait(false);
+                }
+            }
+
+            all = Join(all, together);
+        }
+
+        return all ?? new(0);
+    }
+
+    /// <summary>Combines two answers. A refusal is decisive, or else the rule with the fewest permits.</summary>
+    public static Decision Join(Decision? first, Decision second)
+    {
+        if (first is null)
+        {
+            return second;
+        }
+
+        RuleDecision[] rules = [.. first.Rules, .. second.Rules];
+        var decisive = new[] { first, second }.MinBy(one => (one.IsAllowed, one.Rule is null, one.Error is not null, one.Remaining))!;
+        return new(rules, Array.FindIndex(rules, rule => (rule.Rule.Id, rule.Key) == (decisive.Rule?.Id, decisive.Key)), decisive.IsAllowed, 0, decisive.At.UtcTicks);
+    }
+
+    /// <summary>Takes permits. An override can give any key a limit with leases, which a proxy would never end.</summary>
+    private static async ValueTask<Decision> ReserveAsync(IThrottle throttle, ThrottleRequest request)
+    {
+        var decision = await throttle.ReserveAsync(request).ConfigureAwait(false);
+        if (decision.Lease is { } lease)
+        {
+            await throttle.EndLeaseAsync(lease).ConfigureAwait(false);
+        }
+
+        return decision;
+    }
+
+    /// <summary>Holds nothing, and settles the hold at the real cost. Only a settlement can take a part of the cost, or run into debt.</summary>
+    private static async Task DrainAsync(IThrottle throttle, ThrottleRequest used, RuleDecision state)
+    {
+        var limit = state.Rule.Limit;
+        if (state.Limiter.Remaining == 0 && limit is not (TokenBucketSpec { Debt: > 0 } or CreditsSpec { Debt: > 0 }))
+        {
+            return;
+        }
+
+        if (!await SettleAsync(throttle, used with { Cost = 0 }, used.Cost).ConfigureAwait(false))
+        {
+            // Silos of version 0.1.0 forget a hold of nothing. They grant one hit in debt if it may wait until the debt is repaid.
+            var wait = limit is TokenBucketSpec { Debt: > 0 and var debt, Bandwidths: [var only] } ? only.Refill.TicksFor(debt) : 0;
+            await SettleAsync(throttle, used with { Cost = 1, MaxWait = Ticks.ToTimeSpan(wait) }, used.Cost).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>False if the bucket did not know the hold.</returns>
+    private static async Task<bool> SettleAsync(IThrottle throttle, ThrottleRequest estimate, long cost)
+    {
+        var held = await throttle.ReserveAsync(estimate with { Id = new($"{Guid.NewGuid()}") { Lifetime = TimeSpan.FromSeconds(10) } }).ConfigureAwait(false);
+        return held.Hold is not { } hold || await throttle.SettleAsync(hold, cost, estimate.Attributes).ConfigureAwait(false) is not [{ Settlement: null, Error: null }];
+    }
+}

@@ -1,0 +1,65 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+using Throttle.Core.Usage;
+
+namespace Throttle.Server.Http;
+
+/// <summary><c>GET /v1/explain</c>: tells why a key is refused or allowed.</summary>
+internal sealed class ExplainEndpoint(IThrottle throttle, IRules rules, ThrottleApiOptions options, IRecentDecisions? recent = null)
+{
+    /// <summary>Explains why a key is refused or allowed</summary>
+    /// <remarks>
+    /// Each call also watches the key for 10 minutes, so that later calls show its decisions. It takes no permits. A server watches up to 100
+    /// keys.
+    /// </remarks>
+    /// <param name="rule">The rule's id.</param>
+    /// <param name="key">The bucket's key, as in /v1/buckets; empty by default, for a rule without key attributes.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public async Task<Ok<Bodies.Explained>> ShowAsync(string? rule, string? key, CancellationToken cancellationToken)
+    {
+        var id = rule ?? throw new ApiProblemException(ApiProblem.InvalidField("rule", "missing", "the id of a rule"));
+        KeyLength.Check(key ?? "", "The key");
+        var set = rules.Current;
+        var found = set.IndexOf(id) is >= 0 and var index ? set.Rules[index] : throw BucketPath.NoSuchRule(id);
+        var name = found.NormalizeKey(key ?? "");
+        var now = options.Clock.GetUtcNow().UtcTicks;
+        var seen = recent is null ? null : await recent.WatchAsync(id, name, cancellationToken).ConfigureAwait(false);
+        var bucket = await throttle.InspectAsync(id, name, cancellationToken).ConfigureAwait(false) ?? throw BucketPath.NoSuchRule(id);
+        var one = await throttle.PeekAsync(new ThrottleRequest(SmallestCostOf(found)) { Rule = id, Key = name }, cancellationToken).ConfigureAwait(false);
+        var answered = await throttle.RunAsync(id, name, new HoldersOp(), cancellationToken).ConfigureAwait(false);
+        var holders = answered is { Error: null, Value: { } held } ? held : new Holders(0, []);
+        var standing = await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false);
+        var hasBucket = bucket.Error is null && bucket.Rule.Limit.HasBuckets;
+        return TypedResults.Ok(new Bodies.Explained(
+            new(found),
+            name,
+            Explanation.Of(found, bucket, one, holders, standing?.Balance, now),
+            one.Rules.All(answer => answer.IsAllowed),
+            hasBucket ? bucket.Limiter.Remaining : null,
+            hasBucket ? bucket.Limiter.Limit : null,
+            one.Rules is [{ Limiter.NeverFits: true }] ? null : Ticks.ToSeconds(one.Rules is [var only] ? only.RetryAfter.Ticks : 0),
+            hasBucket && bucket.Limiter.ResetAfterTicks < Ticks.Never ? Ticks.ToUnixSeconds(Ticks.Add(now, bucket.Limiter.ResetAfterTicks)) : null,
+            holders.Waiting,
+            holders.Leases.Select(Bodies.LeaseHeld.Of),
+            rules.Overrides.Find(found, name, now)?.Override is { } own ? new(own) : null,
+            LastOf(seen).Select(Bodies.PastDecision.Of),
+            seen is null ? null : Ticks.ToUnixSeconds(Ticks.Add(now, DecisionMonitor.WatchTime.Ticks)),
+            seen is null ? null : Bodies.AskedNodes.Of(seen))
+        {
+            Used = standing?.IsUsed,
+            Balance = standing?.Balance,
+            Plans = bucket.Rule.Override is { Limit.HasBuckets: true } ? null : standing?.PlansIn(found),
+        });
+    }
+
+    /// <summary>A rule whose cost comes from attributes cannot be asked without them.</summary>
+    private static Attributes SmallestCostOf(Rule rule) =>
+        [.. (rule.Cost.Terms ?? []).OrderBy(term => term.Factor).DistinctBy(term => term.Attribute, StringComparer.Ordinal).Select((term, i) => (term.Attribute, i == 0 ? "1" : "0"))];
+
+    private static IEnumerable<SeenDecision> LastOf(NodeReports<IReadOnlyList<SeenDecision>>? seen) =>
+        (seen?.Reports ?? []).SelectMany(decisions => decisions).OrderByDescending(decision => decision.At).Take(DecisionMonitor.WatchedDecisions);
+}

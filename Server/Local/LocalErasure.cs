@@ -1,0 +1,33 @@
+using Throttle.Core.Audit;
+using Throttle.Core.Inline;
+using Throttle.Core.Local;
+using Throttle.Core.Queues;
+using Throttle.Core.Rules;
+using Throttle.Server.Audit;
+
+namespace Throttle.Server.Local;
+
+/// <summary>Erases a customer from this process, and from the files beside the rule file.</summary>
+internal sealed class LocalErasure(LocalThrottle throttle, IWorkQueues queues, IAuditLog audit) : IErasure
+{
+    public async Task<IReadOnlyCollection<(string Owner, string Key)>> EraseAsync(
+        CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, bool isDryRun, CancellationToken cancellationToken)
+    {
+        var inline = throttle.Buckets.FindInline(customer);
+        HashSet<(string, string)> found =
+        [
+            .. ((LocalWorkQueues)queues).Erase(customer, isDryRun),
+            .. throttle.Buckets.Erase(customer, isDryRun),
+            .. inline.Select(call => (InlineCall.CountedAs(call.Space), call.Key)),
+        ];
+        if (!isDryRun)
+        {
+            await throttle.InlineLimits.AskEachAsync([.. inline], CancellationToken.None).ConfigureAwait(false);
+            throttle.Instruments.Usage.Monitor?.Erase(customer.Has);
+            throttle.Rules.Overrides.Erase(overrides);
+            ((LocalAuditLog)audit).Erase(customer);
+        }
+
+        return found;
+    }
+}

@@ -1,0 +1,67 @@
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+using Throttle.Remote.Messages;
+using Throttle.Server.Audit;
+using Throttle.Server.Http;
+using Permits = Throttle.Remote.Protocol.ReturnRequest.PermitsOneofCase;
+using Wire = Throttle.Remote.Protocol;
+
+namespace Throttle.Server.Remote;
+
+/// <content>Gives permits back: by their lease, by the answer that granted them, or by their request.</content>
+internal sealed partial class RemoteGrpc
+{
+    /// <inheritdoc/>
+    [ChecksScope]
+    [OwnIdempotency]
+    public override Task<Wire.ReturnResponse> Return(Wire.ReturnRequest request, ServerCallContext context) => request.PermitsCase switch
+    {
+        Permits.None => throw RemoteRequests.Missing("permits"),
+        Permits.Request => RefundAsync(context.GetHttpContext(), request),
+        _ when request.HasId => throw Invalid("id", $"'{request.Id}'", "it only with a request, or use the metadata idempotency-key"),
+        Permits.Lease => EndLeaseAsync(request, context),
+        _ => ReturnGrantsAsync(context.GetHttpContext(), request),
+    };
+
+    private Task<Wire.ReturnResponse> EndLeaseAsync(Wire.ReturnRequest request, ServerCallContext context)
+    {
+        context.GetHttpContext().RequireAsk();
+        return replay.RunAsync<Wire.ReturnResponse>(
+            context.GetHttpContext(),
+            request,
+            isEdit: false,
+            async () => new() { Returned = await UseAsync(throttle.EndLeaseAsync, request.Lease, context).ConfigureAwait(false) },
+            response => response.Returned);
+    }
+
+    private async Task<Wire.ReturnResponse> ReturnGrantsAsync(HttpContext http, Wire.ReturnRequest request)
+    {
+        // Leases are proofs. Nobody can guess them. Bytes that are read as no lease prove nothing.
+        if (request.Granted.Rules.Any(rule => rule.Grant is null || RuleMessages.Read(rule.Grant).LeaseId == Guid.Empty))
+        {
+            await http.RequireAsync(TokenPolicies.Refund).ConfigureAwait(false);
+        }
+        else
+        {
+            http.RequireAsk();
+        }
+
+        var granted = requests.Read(http, request.Granted);
+        return await replay.RunAsync<Wire.ReturnResponse>(
+            http, request, isEdit: false, async () => new() { Returned = await admin.ReturnAsync(http.NoteOf(), granted).ConfigureAwait(false) }).ConfigureAwait(false);
+    }
+
+    private async Task<Wire.ReturnResponse> RefundAsync(HttpContext http, Wire.ReturnRequest request)
+    {
+        var note = await AuthorizeAsync(http, TokenPolicies.Refund).ConfigureAwait(false);
+        var (given, at, withGrants) = (http.ReadId(request.HasId ? request.Id : null), RemoteRequests.InstantOf(request.At), request.Request.WithGrants);
+        request.Request.Hold &= request.Request.HasId;
+        var (state, id) = await Misuse.CatchAsync(
+            (asked, _) => admin.ReturnAsync(note, asked, at, given), requests.Read(http, request.Request), "", CancellationToken.None).ConfigureAwait(false);
+        http.NoteId(id);
+
+        // A caller that wants grants reads the error of each rule.
+        http.MarkRepeated((withGrants ? state : state.OrThrow()).IsRepeated);
+        return new() { Returned = state.Rules.Count > 0 && CallOutcomes.FailureOf(state) is null, State = RemoteAnswers.Write(state, withGrants, id) };
+    }
+}

@@ -1,0 +1,40 @@
+using Throttle.Core;
+using Throttle.Core.Rules;
+
+namespace Throttle.Server.Replay;
+
+/// <summary>Notes the attributes that a recording has, to find the rules about which its replay says nothing.</summary>
+internal sealed class SeenAttributes(RuleSet rules)
+{
+    // Names that no rule reads serve only for hints. A log can have any number of them.
+    private const int MostForHints = 200;
+
+    private readonly HashSet<string> _missing = [.. rules.Rules.SelectMany(RuleNames.ReadBy)];
+    private readonly HashSet<string> _seen = [];
+
+    public void Add(in Attributes attributes)
+    {
+        for (var i = 0; i < attributes.Count && _missing.Count > 0; i++)
+        {
+            _missing.Remove(attributes[i].Name);
+            if (_seen.Count < MostForHints)
+            {
+                _seen.Add(attributes[i].Name);
+            }
+        }
+    }
+
+    /// <summary>Returns a sentence for each rule that lacked an attribute which it needs, or all that it reads, in every line.</summary>
+    public IEnumerable<string> Warnings()
+    {
+        foreach (var rule in rules.Rules.Where(rule => rule.Mode != RuleMode.Off))
+        {
+            var read = RuleNames.ReadBy(rule).ToList();
+            var lacking = read.TrueForAll(_missing.Contains) ? read : [.. RuleNames.RequiredBy(rule).Where(_missing.Contains)];
+            if (lacking.Count > 0)
+            {
+                yield return $"Rule '{rule.Id}' was not tested: no line has '{string.Join("' or '", lacking)}'.{Nearest.Hint(lacking[0].Trim(), _seen)}";
+            }
+        }
+    }
+}
