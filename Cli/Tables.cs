@@ -25,10 +25,10 @@ internal static class Tables
     /// <summary>Text as it is; what cannot be printed is written as <c>?</c>.</summary>
     public static Text Text(string text, Style? style = null) => new(Printable(text), style);
 
-    /// <summary>The text with <c>?</c> for control characters, so that recorded traffic cannot drive the terminal.</summary>
+    /// <summary>The text with <c>?</c> for control and format characters, so that recorded traffic cannot drive the terminal.</summary>
     public static string Printable(string text)
     {
-        if (!text.Any(c => char.IsControl(c) || char.IsSurrogate(c)))
+        if (!text.Any(c => Core.ShownText.IsHidden(c) || char.IsSurrogate(c)))
         {
             return text;
         }
@@ -36,7 +36,7 @@ internal static class Tables
         var shown = new StringBuilder(text.Length);
         foreach (var rune in text.EnumerateRunes())
         {
-            shown.Append(Rune.IsControl(rune) ? new Rune('?') : rune);
+            shown.Append(Core.ShownText.IsHidden(rune.Value) ? new Rune('?') : rune);
         }
 
         return shown.ToString();

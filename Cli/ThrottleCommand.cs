@@ -4,6 +4,7 @@ using Throttle.Cli.Activity;
 using Throttle.Cli.Audit;
 using Throttle.Cli.Certificates;
 using Throttle.Cli.Checking;
+using Throttle.Cli.Data;
 using Throttle.Cli.Overrides;
 using Throttle.Cli.Piping;
 using Throttle.Cli.Replay;
@@ -57,7 +58,7 @@ internal static class ThrottleCommand
         }
         catch (Exception e)
         {
-            terminal.Error.WriteLine($"throttle: {OneLine(e)}");
+            terminal.Error.WriteLine($"throttle: {string.Join(Environment.NewLine, OneLine(e).Split(["\r\n", "\n"], StringSplitOptions.None).Select(Tables.Printable))}");
             return ExitCodes.Error;
         }
     }
@@ -78,9 +79,15 @@ internal static class ThrottleCommand
             TailCommand.Create(terminal),
             WhyCommand.Create(terminal),
             UsageCommand.Create(terminal),
+            BucketsCommand.Create(terminal),
             ResetCommand.Create(terminal),
-            CreditCommand.Create(terminal),
+            CreditCommand.Create(terminal, isDebit: false),
+            CreditCommand.Create(terminal, isDebit: true),
             AuditCommand.Create(terminal),
+            EraseCommand.Create(terminal),
+            ExportCommand.Create(terminal),
+            ImportCommand.Create(terminal),
+            SalvageCommand.Create(terminal),
             TokensCommand.Create(terminal),
             CertificatesCommand.Create(terminal),
             PipeCommand.Create(terminal),
@@ -110,7 +117,7 @@ internal static class ThrottleCommand
         var faults = command.Subcommands.Count > 0
             ? [$"'{parsed.UnmatchedTokens[0]}' is not a command; use {string.Join(", ", command.Subcommands.Select(c => c.Name))}."]
             : parsed.Errors.Select(error => error.Message.ReplaceLineEndings(" ")).Distinct(StringComparer.Ordinal);
-        terminal.Error.WriteLine($"throttle: {string.Join(' ', faults)} See '{name} --help'.");
+        terminal.Error.WriteLine($"throttle: {Tables.Printable(string.Join(' ', faults).Replace(" \t", " ", StringComparison.Ordinal))} See '{name} --help'.");
         return ExitCodes.Error;
     }
 
@@ -131,7 +138,7 @@ internal static class ThrottleCommand
     /// <summary>The text of an error, in one line. Faulty rules have a line for each fault.</summary>
     private static string OneLine(Exception e) => e switch
     {
-        CliException or InvalidRulesException => e.Message,
+        CliException or InvalidRulesException or ServerStartException => e.Message,
         ArgumentException misuse => Errors.WithoutParameter(misuse),
         IOException or UnauthorizedAccessException => Errors.FirstLine(e),
         _ => $"unexpected error ({e.GetType().Name}): {Errors.FirstLine(e)}",

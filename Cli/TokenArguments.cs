@@ -12,6 +12,9 @@ internal sealed class TokenArguments
     private readonly Option<string?> _token;
     private readonly Option<string?> _file;
 
+    // The name of --token before version 0.1.0. The help would show an alias.
+    private readonly Option<string?> _oldToken = new("--admin-token") { Hidden = true };
+
     /// <summary>Creates the options. The text describes the first one.</summary>
     public TokenArguments(string description)
     {
@@ -24,7 +27,10 @@ internal sealed class TokenArguments
     {
         command.Add(_token);
         command.Add(_file);
+        command.Add(_oldToken);
         CommonOptions.RejectBoth(command, _token, _file);
+        CommonOptions.RejectBoth(command, _oldToken, _token);
+        CommonOptions.RejectBoth(command, _oldToken, _file);
     }
 
     /// <summary>The file; null where none was named.</summary>
@@ -32,7 +38,7 @@ internal sealed class TokenArguments
 
     /// <summary>The token as it was given, or that of the variable; null where there is neither, or where a file was named.</summary>
     public string? Given(ParseResult result, Terminal terminal) => File(result) is not null ? null
-        : result.GetValue(_token) ?? (terminal.Variable(Variable) is { Length: > 0 } variable ? variable : null);
+        : result.GetValue(_token) ?? result.GetValue(_oldToken) ?? (terminal.Variable(Variable) is { Length: > 0 } variable ? variable : null);
 
     /// <summary>The token from wherever it was given; null where it was not.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>

@@ -1,11 +1,11 @@
 using System.ComponentModel.DataAnnotations;
-using StackExchange.Redis;
 using Throttle.Server.Hosting;
+using Throttle.Silo.Stores;
 
 namespace Throttle.Silo;
 
 /// <summary>Options that make a server a node of a cluster.</summary>
-public sealed class MemberOptions : IValidatableObject
+public sealed partial class MemberOptions : IValidatableObject
 {
     private const string Names = "1 to 100 letters, digits, '.', '_' or '-'";
     private const string NamePattern = "[A-Za-z0-9._-]{1,100}";
@@ -38,7 +38,7 @@ public sealed class MemberOptions : IValidatableObject
     [Option(
         "--primary",
         "HOST:PORT",
-        "The address of the cluster's first silo, which keeps the list of members in memory. For development only, and not together with Redis.",
+        "The address of the cluster's first silo, which keeps the list of members in memory. For development only, and not together with Redis or PostgreSQL.",
         Range = "a host and a port from 1 to 65535, such as 127.0.0.1:11111",
         Default = "port 11111 of the advertised address")]
     public string? Primary { get; set; }
@@ -49,17 +49,26 @@ public sealed class MemberOptions : IValidatableObject
         "ADDRESS",
         "The address at which other silos and clients reach this one.",
         Range = "an IP address at which other silos can reach this machine, or a host name for it",
-        Default = "127.0.0.1; with Redis or a primary on another machine, the only address of this machine that others can reach")]
+        Default = "127.0.0.1; with Redis, PostgreSQL or a primary on another machine, the only address of this machine that others can reach")]
     public string? AdvertisedAddress { get; set; }
 
     /// <summary>The connection string of the Redis server that stores the cluster's data.</summary>
     [Option(
         "--redis",
         "CONNECTION",
-        "The Redis server that stores the list of members, the rules and the persisted buckets. Without Redis, the cluster keeps them in memory.",
-        Range = "a connection string such as 10.0.0.5:6379,password=…",
+        "The Redis server that stores the list of members, the rules and the persisted buckets. Without Redis or PostgreSQL, the cluster keeps them in memory.",
+        Range = StoreAddress.RedisExample,
         IsSecret = true)]
     public string? Redis { get; set; }
+
+    /// <summary>The connection string of the PostgreSQL database that stores the cluster's data.</summary>
+    [Option(
+        "--postgres",
+        "CONNECTION",
+        "The PostgreSQL database that stores the list of members, the rules and the persisted buckets. The server creates the schema throttle in it.",
+        Range = StoreAddress.PostgresExample + ", or a postgres:// URL",
+        IsSecret = true)]
+    public string? Postgres { get; set; }
 
     /// <summary>The folder in which a server that runs alone keeps its data.</summary>
     [Option(
@@ -91,7 +100,7 @@ public sealed class MemberOptions : IValidatableObject
     public string? CertificateKey { get; set; }
 
     /// <summary>The longest time that a starting silo waits for others.</summary>
-    [Option("--join-timeout", "DURATION", "The longest time that a starting silo waits for the primary and for other members to answer.")]
+    [Option("--join-timeout", "DURATION", "The longest time that a starting silo waits for its store or the primary, and for other members to answer.")]
     [Range(typeof(TimeSpan), "0:00:01", "1:00:00")]
     public TimeSpan JoinTimeout { get; set; } = TimeSpan.FromMinutes(5);
 
@@ -117,23 +126,24 @@ public sealed class MemberOptions : IValidatableObject
     [Option("--dashboard", "true|false", "Serve the Orleans dashboard at /dashboard, protected by the admin token. Use the same value for every silo of the cluster.")]
     public bool Dashboard { get; set; }
 
-    /// <summary>The parsed connection string of Redis; null if the cluster keeps its data in memory.</summary>
-    internal ConfigurationOptions? RedisConfiguration => Redis is null ? null : ConfigurationOptions.Parse(Redis);
+    /// <summary>The address of Redis or PostgreSQL; null if the data is elsewhere.</summary>
+    internal StoreAddress? Store => Redis is not null ? StoreAddress.OfRedis(Redis) : Postgres is not null ? StoreAddress.OfPostgres(Postgres) : null;
 
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        if (RedisFault() is { } fault)
+        var store = Redis is not null ? "{Redis}" : Postgres is not null ? "{Postgres}" : null;
+        if (StoreFault() is { } fault)
         {
-            yield return new(fault);
+            yield return new($"{store} {fault}");
         }
 
-        if (Redis is not null && Primary is not null)
+        if (store is not null && Primary is not null)
         {
-            yield return new("{Primary} and {Redis} are both given, but a cluster with Redis has no primary; use one of them.");
+            yield return new($"{{Primary}} and {store} are both given, but a cluster with {(Redis is null ? "PostgreSQL" : "Redis")} has no primary; use one of them.");
         }
 
-        var other = Redis is not null ? "{Redis}" : Primary is not null ? "{Primary}" : Enabled ? "{Enabled}" : null;
+        var other = store ?? (Primary is not null ? "{Primary}" : Enabled ? "{Enabled}" : null);
         if (Data is not null && other is not null)
         {
             yield return new($"{{Data}} and {other} are both given, but a server that keeps its data in a folder runs alone; use one of them.");
@@ -156,15 +166,15 @@ public sealed class MemberOptions : IValidatableObject
     }
 
     /// <remarks>The message leaves out the value, because a connection string may contain a password.</remarks>
-    private string? RedisFault()
+    private string? StoreFault()
     {
         try
         {
-            return RedisConfiguration is { EndPoints.Count: 0 } ? "{Redis} names no server; use a connection string such as 10.0.0.5:6379,password=…." : null;
+            return Store?.Redis is not null && Postgres is not null ? "and {Postgres} are both given, but a cluster has one store; use one of them." : null;
         }
-        catch (Exception e) when (e is ArgumentException or FormatException or OverflowException)
+        catch (FormatException e)
         {
-            return $"{{Redis}} cannot be read ({Errors.FirstLine(e)}); use a connection string such as 10.0.0.5:6379,password=….";
+            return e.Message;
         }
     }
 }

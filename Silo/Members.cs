@@ -1,10 +1,10 @@
 using System.Net;
 using System.Security.Authentication;
-using StackExchange.Redis;
 using Throttle.Client.Connections;
 using Throttle.Core.Certificates;
 using Throttle.Core.Time;
 using Throttle.Server.Hosting;
+using Throttle.Silo.Stores;
 
 namespace Throttle.Silo;
 
@@ -45,27 +45,36 @@ internal static class Members
         }
     }
 
-    /// <summary>Connects to Redis.</summary>
-    /// <exception cref="ServerStartException">Redis does not answer, or refuses the connection.</exception>
-    public static async Task<IConnectionMultiplexer> ConnectAsync(ConfigurationOptions redis)
+    /// <summary>Connects to the store, and waits for it up to the join time-out.</summary>
+    /// <exception cref="ServerStartException">The store did not answer in time, or refuses this silo.</exception>
+    public static async Task<SharedStore> WaitForStoreAsync(MemberOptions member, Action<string> say, CancellationToken cancellationToken)
     {
-        var servers = string.Join(", ", redis.EndPoints.Select(Shown));
-        try
+        var (startedAt, longest) = (TimeProvider.System.GetTimestamp(), Durations.Format(member.JoinTimeout.Ticks));
+        for (var isFirst = true; ; isFirst = false)
         {
-            var connection = await ConnectionMultiplexer.ConnectAsync(redis).ConfigureAwait(false);
-            if (connection.IsConnected)
+            SharedStore? store = null;
+            try
             {
-                return connection;
+                store = await SharedStore.ConnectAsync(member.Store!, member.ServiceId, cancellationToken).ConfigureAwait(false);
+                await store.CreateMembersAsync(member.ClusterId).ConfigureAwait(false);
+                return store;
+            }
+            catch (IOException e)
+            {
+                await (store?.DisposeAsync() ?? default).ConfigureAwait(false);
+                if (e is StoreRefusedException || TimeProvider.System.GetElapsedTime(startedAt) >= member.JoinTimeout)
+                {
+                    throw new ServerStartException([e is StoreRefusedException ? e.Message : $"{e.Message} The server has waited for {longest} (--join-timeout)."]);
+                }
+
+                if (isFirst)
+                {
+                    say($"{e.Message} Waiting for it for up to {longest}.");
+                }
             }
 
-            await connection.DisposeAsync().ConfigureAwait(false);
+            await Task.Delay(Pause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
-        catch (RedisConnectionException e)
-        {
-            throw new ServerStartException([$"Redis at {servers} cannot be used ({e.FailureType}): {Errors.FirstLine(e)}"]);
-        }
-
-        throw new ServerStartException([$"Redis at {servers} does not answer; name another with --redis."]);
     }
 
     /// <summary>Connects to another silo, and closes the connection again.</summary>
@@ -82,6 +91,4 @@ internal static class Members
             throw new ServerStartException([$"{e.Message}; all silos of a cluster need --cluster-ca and certificates of the same authority."]);
         }
     }
-
-    private static string Shown(EndPoint endpoint) => endpoint is DnsEndPoint dns ? $"{dns.Host}:{dns.Port}" : $"{endpoint}";
 }

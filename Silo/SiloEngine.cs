@@ -11,7 +11,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Dashboard;
 using Orleans.Diagnostics;
-using StackExchange.Redis;
 using Throttle.Client;
 using Throttle.Client.Connections;
 using Throttle.Client.Rules;
@@ -22,6 +21,7 @@ using Throttle.Grains;
 using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 using Throttle.Silo.Data;
+using Throttle.Silo.Stores;
 
 namespace Throttle.Silo;
 
@@ -36,7 +36,9 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
     private readonly Func<IPAddress> _findAddress;
     private readonly bool _hasCommonClock;
     private MemberAddresses? _addresses;
-    private IConnectionMultiplexer? _redis;
+    private SharedStore? _store;
+    private StoreCircuit? _circuit;
+    private string? _gatewayWarning;
     private DataFolder? _data;
     private HashSet<int> _takenBefore = [];
     private bool _hasStore;
@@ -82,9 +84,10 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
             yield break;
         }
 
-        if ((_member.Redis ?? _member.Primary) is not null)
+        if ((_member.Redis ?? _member.Postgres ?? _member.Primary) is not null)
         {
-            yield return $"VirtualClock (--virtual-clock) and {(_member.Redis is null ? "Cluster:Primary (--primary)" : "Cluster:Redis (--redis)")} are both given: "
+            var other = _member.Redis is not null ? "Redis (--redis)" : _member.Postgres is not null ? "Postgres (--postgres)" : "Primary (--primary)";
+            yield return $"VirtualClock (--virtual-clock) and Cluster:{other} are both given: "
                 + "a virtual clock is for one silo alone; use one of them.";
         }
 
@@ -101,12 +104,12 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(context);
         var orleans = context.Configuration.GetSection(OrleansSection);
-        _hasStore = _member.Redis is not null || orleans.GetSection("Clustering").Exists();
+        _hasStore = _member.Store is not null || orleans.GetSection("Clustering").Exists();
         if (_member.Data is { } folder)
         {
             _data = orleans.GetChildren().Any()
                 ? throw new ServerStartException(["Cluster:Data (--data) and the section Orleans of the configuration are both given, but both say where the data is; use one of them."])
-                : DataFolder.Open(folder);
+                : DataFolder.Open(folder, _member.DiscardDamagedData);
         }
 
         var isAlone = _data is not null || (context.Options.VirtualClock is not null && !_hasCommonClock);
@@ -119,17 +122,18 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
 
         await ReachMembersAsync(certificate, context.Say, cancellationToken).ConfigureAwait(false);
 
+        _gatewayWarning = OpenGateway.WarningOf(_member, context.Options, _addresses.ListenAddress);
         _takenBefore = [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)];
         builder.Configuration.AddInMemoryCollection(orleans.AsEnumerable().Where(pair => pair.Value is not null));
         AddFilters(builder.Logging);
-        builder.UseOrleans(silo => new SiloSetup(_member, _buckets, _addresses, _redis, _data, certificate).Configure(silo, orleans, context));
+        builder.UseOrleans(silo => new SiloSetup(_member, _buckets, _addresses, _store, _data, certificate).Configure(silo, orleans, context));
         if (builder.Services.Any(service => service.ServiceType == typeof(IPeerExchange)))
         {
             builder.Services.AddThrottleRegion();
         }
 
         builder.Services.AddThrottleClient(client => (client.Timeout, client.Unmatched) = (_buckets.AnswerTimeout, context.Options.Unmatched));
-        builder.Services.AddSingleton<INodeState, SiloState>();
+        builder.Services.AddSingleton<INodeState, SiloState>().AddSingleton<IRuleFileAgreement, Agreement.RuleFileAgreement>();
     }
 
     /// <inheritdoc/>
@@ -144,6 +148,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
             LogDamage(routes.ServiceProvider.GetRequiredService<ILogger<SiloEngine>>(), damage);
         }
 
+        _circuit = routes.ServiceProvider.GetService<StoreCircuit>();
         var lifetime = routes.ServiceProvider.GetRequiredService<IHostApplicationLifetime>();
         lifetime.ApplicationStarted.Register(() => _isStarted = true);
         lifetime.ApplicationStopping.Register(() => _isStopping = true);
@@ -170,6 +175,11 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         else
         {
             DescribeMember(banner);
+        }
+
+        if (_gatewayWarning is not null)
+        {
+            banner.Say(_gatewayWarning);
         }
 
         if (_member.Dashboard)
@@ -214,19 +224,19 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         _data?.Dispose();
-        return _redis?.DisposeAsync() ?? ValueTask.CompletedTask;
+        return _store?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 
     private async Task ReachMembersAsync(CertificateFiles? certificate, Action<string> say, CancellationToken cancellationToken)
     {
-        if (_member.RedisConfiguration is { } redis)
+        if (_member.Store is not null)
         {
             if (IPAddress.IsLoopback(_addresses!.Silo.Address))
             {
                 say($"{_addresses.Silo.Address} is the advertised address, so only silos and clients on this machine can reach this silo.");
             }
 
-            _redis = await Members.ConnectAsync(redis).ConfigureAwait(false);
+            _store = await Members.WaitForStoreAsync(_member, say, cancellationToken).ConfigureAwait(false);
         }
         else if (_addresses is { Primary: not null, IsPrimary: false })
         {
@@ -242,7 +252,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         _ => new(options.Certificate!, options.CertificateKey, _member.Ca),
     };
 
-    private string Membership() => _member.RedisConfiguration is { } redis ? $"Members, rules and persisted buckets are in Redis at {redis.ToString(includePassword: false)}."
+    private string Membership() => _store is not null ? $"Members, rules and persisted buckets are in {_store.Address}."
         : _hasStore ? "The section Orleans of the configuration says where the list of members is kept."
         : _addresses!.IsPrimary ? $"This silo is the primary; others join with --primary {_addresses.Primary}. All data is kept in memory."
         : $"This silo has joined the primary at {_addresses.Primary}. All data is kept in memory.";
@@ -252,8 +262,15 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         // Storage in memory stops together with the silo. Every grain that still tries to write then would log a line or two.
         log.AddFilter("Orleans.Messaging", level => level >= LogLevel.Warning && !IsMemoryGoing())
             .AddFilter("Orleans.Storage.MemoryGrainStorage", level => level >= LogLevel.Warning && !IsMemoryGoing())
+            .AddFilter("Orleans.Grain", level => level >= LogLevel.Warning && !IsMemoryGoing() && _circuit?.Problem is null)
             .AddFilter("Polly", level => level >= LogLevel.Warning && !IsMemoryGoing())
             .AddFilter("Throttle.Grains", level => level >= (_isStarted ? LogLevel.Information : LogLevel.Warning) && !IsMemoryGoing());
+
+        // During an outage of the store, Orleans logs each attempt with a stack trace. StoreWatch logs the reason.
+        foreach (var category in (string[])["Orleans.Runtime.MembershipService", "Orleans.Runtime.Catalog", "Orleans.Core.StateStorageBridge", typeof(RecordStorage).FullName!])
+        {
+            log.AddFilter(category, level => level >= LogLevel.Warning && _circuit?.Problem is null);
+        }
 
         // An error that stops the start is thrown and reported once. This filter keeps Orleans from logging it a second time.
         log.AddFilter("Orleans.Runtime.SiloLifecycleSubject", level => level >= LogLevel.Warning && _isStarted)
@@ -263,7 +280,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         log.AddFilter("Orleans.Runtime.Watchdog", LogLevel.Error)
 
             // Orleans logs each change of the membership under this name.
-            .AddFilter("Throttle.Grains.Membership.SiloAgent", LogLevel.Warning)
+            .AddFilter("Throttle.Grains.Hosting.SiloAgent", LogLevel.Warning)
 
             // Anybody who reaches the port could fill the log with exceptions. RefusalLog writes the reasons.
             .AddFilter("Orleans.Connections.Security", LogLevel.None);

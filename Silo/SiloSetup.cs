@@ -1,18 +1,18 @@
 using System.Net;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using OpenTelemetry.Trace;
 using Orleans.Configuration;
 using Orleans.Dashboard;
 using Orleans.Storage;
-using StackExchange.Redis;
 using Throttle.Client.Connections;
 using Throttle.Core.Certificates;
 using Throttle.Core.Time;
 using Throttle.Grains;
+using Throttle.Grains.Storage;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Data;
+using Throttle.Silo.Stores;
 
 namespace Throttle.Silo;
 
@@ -20,12 +20,13 @@ namespace Throttle.Silo;
 /// <param name="member">The options of the cluster's membership.</param>
 /// <param name="buckets">The options of the buckets.</param>
 /// <param name="addresses">The addresses of this silo and of the primary.</param>
-/// <param name="redis">The connection to Redis; null if the data is elsewhere.</param>
+/// <param name="store">The connection to Redis or PostgreSQL; null if the data is elsewhere.</param>
 /// <param name="data">The folder for the data of a silo that runs alone. If both are null, all data is in memory.</param>
 /// <param name="certificate">The certificate for the connections of the cluster; null if they are not encrypted.</param>
-internal sealed class SiloSetup(MemberOptions member, BucketOptions buckets, MemberAddresses addresses, IConnectionMultiplexer? redis, DataFolder? data, CertificateFiles? certificate)
+internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buckets, MemberAddresses addresses, SharedStore? store, DataFolder? data, CertificateFiles? certificate)
 {
     private const string StorageName = "throttle";
+    private const int LeastSilentTicks = 4;
     private static readonly TimeSpan NoCollection = TimeSpan.FromDays(3650);
 
     /// <summary>Configures a silo.</summary>
@@ -49,14 +50,30 @@ internal sealed class SiloSetup(MemberOptions member, BucketOptions buckets, Mem
             AddStorage(silo);
         }
 
-        silo.AddThrottleGrains(grains =>
+        silo.UseThrottleServerDefaults().AddThrottleGrains(grains =>
         {
             (grains.FirstRules, grains.BatchPermits, grains.FlushInterval, grains.MaxQueuedCalls) =
                 (context.FirstRules, buckets.BatchPermits, buckets.FlushInterval, buckets.MaxQueuedCalls);
             grains.MaxBuckets = context.Options.MaxBuckets ?? grains.MaxBuckets;
             grains.LastEnd = data?.LastEnd;
+            grains.WarnsOfIgnoredRules = false;
             grains.MonitoredKeys = context.Options.TopKeys;
         });
+        AddExtras(silo, orleans, context);
+        AddUpkeep(silo, context);
+    }
+
+    /// <summary>Adds the services that list, expire and erase records.</summary>
+    partial void AddUpkeep(ISiloBuilder silo, EngineContext context);
+
+    private void AddExtras(ISiloBuilder silo, IConfiguration orleans, EngineContext context)
+    {
+        OpenGateway.Watch(silo.Services, member);
+        if (data is not null && !orleans.GetSection("Clustering").Exists())
+        {
+            LoneDirectory.AddTo(silo.Services);
+        }
+
         if (member.Dashboard)
         {
             silo.AddDashboard();
@@ -106,40 +123,29 @@ internal sealed class SiloSetup(MemberOptions member, BucketOptions buckets, Mem
 
     private void AddClustering(ISiloBuilder silo)
     {
-        if (redis is null)
+        if (store is null)
         {
             silo.UseDevelopmentClustering(addresses.Primary);
             return;
         }
 
-        silo.UseRedisClustering(clustering =>
-        {
-            clustering.ConfigurationOptions = member.RedisConfiguration;
-            clustering.CreateMultiplexer = _ => Task.FromResult((redis, IsShared: true));
-        });
+        RestoringMembershipTable.AddTo(silo, store);
     }
 
     private void AddStorage(ISiloBuilder silo)
     {
-        if (data is not null)
-        {
-            silo.Services.AddKeyedSingleton<IGrainStorage>(
-                StorageName, (services, _) => new FileGrainStorage(data.Records, services.GetRequiredService<IGrainStorageSerializer>()));
-            return;
-        }
-
-        if (redis is null)
+        if (((IRecords?)store ?? data?.Records) is not { } records)
         {
             silo.AddMemoryGrainStorage(StorageName);
             return;
         }
 
-        silo.AddRedisGrainStorage(StorageName, storage =>
-        {
-            storage.ConfigurationOptions = member.RedisConfiguration;
-            storage.CreateMultiplexer = _ => Task.FromResult((redis, IsShared: true));
-            storage.DeleteStateOnClear = true;
-        });
+        // A store that is silent for longer than callers wait is of no use to them.
+        var patience = Math.Max(LeastSilentTicks, (int)(buckets.AnswerTimeout / StoreWatch.TickInterval));
+        var circuit = new StoreCircuit(records, store?.Address.ToString() ?? "The data folder", patience);
+        silo.Services.AddSingleton(circuit).AddSingleton<IRecords>(circuit).AddSingleton<IStoreHealth>(circuit).AddSingleton<IHealthWarning>(circuit);
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StoreWatch>();
+        silo.Services.AddKeyedSingleton<IGrainStorage, RecordStorage>(StorageName);
     }
 
     private void Configure(EndpointOptions endpoints)

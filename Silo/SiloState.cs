@@ -1,6 +1,8 @@
 using Throttle.Client.Rules;
 using Throttle.Core.Certificates;
 using Throttle.Grains;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Storage;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Silo;
@@ -11,7 +13,13 @@ namespace Throttle.Silo;
 /// rules that they have. A shorter limit would take the whole cluster out of service at once.
 /// </remarks>
 internal sealed class SiloState(
-    ISiloStatusOracle silo, IClusterContact contact, ClusterRules rules, IMachineClock clock, CertificateFiles? certificate = null) : INodeState
+    ISiloStatusOracle silo,
+    ClusterContact contact,
+    ClusterRules rules,
+    IMachineClock clock,
+    IEnumerable<IHealthWarning> others,
+    IStoreHealth? store = null,
+    CertificateFiles? certificate = null) : INodeState
 {
     private static readonly TimeSpan CutOff = TimeSpan.FromSeconds(60);
 
@@ -19,7 +27,14 @@ internal sealed class SiloState(
     public int NodeCount => silo.GetApproximateSiloStatuses(onlyActive: true).Count;
 
     /// <inheritdoc/>
-    public string? Warning => clock.Warning ?? certificate?.WarningAt(TimeProvider.System.GetUtcNow());
+    public string? Warning
+    {
+        get
+        {
+            string?[] warnings = [.. others.Select(other => other.Warning), clock.Warning, certificate?.WarningAt(TimeProvider.System.GetUtcNow())];
+            return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } all ? all : null;
+        }
+    }
 
     /// <inheritdoc/>
     public string? NotReady
@@ -29,6 +44,11 @@ internal sealed class SiloState(
             if (silo.CurrentStatus != SiloStatus.Active)
             {
                 return $"The silo is {silo.CurrentStatus}.";
+            }
+
+            if (contact.IsUnlisted)
+            {
+                return "The silo is missing from the membership table; restart it.";
             }
 
             if (contact.LostFor is { } lost)
@@ -41,7 +61,8 @@ internal sealed class SiloState(
                 return "The rules are not known yet.";
             }
 
-            return rules.UnreachableFor is { } time && time > CutOff
+            // An outage of the store can keep all silos from the rules, but then nobody can change the rules either.
+            return rules.UnreachableFor is { } time && time > CutOff && store?.Problem is null
                 ? $"The silo has not reached the cluster's rules for {(long)time.TotalSeconds} s; it still applies version {rules.Current.Version}."
                 : null;
         }

@@ -5,7 +5,7 @@ internal sealed record NodeCluster(IReadOnlyList<NodeCluster.Node> Nodes, long R
 {
     internal sealed record Node(string Name, string Status, string? Version, decimal? StartedAt, long? RulesVersion, long? Buckets, Storage? Storage);
 
-    internal sealed record Storage(long Writes, long Errors, decimal? P99);
+    internal sealed record Storage(long Writes, long Errors, decimal? P99, string? Problem = null);
 
     internal sealed record Region(string Name, long Behind);
 }

@@ -58,14 +58,18 @@ internal static class StatusCommand
         var (allowed, refused) = (lastMinute.Rules.Sum(rule => rule.Allowed.Sum()), lastMinute.Rules.Sum(rule => rule.Refused.Sum()));
         var (shadow, errors) = (lastMinute.Rules.Sum(rule => rule.ShadowRefused.Sum()), lastMinute.Rules.Sum(rule => rule.Errors.Sum()));
         var all = allowed + refused + shadow + errors;
-        return all == 0
+
+        // A server of version 0.1.0 does not count requests.
+        var (total, ofThem, unit) = lastMinute.Requests is { } requests ? (requests.Allowed + requests.Refused, requests.Refused, "request") : (all, refused, "decision");
+        var onError = errors > 0 ? $" {Tables.Percent(errors, all)} of {Tables.Count(all, "decision")} answered by on-error." : "";
+        return total + errors == 0
             ? "No decisions in the last minute."
-            : $"Last minute: {Tables.Count(all, "decision")}, {Tables.Percent(refused, all)} refused, {Tables.Percent(errors, all)} answered by on-error. {lastMinute.Latency.Shown}.";
+            : $"Last minute: {Tables.Count(total, unit)}, {Tables.Percent(ofThem, Math.Max(1, total))} refused.{onError} {lastMinute.Latency.Shown}.";
     }
 
     private static Table TableOf(NodeCluster cluster)
     {
-        var table = Tables.Create("Node", "Status", "Started (UTC)", ">Rules", ">Buckets", "Writes to storage");
+        var table = Tables.Create("Node", "Status", "Started (UTC)", ">Rules", ">Buckets");
         foreach (var column in table.Columns.Take(3))
         {
             column.NoWrap = true;
@@ -78,8 +82,7 @@ internal static class StatusCommand
                 Tables.Text(node.Status),
                 Tables.Text(node.StartedAt is { } started ? Tables.Instant(started) : ""),
                 Tables.Text(node.RulesVersion is { } version ? $"v{version}" : ""),
-                Tables.Text(node.Buckets is { } buckets ? Tables.Number(buckets) : ""),
-                Tables.Text(node.Storage is { } storage ? Describe(storage) : "-"));
+                Tables.Text(node.Buckets is { } buckets ? Tables.Number(buckets) : ""));
         }
 
         return table;
@@ -87,6 +90,17 @@ internal static class StatusCommand
 
     private static IEnumerable<string> NotesOn(NodeCluster cluster)
     {
+        // These are lines of their own, because a table drops its last column at 80 characters.
+        foreach (var node in cluster.Nodes.Where(node => node.Storage is not null))
+        {
+            yield return Tables.Printable($"Writes to storage of {node.Name} in 10 minutes: {Describe(node.Storage!)}.");
+        }
+
+        foreach (var (problem, count) in cluster.Nodes.Select(node => node.Storage?.Problem).OfType<string>().CountBy(problem => problem, StringComparer.Ordinal))
+        {
+            yield return $"Storage fails on {Tables.Count(count, "node")}. {Tables.Printable(problem)}";
+        }
+
         // What follows '+' names a commit.
         var versions = cluster.Nodes.Select(node => node.Version?.Split('+')[0]).OfType<string>().Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
         yield return $"Throttle {Tables.Printable(string.Join(" and ", versions))}.";

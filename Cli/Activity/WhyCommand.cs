@@ -1,16 +1,12 @@
 using System.CommandLine;
 using Spectre.Console;
 using Throttle.Cli.Nodes;
-using Throttle.Core.Rules;
 
 namespace Throttle.Cli.Activity;
 
 /// <summary><c>throttle why</c></summary>
 internal static class WhyCommand
 {
-    // Without a rule, each one is asked.
-    private const int MostRules = 200;
-    private const int AtOnce = 20;
     private const int MostDecisions = 10;
 
     /// <summary>The command with its options.</summary>
@@ -26,55 +22,61 @@ internal static class WhyCommand
         {
             using var node = server.Connect(result);
             var name = result.GetValue(key)!;
-            var rules = result.GetValue(rule) is { } one ? [one] : await FindRulesAsync(node, name, cancellationToken).ConfigureAwait(false);
-            foreach (var id in rules)
-            {
-                var body = await node.ExplainAsync(id, name, cancellationToken).ConfigureAwait(false);
-                if (result.GetValue(json))
-                {
-                    terminal.Output.WriteLine(body);
-                }
-                else
-                {
-                    Show(terminal, NodeAnswer.Read<NodeExplanation>(body));
-                }
-            }
-
-            if (rules.Count == 0 && !result.GetValue(json))
-            {
-                terminal.Output.WriteLine($"No rule limits '{Tables.Printable(name)}' at the moment: it has all of its permits. To see them, name a rule with --rule.");
-            }
-
+            var isJson = result.GetValue(json);
+            await (result.GetValue(rule) is { } one
+                ? ExplainAsync(terminal, node, new(one, name), isJson, cancellationToken)
+                : ExplainAllAsync(terminal, node, name, isJson, cancellationToken)).ConfigureAwait(false);
             return ExitCodes.Success;
         });
         return command;
     }
 
-    /// <summary>Returns the rules under which the key lacks permits, or is blocked.</summary>
-    private static async Task<IReadOnlyList<string>> FindRulesAsync(NodeClient node, string key, CancellationToken cancellationToken)
+    private static async Task ExplainAllAsync(Terminal terminal, NodeClient node, string key, bool isJson, CancellationToken cancellationToken)
     {
-        var set = await node.GetRulesAsync(cancellationToken).ConfigureAwait(false);
-        var keyed = set.Rules.Where(rule => rule.Mode != RuleMode.Off && rule.Key.Count > 0).ToList();
-        if (keyed.Count > MostRules)
+        var search = NodeAnswer.Read<NodeSearch>(await node.SearchAsync(key, cancellationToken).ConfigureAwait(false));
+        foreach (var found in search.Keys)
         {
-            throw new CliException($"The server has {keyed.Count} rules with keys, and at most {MostRules} can be asked at once; name one with --rule.");
+            if (found.Bucket is not null)
+            {
+                await ExplainAsync(terminal, node, found, isJson, cancellationToken).ConfigureAwait(false);
+            }
+            else if (!isJson)
+            {
+                terminal.Output.WriteLine($"{NodeRefusal.NameOf(found.Rule, found.Key)}: The limit came with the call, or its rule was removed.{RefusalsOf(found)}");
+            }
         }
 
-        var found = new List<string>();
-        foreach (var some in keyed.Chunk(AtOnce))
+        if (search.Incomplete.Count > 0)
         {
-            var buckets = await Task.WhenAll(some.Select(rule => node.GetBucketAsync(rule.Id, key, cancellationToken))).ConfigureAwait(false);
-            found.AddRange(some.Zip(buckets.Select(NodeAnswer.Read<NodeBucket>))
-                .Where(pair => pair.Second.Remaining is not { } left || left < pair.Second.Limit || left == 0)
-                .Select(pair => pair.First.Id));
+            terminal.Error.WriteLine($"Not searched to the end: {Tables.Printable(string.Join(", ", search.Incomplete))}. Name the whole key, and a rule with --rule.");
         }
-
-        return found;
+        else if (search.Keys.Count == 0 && !isJson)
+        {
+            terminal.Output.WriteLine(search.Known
+                ? $"Only an override names '{Tables.Printable(key)}'; see 'throttle overrides list'."
+                : $"No trace of '{Tables.Printable(key)}': no used bucket, override or recent decision. It is idle or misspelt. To see a limit, name its rule with --rule.");
+        }
     }
 
-    private static void Show(Terminal terminal, NodeExplanation answer)
+    private static async Task ExplainAsync(Terminal terminal, NodeClient node, NodeSearch.FoundKey found, bool isJson, CancellationToken cancellationToken)
     {
-        terminal.Output.WriteLine($"{NodeRefusal.NameOf(answer.Rule.Id, answer.Key)}: {Tables.Printable(answer.Explanation)}");
+        var body = await node.ExplainAsync(found.Rule, found.Key, cancellationToken).ConfigureAwait(false);
+        if (isJson)
+        {
+            terminal.Output.WriteLine(body);
+        }
+        else
+        {
+            Show(terminal, NodeAnswer.Read<NodeExplanation>(body), RefusalsOf(found));
+        }
+    }
+
+    private static string RefusalsOf(NodeSearch.FoundKey found) =>
+        found.Recent is { Refused: > 0 and var refused } ? $" Refused {Tables.Count(refused, "time")} in the last 5 to 10 minutes." : "";
+
+    private static void Show(Terminal terminal, NodeExplanation answer, string refusals)
+    {
+        terminal.Output.WriteLine($"{NodeRefusal.NameOf(answer.Rule.Id, answer.Key)}: {Tables.Printable(answer.Explanation)}{refusals}");
         if (answer.Override?.Reason is { } reason)
         {
             terminal.Output.WriteLine($"Reason of the override: {Tables.Printable(reason)}");
@@ -101,7 +103,4 @@ internal static class WhyCommand
 
         terminal.OutputConsole.Write(table);
     }
-
-    /// <summary>A node's answer to <c>GET /v1/buckets/RULE</c>, as far as it is used.</summary>
-    private sealed record NodeBucket(long? Limit = null, long? Remaining = null);
 }

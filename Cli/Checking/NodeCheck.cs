@@ -89,5 +89,6 @@ internal static class NodeCheck
     private static string Text(JsonElement from, string field) =>
         from.TryGetProperty(field, out var value) && value.ValueKind != JsonValueKind.Null ? value.ToString() : "-";
 
-    private static string Seconds(JsonElement from, string field) => Tables.Seconds(from.GetProperty(field).GetDecimal());
+    private static string Seconds(JsonElement from, string field) =>
+        from.GetProperty(field) is { ValueKind: JsonValueKind.Number } value ? Tables.Seconds(value.GetDecimal()) : "never";
 }

@@ -140,6 +140,20 @@ internal sealed class NodeClient : IDisposable
     public async Task<DateTimeOffset> GetNowAsync(CancellationToken cancellationToken) =>
         (await AskAsync(HttpMethod.Get, "health/ready", null, "utc", cancellationToken).ConfigureAwait(false)).GetProperty("utc").GetDateTimeOffset();
 
+    /// <summary>Gets the warning of the node's health check; null if it has none, or does not answer.</summary>
+    public async Task<string?> GetWarningAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var health = await AskAsync(HttpMethod.Get, "health/ready", null, "utc", cancellationToken).ConfigureAwait(false);
+            return health.TryGetProperty("warning", out var warning) ? warning.GetString() : null;
+        }
+        catch (CliException)
+        {
+            return null;
+        }
+    }
+
     // In the query, a key can have any characters.
     private static string PathOf(string rule, string key) => $"v1/overrides/{Uri.EscapeDataString(rule)}?key={Uri.EscapeDataString(key)}";
 
@@ -152,6 +166,14 @@ internal sealed class NodeClient : IDisposable
     public Task<long> RollBackAsync(long version, long? ifVersion, string? comment, CancellationToken cancellationToken) =>
         EditAsync(HttpMethod.Post, "v1/rollback", JsonContent.Create(new { version }), ifVersion, comment, cancellationToken);
 
+    /// <summary>Gives a rule another id, and returns the new version of the rules.</summary>
+    public Task<long> RenameAsync(string rule, string to, long? ifVersion, string? comment, CancellationToken cancellationToken) =>
+        EditAsync(HttpMethod.Post, $"v1/rules/{Uri.EscapeDataString(rule)}/rename", JsonContent.Create(new { to }), ifVersion, comment, cancellationToken);
+
+    /// <summary>Ends all buckets of a rule, and returns the new version of the rules.</summary>
+    public Task<long> PurgeAsync(string rule, long? ifVersion, string? comment, CancellationToken cancellationToken) =>
+        EditAsync(HttpMethod.Post, $"v1/rules/{Uri.EscapeDataString(rule)}/purge", null, ifVersion, comment, cancellationToken);
+
     /// <summary>Puts a whole set of rules in force.</summary>
     /// <param name="yaml">The rule file's text.</param>
     /// <param name="ifVersion">The version that the rules were edited from, or null to overwrite whatever is there.</param>
@@ -161,7 +183,7 @@ internal sealed class NodeClient : IDisposable
     public Task<long> PutRulesAsync(string yaml, long? ifVersion, string? comment, CancellationToken cancellationToken) =>
         EditAsync(HttpMethod.Put, "v1/rules", new StringContent(yaml, Encoding.UTF8, Yaml), ifVersion, comment, cancellationToken);
 
-    private async Task<long> EditAsync(HttpMethod method, string path, HttpContent content, long? ifVersion, string? comment, CancellationToken cancellationToken)
+    private async Task<long> EditAsync(HttpMethod method, string path, HttpContent? content, long? ifVersion, string? comment, CancellationToken cancellationToken)
     {
         var query = comment is null ? "" : $"?comment={Uri.EscapeDataString(comment)}";
         using var request = new HttpRequestMessage(method, new Uri(_server, path + query)) { Content = content };
@@ -198,10 +220,25 @@ internal sealed class NodeClient : IDisposable
     public Task<string> ExplainAsync(string rule, string key, CancellationToken cancellationToken) =>
         GetAsync("v1/explain", "explanation", cancellationToken, ("rule", rule), ("key", key));
 
-    /// <summary>Gets the state of one bucket.</summary>
+    /// <summary>Finds a customer under all rules.</summary>
+    public Task<string> SearchAsync(string key, CancellationToken cancellationToken) => GetAsync("v1/search", "known", cancellationToken, ("key", key));
+
+    /// <summary>Allows the time that a server needs to scan a large store. Call it before the first request.</summary>
+    public NodeClient ForScans()
+    {
+        _http.Timeout = TimeSpan.FromMinutes(30);
+        return this;
+    }
+
+    /// <summary>Gets a page of the buckets of a rule.</summary>
     /// <returns>The answer as the node wrote it.</returns>
-    public Task<string> GetBucketAsync(string rule, string key, CancellationToken cancellationToken) =>
-        GetAsync($"v1/buckets/{Uri.EscapeDataString(rule)}", "algorithm", cancellationToken, ("key", key));
+    public Task<string> ListBucketsAsync(string rule, string? after, int limit, CancellationToken cancellationToken) =>
+        GetAsync($"v1/buckets/{Uri.EscapeDataString(rule)}", "buckets", cancellationToken, ("limit", $"{limit}"), ("after", after));
+
+    /// <summary>Erases a customer.</summary>
+    /// <returns>The answer as the node wrote it.</returns>
+    public async Task<string> EraseAsync(string value, string? attribute, bool dryRun, string? reason, CancellationToken cancellationToken) =>
+        (await PostAsync("v1/erase", new { value, attribute, dryRun, reason }, "erased", cancellationToken).ConfigureAwait(false)).GetRawText();
 
     /// <summary>Gets the nodes of a cluster.</summary>
     /// <returns>The answer as the node wrote it.</returns>
@@ -253,19 +290,20 @@ internal sealed class NodeClient : IDisposable
         return (await AskAsync(HttpMethod.Delete, path, null, "reset", cancellationToken).ConfigureAwait(false)).GetProperty("reset").GetBoolean();
     }
 
-    /// <summary>Adds permits to a prepaid bucket, once for each id.</summary>
+    /// <summary>Credits or debits a prepaid bucket, once for each id.</summary>
+    /// <param name="action"><c>credit</c> or <c>debit</c>.</param>
     /// <param name="rule">The rule.</param>
     /// <param name="key">The key; empty for a rule without key attributes.</param>
-    /// <param name="permits">How many.</param>
-    /// <param name="id">The credit's name, or null for a new one.</param>
-    /// <param name="cancellationToken">Gives up; they may have been added.</param>
-    /// <returns>The credit's name, whether it was added by this call, and what the bucket holds.</returns>
-    public async Task<(string Id, bool IsNew, long Remaining, long Limit)> CreditAsync(
-        string rule, string key, long permits, string? id, CancellationToken cancellationToken)
+    /// <param name="body">The fields of the request. Those that are null are left out, because an older server refuses fields that it does not know.</param>
+    /// <param name="cancellationToken">Gives up; the balance may have changed.</param>
+    /// <returns>Whether this call changed the balance, and what the bucket holds.</returns>
+    public async Task<(bool IsNew, long Balance, long Limit)> TransferAsync(
+        string action, string rule, string key, (string Name, object? Value)[] body, CancellationToken cancellationToken)
     {
-        var path = $"v1/buckets/{Uri.EscapeDataString(rule)}/credit{(key.Length > 0 ? $"?key={Uri.EscapeDataString(key)}" : "")}";
-        var said = await PostAsync(path, id is null ? new { permits } : (object)new { permits, id }, "credited", cancellationToken).ConfigureAwait(false);
-        return (said.GetProperty("id").GetString()!, said.GetProperty("credited").GetBoolean(), said.GetProperty("remaining").GetInt64(), said.GetProperty("limit").GetInt64());
+        var path = $"v1/buckets/{Uri.EscapeDataString(rule)}/{action}{(key.Length > 0 ? $"?key={Uri.EscapeDataString(key)}" : "")}";
+        var said = await PostAsync(path, body.Where(field => field.Value is not null).ToDictionary(StringComparer.Ordinal), $"{action}ed", cancellationToken).ConfigureAwait(false);
+        var balance = said.TryGetProperty("balance", out var signed) ? signed : said.GetProperty("remaining");
+        return (said.GetProperty($"{action}ed").GetBoolean(), balance.GetInt64(), said.GetProperty("limit").GetInt64());
     }
 
     /// <inheritdoc/>
@@ -325,11 +363,11 @@ internal sealed class NodeClient : IDisposable
         }
         catch (HttpRequestException e)
         {
-            throw new CliException($"{_server} cannot be asked: {e.Message}");
+            throw new CliException($"{_server} cannot be asked: {e.Message}") { IsOutcomeUnknown = true };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new CliException($"{_server} has not answered for {Timeout.TotalSeconds:0} s.");
+            throw new CliException($"{_server} has not answered for {_http.Timeout.TotalSeconds:0} s.") { IsOutcomeUnknown = true };
         }
     }
 
@@ -346,11 +384,11 @@ internal sealed class NodeClient : IDisposable
         var status = string.Create(CultureInfo.InvariantCulture, $"{(int)response.StatusCode} {response.ReasonPhrase}");
         if (Parse<ApiProblem>(body) is not { Detail: { } detail } problem)
         {
-            return new CliException($"{_server} answers {status}, which is no answer of a throttle node.");
+            return new CliException($"{_server} answers {status}, which is no answer of a throttle node.") { IsOutcomeUnknown = (int)response.StatusCode >= 500 };
         }
 
         var hint = response.StatusCode == HttpStatusCode.Unauthorized ? $" Here: {TokenArguments.Variable}, --token-file FILE, or --token TOKEN." : "";
         var faults = (problem.Faults ?? []).Select(fault => $"{Environment.NewLine}  {fault}");
-        return new CliException($"{_server} answers {status}: {detail}{hint}{string.Concat(faults)}");
+        return new CliException($"{_server} answers {status}: {Tables.Printable(detail)}{hint}{string.Concat(faults)}");
     }
 }

@@ -43,6 +43,11 @@ internal static class OverridesCommand
             var set = NodeAnswer.Read<NodeOverride>(
                 await node.SetOverrideAsync(result.GetRequiredValue(rule), result.GetRequiredValue(key), body, cancellationToken).ConfigureAwait(false));
             terminal.Output.WriteLine($"Rule '{set.Rule}' now has this limit for '{Tables.Printable(set.Key)}'{(set.Until is { } ends ? $" until {Show(ends)}" : "")}: {set.Limit}");
+            if (await node.GetWarningAsync(cancellationToken).ConfigureAwait(false) is { } warning)
+            {
+                terminal.Error.WriteLine($"warning: {Tables.Printable(warning)}");
+            }
+
             return ExitCodes.Success;
         });
         return command;
@@ -52,7 +57,7 @@ internal static class OverridesCommand
     {
         var rule = new Argument<string?>("RULE") { Description = "Only the overrides of this rule.", Arity = ArgumentArity.ZeroOrOne };
         var limit = CommonOptions.Number("--limit", 1, MaxPage, 100, "The most overrides to show.", "-n");
-        var (server, json) = (Server(terminal), CommonOptions.Json("Write the server's answer as JSON."));
+        var (server, json) = (new ServerArguments(terminal, ServerArguments.TokenToRead), CommonOptions.Json("Write the server's answer as JSON."));
         var command = new Command("list", "Show the keys that have another limit than their rule.") { rule, limit, json };
         server.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
@@ -75,7 +80,7 @@ internal static class OverridesCommand
 
     private static Command Remove(Terminal terminal)
     {
-        var (rule, key) = (Rule(), new Argument<string>(Key) { Description = "The key or the pattern, as 'overrides list' shows it." });
+        var (rule, key) = (Rule(), new Argument<string>(Key) { Description = "The key or the pattern, as it was set or as 'overrides list' shows it." });
         var (reason, server) = (Reason(), Server(terminal));
         var command = new Command("remove", "Remove an override, so that the key has the limit of its rule again.") { rule, key, reason };
         server.AddTo(command);

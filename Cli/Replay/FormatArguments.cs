@@ -21,13 +21,13 @@ internal sealed class FormatArguments
 
     private readonly Option<string?> _at = new("--at")
     {
-        Description = "For JSON lines of any kind: the field with the time. a.b is the field b of the object a.",
+        Description = "For JSON lines, CSV and W3C logs: the field with the time. a.b is the field b of the object a.",
         HelpName = "FIELD",
     };
 
     private readonly Option<string[]> _attributes = new("--attribute", "-a")
     {
-        Description = "For JSON lines of any kind: an attribute and the field with its value, such as ip=client.address or path=url. Can be repeated.",
+        Description = "For JSON lines, CSV and W3C logs: an attribute and the field with its value, such as ip=client.address or path=url. Can be repeated.",
         HelpName = "NAME=FIELD",
         DefaultValueFactory = _ => [],
     };

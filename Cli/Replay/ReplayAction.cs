@@ -32,7 +32,12 @@ internal sealed class ReplayAction(Terminal terminal, ReplayOptions options)
             }).ConfigureAwait(false);
             new ReplayReport(Console, options).Show(lines!, totals!);
             CheckReadable(lines!);
-            var isWhole = lines!.Unreadable.Count + totals!.Failed.Count == 0 && !lines.EndsEarly;
+            if (options.IsStrict && lines!.Sorted.Count == 0)
+            {
+                throw new CliException($"'{options.InputPath}' has no request, so no rule was tested.");
+            }
+
+            var isWhole = lines!.Unreadable.Count + totals!.Failed.Count + totals.Warnings.Count == 0 && !lines.EndsEarly;
             return options.IsStrict && !isWhole ? ExitCodes.Error : ExitCodes.Success;
         }
         finally
@@ -68,7 +73,7 @@ internal sealed class ReplayAction(Terminal terminal, ReplayOptions options)
         throw new CliException(FormattableString.Invariant(
             $"'{options.InputPath}': no line can be read{(isGiven ? $" as {first.Format}" : "")}. Line {first.Number} looks like this: {first.Text}")
             + Environment.NewLine
-            + (isGiven ? Better(first) : $"  It is most like the format {first.Format}, but {first.Fault}. Name the format with --format; see 'throttle replay --help'."));
+            + (isGiven ? Better(first) : $"  It is most like the format {first.Format}, but {first.Fault}. Name the format with --format, or the field with the time with --at; see 'throttle replay --help'."));
     }
 
     private string Better(UnreadLine first) => first.ReadableAs is { } other

@@ -14,7 +14,7 @@ internal static class ReplayCommand
         var rules = CommonOptions.Rules("The rules to try; - is standard input.", isRequired: true);
         var input = new Argument<string>("INPUT")
         {
-            Description = "The recording: an access log or JSON lines, which may be compressed with gzip; - is standard input.",
+            Description = "The recording: an access log, CSV or JSON lines, which may be compressed with gzip; - is standard input.",
         };
         var output = new Option<string?>("--out", "-o")
         {
@@ -24,7 +24,7 @@ internal static class ReplayCommand
         var speed = Speed();
         var format = new FormatArguments();
         var top = CommonOptions.Number("--top", 0, MaxTop, DefaultTop, "How many of the most refused keys to show.");
-        var strict = new Option<bool>("--strict") { Description = "Exit with code 1 if a line could not be read, or if the file was cut short." };
+        var strict = new Option<bool>("--strict") { Description = "Exit with code 1 if a line could not be read, the file is empty or cut short, or no line has a rule's attributes." };
         var command = new Command(
             "replay",
             "Show what rules would have done to recorded traffic.")

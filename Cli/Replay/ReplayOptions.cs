@@ -26,6 +26,6 @@ internal sealed record ReplayOptions
     /// <summary>How many of the most refused keys to show.</summary>
     public int Top { get; init; } = 10;
 
-    /// <summary>Whether an unreadable line makes the command fail in the end.</summary>
+    /// <summary>Whether an unreadable line or an untested rule makes the command fail in the end.</summary>
     public bool IsStrict { get; init; }
 }

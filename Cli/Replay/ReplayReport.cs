@@ -12,6 +12,11 @@ internal sealed class ReplayReport(IAnsiConsole console, ReplayOptions options)
     /// <summary>Writes the report.</summary>
     public void Show(ReplayLines lines, ReplayTotals totals)
     {
+        foreach (var warning in totals.Warnings)
+        {
+            Line($"warning: {warning}", Color.Yellow);
+        }
+
         ShowHead(lines, totals);
         ShowUnreadable(lines, totals);
         if (totals.Replayed == 0)
@@ -45,6 +50,7 @@ internal sealed class ReplayReport(IAnsiConsole console, ReplayOptions options)
         LineIf(totals.WaitsIgnored, "asked without waiting, because of a concurrency rule");
         LineIf(lines.Sorted.OutOfOrder, "out of order, sorted");
         LineIf(totals.CutOff, "cut off after the request, which counts");
+        LineIf(lines.Skipped, "without a request, such as headers and comments");
         LineIf(lines.Blank, "blank");
         if (lines.EndsEarly)
         {

@@ -15,9 +15,9 @@ internal static class ImportAction
         var config = await LoadAsync(path, mergesDomains, cancellationToken).ConfigureAwait(false);
         var result = EnvoyImport.Convert(config);
         await WriteAsync(terminal, output, RuleFileWriter.Write(result.Rules), cancellationToken).ConfigureAwait(false);
-        foreach (var note in result.Notes)
+        foreach (var note in config.Warnings.Select(warning => $"{warning}").Concat(result.Notes.Select(one => $"{one}")))
         {
-            terminal.Error.WriteLine(Tables.Printable(note.ToString()));
+            terminal.Error.WriteLine(Tables.Printable(note));
         }
 
         var differing = result.Notes.Count(note => !note.IsLeftOut);

@@ -18,7 +18,8 @@ internal static class RuleActions
     public static int Validate(Terminal terminal, string file)
     {
         var rules = RuleLoading.Load(terminal, file);
-        terminal.Output.WriteLine($"'{file}' is good: {Tables.Count(rules.Rules.Length, "rule")}.");
+        var verdict = RuleNames.Warnings(rules.Rules).Count() is > 0 and var warnings ? $"loads, with {Tables.Count(warnings, "warning")}" : "is good";
+        terminal.Output.WriteLine($"'{file}' {verdict}: {Tables.Count(rules.Rules.Length, "rule")}.");
         return ExitCodes.Success;
     }
 
@@ -63,6 +64,22 @@ internal static class RuleActions
         return ExitCodes.Success;
     }
 
+    /// <summary>Gives a rule of a node another id.</summary>
+    public static async Task<int> RenameAsync(Terminal terminal, string rule, string to, NodeClient node, RuleEdit edit, CancellationToken cancellationToken)
+    {
+        var version = await node.RenameAsync(rule, to, edit.IfVersion, edit.Comment, cancellationToken).ConfigureAwait(false);
+        terminal.Output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Rule '{rule}' is now '{to}' and keeps its buckets, version {version}."));
+        return ExitCodes.Success;
+    }
+
+    /// <summary>Ends all buckets of a rule of a node.</summary>
+    public static async Task<int> PurgeAsync(Terminal terminal, string rule, NodeClient node, RuleEdit edit, CancellationToken cancellationToken)
+    {
+        var version = await node.PurgeAsync(rule, edit.IfVersion, edit.Comment, cancellationToken).ConfigureAwait(false);
+        terminal.Output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"The buckets of '{rule}' are purged, version {version}."));
+        return ExitCodes.Success;
+    }
+
     /// <summary>Whether an argument is the number of a version and not a file.</summary>
     public static bool IsVersion(string? argument) => long.TryParse(argument, NumberStyles.None, CultureInfo.InvariantCulture, out _);
 
@@ -73,9 +90,9 @@ internal static class RuleActions
     public static async Task<int> DiffAsync(Terminal terminal, string file, string? newerFile, Func<NodeClient> connect, CancellationToken cancellationToken)
     {
         var first = await LoadAsync(file).ConfigureAwait(false);
-        var diff = newerFile is null
-            ? RuleDiff.Between((await GetAsync(connect, cancellationToken).ConfigureAwait(false)).Rules, first)
-            : RuleDiff.Between(first, await LoadAsync(newerFile).ConfigureAwait(false));
+        var older = newerFile is null ? (await GetAsync(connect, cancellationToken).ConfigureAwait(false)).Rules : first;
+        var newer = newerFile is null ? first : await LoadAsync(newerFile).ConfigureAwait(false);
+        var diff = RuleDiff.Between(older, newer);
         if (diff.IsEmpty)
         {
             terminal.Output.WriteLine("The rules are the same.");
@@ -83,6 +100,11 @@ internal static class RuleActions
         }
 
         ShowDiff(terminal.OutputConsole, diff);
+        foreach (var effect in StateEffects.Between(older, newer))
+        {
+            terminal.Output.WriteLine($"{(effect.Warning ? "warning" : "note")}: {effect.Rule}: {effect.Message}");
+        }
+
         return ExitCodes.No;
 
         async Task<IReadOnlyList<Rule>> LoadAsync(string argument)

@@ -19,6 +19,8 @@ internal static class RulesCommand
         Diff(terminal),
         History(terminal),
         RollBack(terminal),
+        Rename(terminal),
+        Purge(terminal),
         Import(terminal),
         Fields(terminal),
         Schema(terminal),
@@ -123,6 +125,27 @@ internal static class RulesCommand
         var command = new Command("rollback", "Put an earlier version of a server's rules in force again. 'rules diff VERSION' shows what that changes.") { version };
         SetEdit(command, terminal, (result, node, edit, cancellationToken) =>
             RuleActions.RollBackAsync(terminal, result.GetRequiredValue(version), node, edit, cancellationToken));
+        return command;
+    }
+
+    private static Command Rename(Terminal terminal)
+    {
+        var rule = new Argument<string>("RULE") { Description = "The id of the rule." };
+        var to = new Argument<string>("NEW-ID") { Description = "Its new id." };
+        var command = new Command("rename", "Give a rule of a server another id. It keeps its buckets, overrides, holds and leases.") { rule, to };
+        SetEdit(command, terminal, (result, node, edit, cancellationToken) =>
+            RuleActions.RenameAsync(terminal, result.GetRequiredValue(rule), result.GetRequiredValue(to), node, edit, cancellationToken));
+        return command;
+    }
+
+    private static Command Purge(Terminal terminal)
+    {
+        var rule = new Argument<string>("RULE") { Description = "The id of a rule that is in force, or was removed." };
+        var yes = new Option<bool>("--yes") { Description = "Confirm the purge. Without it, nothing changes." };
+        var command = new Command("purge", "End all buckets of a rule for good, balances included.") { rule, yes };
+        SetEdit(command, terminal, (result, node, edit, cancellationToken) => result.GetValue(yes)
+            ? RuleActions.PurgeAsync(terminal, result.GetRequiredValue(rule), node, edit, cancellationToken)
+            : throw new CliException($"A purge needs --yes. {StateEffects.OfPurge(result.GetRequiredValue(rule)).Message}"));
         return command;
     }
 

@@ -23,7 +23,8 @@ internal static class SettingsCommand
         Unknown names and values out of range are listed, all at once, and nothing starts. Several values stand apart by a space, `,` or `;`.
         Durations are written `500ms`, `10s` or `2m`. The admin token can also stand in `THROTTLE_ADMIN_TOKEN`.
 
-        Any setting of `Cluster` or `Buckets` makes the server a node of [a cluster](cluster.md). `./run` starts such a node without any.
+        Any setting of `Cluster` or `Buckets` makes the server an Orleans silo: a node of [a cluster](cluster.md), or with `--data`
+        [a single server](one-server.md) that no other can join. Plain `./run` uses `--data data`.
         This page is written by `throttle settings --markdown`; a test compares the two.
 
         """;
@@ -37,9 +38,10 @@ internal static class SettingsCommand
 
         ## Orleans
 
-        Orleans' own section, for a list of members or a storage other than Redis. The storage is named `throttle`:
-        `Orleans:Clustering:ProviderType` and `Orleans:GrainStorage:throttle:ProviderType`, with what the provider needs beside them. A provider's package
-        must lie beside the program; those of Redis do. Orleans' ports are neither encrypted nor authenticated: open them to the cluster's own machines only.
+        Orleans' own section, in place of `--redis` or `--postgres`. The storage is named `throttle`:
+        `Orleans:Clustering:ProviderType` and `Orleans:GrainStorage:throttle:ProviderType`, with what the provider needs beside them. Only providers that the program
+        was built with can be named; [others need your own silo](storage.md). Orleans' ports are encrypted and authenticated only with `--cluster-ca`.
+        Open them only to the cluster's silos and clients.
 
         """;
 
@@ -47,7 +49,7 @@ internal static class SettingsCommand
     public static Command Create(Terminal terminal)
     {
         var markdown = new Option<bool>("--markdown") { Description = "Write the page docs/settings.md." };
-        var json = CommonOptions.Json($"Write a {ServerConfiguration.FileName} with every setting, none of them given.");
+        var json = CommonOptions.Json($"Write an {ServerConfiguration.FileName} with every setting, none of them given.");
         var command = new Command("settings", $"Show every setting of 'throttle {ServeCommand.Name}'.") { markdown, json };
         CommonOptions.RejectBoth(command, markdown, json);
         command.SetAction(result =>

@@ -13,14 +13,14 @@ internal static class ResetCommand
         var key = new Argument<string>("KEY") { Description = "The key; '' for a rule without a key." };
         var reason = new Option<string?>("--reason") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
         var server = new ServerArguments(terminal, ServerArguments.TokenToEdit);
-        var command = new Command("reset", "Give a key all its permits at once.") { rule, key, reason };
+        var command = new Command("reset", "Make a key new: it gets all its permits at once, and loses a prepaid balance.") { rule, key, reason };
         server.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {
             using var node = server.Connect(result);
             var isReset = await node.ResetAsync(
                 result.GetRequiredValue(rule), result.GetRequiredValue(key), result.GetValue(reason), cancellationToken).ConfigureAwait(false);
-            terminal.Output.WriteLine(isReset ? "The key has all its permits again." : "The key had all its permits.");
+            terminal.Output.WriteLine(isReset ? "The key starts anew: its counted use and any prepaid balance are gone." : "The key had nothing to reset.");
             return ExitCodes.Success;
         });
         return command;

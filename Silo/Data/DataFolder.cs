@@ -1,30 +1,31 @@
-using System.Globalization;
+using Throttle.Core;
+using Throttle.Grains;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Silo.Data;
 
 /// <summary>The folder in which a server that runs alone keeps its data. Only one process can use it at a time.</summary>
-internal sealed class DataFolder : IDisposable
+internal sealed class DataFolder : IHealthWarning, IDisposable
 {
-    private const string DatabaseName = "throttle.db";
-    private const string LockName = "throttle.lock";
-
-    // The numbers of the error that a file is locked: on Linux, on macOS, and on Windows.
-    private static readonly int[] LockedErrors = [11, 35, unchecked((int)0x80070020)];
-
     private static readonly TimeSpan SignInterval = TimeSpan.FromSeconds(1);
 
     // Before a loss of power, Linux can keep the time of a file in memory for half a minute.
     private static readonly TimeSpan MostBetweenSigns = TimeSpan.FromMinutes(1);
 
-    private readonly FileStream _lock;
+    private readonly FolderLock _lock;
     private readonly ITimer _signs;
 
-    private DataFolder(string path, FileStream held, DateTimeOffset? lastEnd)
+    private DataFolder(string path, FolderLock held, bool discardsDamage)
     {
-        (Path, _lock, LastEnd) = (path, held, lastEnd);
-        Records = OpenRecords();
-        _signs = TimeProvider.System.CreateTimer(_ => GiveSign(TimeProvider.System.GetUtcNow()), null, TimeSpan.Zero, SignInterval);
+        var (files, latest, now) = (DatabaseFiles.In(path), held.LastSign + MostBetweenSigns, TimeProvider.System.GetUtcNow());
+        (Path, _lock, LastEnd) = (path, held, !files.Exists ? null : latest < now ? latest : now);
+        Records = OpenRecords(files, discardsDamage);
+        if (held.Write(stamp: 0, held.HadRules))
+        {
+            held.Write(files.Stamp(), held.HadRules);
+        }
+
+        _signs = TimeProvider.System.CreateTimer(_ => held.GiveSign(TimeProvider.System.GetUtcNow()), null, TimeSpan.Zero, SignInterval);
     }
 
     /// <summary>The full path.</summary>
@@ -39,31 +40,57 @@ internal sealed class DataFolder : IDisposable
     /// <summary>A sentence about the damaged data that was found and set aside; null if there was none.</summary>
     public string? Damage { get; private set; }
 
+    // Anybody may read the health, so it names no path.
+    public string? Warning => Damage is null ? null : "The server has started without its data, which was damaged.";
+
     /// <summary>Opens the folder, or creates it.</summary>
-    /// <exception cref="ServerStartException">Another process uses the folder, or it cannot be read and written.</exception>
-    public static DataFolder Open(string path)
+    /// <param name="path">The folder.</param>
+    /// <param name="discardsDamage">Whether to set a damaged database aside, and to continue with an empty one.</param>
+    /// <exception cref="ServerStartException">Another process uses the folder, it cannot be read and written, or its database is damaged.</exception>
+    public static DataFolder Open(string path, bool discardsDamage = false)
     {
-        FileStream? held = null;
+        FolderLock? held = null;
         try
         {
             path = System.IO.Path.GetFullPath(path);
             Create(path);
-            var hadData = File.Exists(System.IO.Path.Combine(path, DatabaseName));
-            held = new(System.IO.Path.Combine(path, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            return new(path, held, hadData ? LastEndOf(held) : null);
+            held = Lock(path);
+            var folder = new DataFolder(path, held, discardsDamage);
+            held = null;
+            return folder;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            held?.Dispose();
             throw new ServerStartException(
-                [
-                    held is null && LockedErrors.Contains(e.HResult)
-                        ? $"The data folder '{path}' is in use by another server. Stop that server, or use another folder with --data."
-                        : $"The data folder '{path}' cannot be used: {Errors.FirstLine(e).TrimEnd('.')}. Correct this, or use another folder with --data.",
-                ],
-                e);
+                [$"The data folder '{path}' cannot be used: {Errors.FirstLine(e).TrimEnd('.')}. Correct this, or use another folder with --data."], e);
+        }
+        finally
+        {
+            held?.Dispose();
         }
     }
+
+    /// <summary>Keeps other processes out of a folder.</summary>
+    /// <exception cref="ServerStartException">Another process uses the folder.</exception>
+    public static FolderLock Lock(string path)
+    {
+        try
+        {
+            return new(path);
+        }
+        catch (IOException e) when (FolderLock.IsHeldByAnother(e))
+        {
+            throw new ServerStartException([$"The data folder '{path}' is in use by another server. Stop that server, or use another folder with --data."], e);
+        }
+    }
+
+    /// <summary>Describes the damage of a folder's database, and the ways out.</summary>
+    public static string Describe(string path, InvalidDataException damage) =>
+        $"The database '{DatabaseFiles.In(path).Path}' is damaged: {CauseOf(damage)}. Restore a backup into an empty folder with 'throttle import', "
+        + $"or keep the readable records with 'throttle salvage --data {path}'.";
+
+    /// <summary>Notes that the rules are stored, so that an empty database is a loss from now on.</summary>
+    public void ReportRules() => _lock.Write(_lock.Stamp, hadRules: true);
 
     /// <summary>Writes what waits, and lets other processes use the folder.</summary>
     public void Dispose()
@@ -72,7 +99,7 @@ internal sealed class DataFolder : IDisposable
         Records.Dispose();
 
         // The next server adds the longest time between two signs, because it does not know whether this one has crashed.
-        GiveSign(TimeProvider.System.GetUtcNow() - MostBetweenSigns);
+        _lock.GiveSign(TimeProvider.System.GetUtcNow() - MostBetweenSigns);
         _lock.Dispose();
     }
 
@@ -89,46 +116,37 @@ internal sealed class DataFolder : IDisposable
         }
     }
 
-    private static DateTimeOffset LastEndOf(FileStream held)
+    private static string CauseOf(InvalidDataException damage) =>
+        ShownText.Cut(damage.Message.TrimEnd('.'), 200);
+
+    private static RecordFile OpenOrCreate(DatabaseFiles files)
     {
-        var latest = new DateTimeOffset(File.GetLastWriteTimeUtc(held.SafeFileHandle)) + MostBetweenSigns;
-        var now = TimeProvider.System.GetUtcNow();
-        return latest < now ? latest : now;
+        if (!files.Exists)
+        {
+            files.CreateDraft().MoveTo(files);
+        }
+
+        return RecordFile.Open(files.Path);
     }
 
-    private RecordFile OpenRecords()
+    private RecordFile OpenRecords(DatabaseFiles files, bool discardsDamage)
     {
-        var database = System.IO.Path.Combine(Path, DatabaseName);
         try
         {
-            return RecordFile.Open(database);
+            files.RequireOwnLog(_lock.Stamp);
+            files.RequireContent(_lock.HadRules);
+            return OpenOrCreate(files);
+        }
+        catch (InvalidDataException e) when (discardsDamage)
+        {
+            var aside = files.SetAside();
+            Damage = $"The data in '{files.Path}' was damaged ({CauseOf(e)}). The server starts without it{(File.Exists(aside) ? $", and has kept the file as '{aside}'" : "")}.";
+            _lock.Write(stamp: 0, hadRules: false);
+            return OpenOrCreate(files);
         }
         catch (InvalidDataException e)
         {
-            var aside = string.Create(CultureInfo.InvariantCulture, $"{database}.damaged-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss.fff}");
-            foreach (var end in (string[])["", "-wal", "-shm"])
-            {
-                if (File.Exists(database + end))
-                {
-                    File.Move(database + end, aside + end);
-                }
-            }
-
-            Damage = $"The data in '{database}' was damaged ({Errors.FirstLine(e).TrimEnd('.')}). The server starts without it, and has kept the file as '{aside}'.";
-            return RecordFile.Open(database);
-        }
-    }
-
-    /// <summary>Sets the time of the lock file, so that the next server knows when this one ended.</summary>
-    private void GiveSign(DateTimeOffset time)
-    {
-        try
-        {
-            File.SetLastWriteTimeUtc(_lock.SafeFileHandle, time.UtcDateTime);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ObjectDisposedException)
-        {
-            // Nothing can be done. The next server will assume an earlier end, so that its buckets in memory may start with too many permits.
+            throw new ServerStartException([$"{Describe(Path, e)} With --discard-damaged-data, a server starts without data."], e);
         }
     }
 }

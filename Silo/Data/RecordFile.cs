@@ -1,5 +1,9 @@
 using System.Collections.Concurrent;
+using System.Globalization;
+using System.Text;
 using Microsoft.Data.Sqlite;
+using Throttle.Grains.Storage;
+using Throttle.Silo.Stores;
 
 namespace Throttle.Silo.Data;
 
@@ -7,10 +11,13 @@ namespace Throttle.Silo.Data;
 /// Records in a SQLite file, each with a version. One thread writes: it puts all changes that wait into one transaction, and reports them as done
 /// when they are on the disk. If a transaction fails, all of its changes fail, and the file stays as it was. Safe for concurrent use.
 /// </summary>
-internal sealed class RecordFile : IDisposable
+internal sealed class RecordFile : IRecords, IDisposable
 {
     private const int MostInTransaction = 1_000;
     private const long Format = 1;
+
+    // The casts keep a NUL in a key, and turn a damaged column into a damaged record.
+    private const string Select = "SELECT ifnull(CAST(version AS TEXT), '0'), ifnull(CAST(value AS BLOB), x''), CAST(key AS BLOB) FROM records";
 
     private readonly SqliteConnection _writing;
     private readonly SqliteConnection _reading;
@@ -19,6 +26,8 @@ internal sealed class RecordFile : IDisposable
     private readonly SqliteCommand _delete;
     private readonly SqliteCommand _find;
     private readonly Lock _readingGate = new();
+    private readonly Lock _writingGate = new();
+    private readonly Batcher<RecordName, RawRecord?> _reads;
     private readonly BlockingCollection<Change> _waiting = [];
     private readonly Thread _writer;
     private long _lastVersion;
@@ -29,24 +38,35 @@ internal sealed class RecordFile : IDisposable
         _insert = Prepare(writing, "INSERT INTO records (key, version, value) VALUES ($key, $version, $value) ON CONFLICT (key) DO NOTHING");
         _update = Prepare(writing, "UPDATE records SET version = $version, value = $value WHERE key = $key AND version = $expected");
         _delete = Prepare(writing, "DELETE FROM records WHERE key = $key AND version = $expected");
-        _find = Prepare(reading, "SELECT version, value FROM records WHERE key = $key");
+        _find = Prepare(reading, $"{Select} WHERE key = $key");
+        _reads = new(names => Task.FromResult(Use(_readingGate, () => FindAll(names))));
         _lastVersion = (long)Ask(writing, "SELECT ifnull(max(version), 0) FROM records")!;
         _writer = new Thread(WriteAll) { IsBackground = true, Name = "Throttle data" };
         _writer.Start();
     }
 
+    /// <summary>Whether the file was missing or had no table, and was set up by <see cref="Open"/>.</summary>
+    public bool IsNew { get; private init; }
+
     /// <summary>Opens the file, or creates it, and checks that it is not damaged.</summary>
+    /// <param name="path">The file.</param>
+    /// <param name="isSnapshot">Whether to only read, and to see the records as they are now. A server may use the file meanwhile.</param>
     /// <exception cref="InvalidDataException">The file is damaged.</exception>
     /// <exception cref="IOException">The file cannot be used for another reason.</exception>
-    public static RecordFile Open(string path)
+    public static RecordFile Open(string path, bool isSnapshot = false)
     {
         var connections = new List<SqliteConnection>();
         try
         {
-            connections.Add(Connect(path));
-            Check(connections[0], path);
-            connections.Add(Connect(path));
-            return new(connections[0], connections[1]);
+            connections.Add(Connect(path, isSnapshot));
+            var isNew = Check(connections[0], path, mayCreate: !isSnapshot);
+            connections.Add(Connect(path, isSnapshot));
+            if (isSnapshot)
+            {
+                Ask(connections[1], "BEGIN; SELECT 1 FROM records LIMIT 1");
+            }
+
+            return new(connections[0], connections[1]) { IsNew = isNew };
         }
         catch (Exception e)
         {
@@ -59,31 +79,43 @@ internal sealed class RecordFile : IDisposable
         }
     }
 
-    /// <summary>Reads a record; null if there is none.</summary>
-    public Task<(long Version, byte[] Value)?> ReadAsync(string key) => Task.Run<(long, byte[])?>(() =>
-    {
-        lock (_readingGate)
-        {
-            _find.Parameters["$key"].Value = key;
-            using var found = _find.ExecuteReader();
-            return found.Read() ? (found.GetInt64(0), found.GetFieldValue<byte[]>(1)) : null;
-        }
-    });
+    /// <summary>Opens the file for reading only; see <see cref="Open"/>.</summary>
+    public static RecordFile OpenSnapshot(string path) => Open(path, isSnapshot: true);
 
-    /// <summary>Writes a record.</summary>
-    /// <param name="key">The key of the record.</param>
-    /// <param name="expected">The version that the record must have; null if there must be none.</param>
-    /// <param name="value">The new value.</param>
-    /// <returns>The new version; null if the record has another version than expected, and was not written.</returns>
-    public async Task<long?> WriteAsync(string key, long? expected, byte[] value)
+    public Task<RawRecord?> ReadAsync(RecordName name) => _reads.RunAsync(name);
+
+    public async Task<string?> WriteAsync(RecordName name, string? expected, byte[] value)
     {
         var version = Interlocked.Increment(ref _lastVersion);
-        return await ChangeAsync(new(key, expected, version, value)).ConfigureAwait(false) ? version : null;
+        return await ChangeAsync(new(name.ToString(), expected, version, value)).ConfigureAwait(false) ? version.ToString(CultureInfo.InvariantCulture) : null;
     }
 
-    /// <summary>Removes a record.</summary>
-    /// <returns>Whether the record had the expected version, and was removed.</returns>
-    public Task<bool> RemoveAsync(string key, long expected) => ChangeAsync(new(key, expected, 0, null));
+    public Task<bool> DeleteAsync(RecordName name, string expected) => ChangeAsync(new(name.ToString(), expected, 0, null));
+
+    public Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count) => Task.Run(() => Use(_readingGate, () =>
+    {
+        var range = KeyRange.Of(Encoding.UTF8.GetBytes($"{prefix}"), cursor);
+        using var command = _reading.CreateCommand();
+        command.CommandText = $"{Select} WHERE key >= CAST($from AS TEXT) AND key < CAST($below AS TEXT) ORDER BY key LIMIT $count";
+        command.Parameters.AddRange([new SqliteParameter("$from", range.From), new("$below", range.Below), new("$count", (object)count)]);
+        using var rows = command.ExecuteReader();
+        var (records, key) = (new List<RawRecord>(), range.From);
+        while (rows.Read())
+        {
+            key = rows.GetFieldValue<byte[]>(2);
+            records.Add(new(RecordName.Parse(Encoding.UTF8.GetString(key)), rows.GetString(0), rows.GetFieldValue<byte[]>(1)));
+        }
+
+        return new RecordPage(records, records.Count < count ? null : KeyRange.CursorAfter(key));
+    }));
+
+    public Task ScrubAsync() => Task.Run(() =>
+    {
+        if (Use(_writingGate, () => Use(_readingGate, () => Ask(_writing, "PRAGMA wal_checkpoint(TRUNCATE)"))) is not 0L)
+        {
+            throw new IOException("The log of SQLite cannot be emptied while another program reads the database.");
+        }
+    });
 
     /// <summary>Finishes the changes that wait, and closes the file.</summary>
     public void Dispose()
@@ -91,20 +123,51 @@ internal sealed class RecordFile : IDisposable
         _waiting.CompleteAdding();
         _writer.Join();
         _waiting.Dispose();
-        _reading.Dispose();
+        lock (_readingGate)
+        {
+            _reading.Dispose();
+        }
+
         _writing.Dispose();
     }
 
-    private static SqliteConnection Connect(string path)
+    private static IOException Explain(Exception e) => new($"The data folder cannot be used: {e.Message}", e);
+
+    private static T Use<T>(Lock gate, Func<T> use)
+    {
+        try
+        {
+            lock (gate)
+            {
+                return use();
+            }
+        }
+        catch (SqliteException e)
+        {
+            throw Explain(e);
+        }
+    }
+
+    private static SqliteConnection Connect(string path, bool isReadOnly)
     {
         // A backup with another program can lock the file for a moment.
         var text = new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = 1 };
+        text.Mode = isReadOnly ? SqliteOpenMode.ReadOnly : SqliteOpenMode.ReadWriteCreate;
         var connection = new SqliteConnection(text.ToString());
         try
         {
             connection.Open();
-            Ask(connection, "PRAGMA journal_mode = WAL");
-            Ask(connection, "PRAGMA synchronous = FULL");
+            if (!isReadOnly)
+            {
+                Ask(connection, "PRAGMA journal_mode = WAL");
+                Ask(connection, "PRAGMA synchronous = FULL");
+                Ask(connection, "PRAGMA secure_delete = ON");
+
+                // Each key of a transaction changes another page of the index. The defaults would spill and checkpoint almost every time.
+                Ask(connection, "PRAGMA cache_size = -16384");
+                Ask(connection, "PRAGMA wal_autocheckpoint = 8000");
+            }
+
             return connection;
         }
         catch
@@ -114,11 +177,13 @@ internal sealed class RecordFile : IDisposable
         }
     }
 
-    private static void Check(SqliteConnection connection, string path)
+    /// <returns>Whether the table had to be created.</returns>
+    private static bool Check(SqliteConnection connection, string path, bool mayCreate)
     {
-        if (Ask(connection, "PRAGMA quick_check(1)") is not "ok" and var fault)
+        // The quick check would miss a damaged key in the index, which hides its record.
+        if (Ask(connection, "PRAGMA integrity_check(1)") is not "ok" and var fault)
         {
-            throw new InvalidDataException($"{fault}");
+            throw new InvalidDataException($"{fault}".Replace("*** in database main ***", "", StringComparison.Ordinal).ReplaceLineEndings(" ").Trim());
         }
 
         var format = (long)Ask(connection, "PRAGMA user_version")!;
@@ -127,11 +192,19 @@ internal sealed class RecordFile : IDisposable
             throw new IOException($"A newer version of Throttle has written '{path}'");
         }
 
-        if (format == 0)
+        var isNew = Ask(connection, "SELECT count(*) FROM pragma_table_info('records') WHERE name IN ('key', 'version', 'value')") is not 3L;
+        if (isNew && (format != 0 || !mayCreate))
+        {
+            throw new InvalidDataException("The table of the records is missing");
+        }
+
+        if (format == 0 && mayCreate)
         {
             Ask(connection, "CREATE TABLE IF NOT EXISTS records (key TEXT NOT NULL UNIQUE, version INTEGER NOT NULL, value BLOB NOT NULL)");
             Ask(connection, $"PRAGMA user_version = {Format}");
         }
+
+        return isNew;
     }
 
     private static object? Ask(SqliteConnection connection, string sql)
@@ -153,6 +226,32 @@ internal sealed class RecordFile : IDisposable
         return command;
     }
 
+    /// <summary>Reads in one transaction, because each transaction locks the file. Unlike <c>BEGIN</c>, a savepoint also works within a snapshot.</summary>
+    private RawRecord?[] FindAll(RecordName[] names)
+    {
+        if (names is [var only])
+        {
+            return [Find(only)];
+        }
+
+        Ask(_reading, "SAVEPOINT reads");
+        try
+        {
+            return Array.ConvertAll(names, Find);
+        }
+        finally
+        {
+            Ask(_reading, "RELEASE reads");
+        }
+    }
+
+    private RawRecord? Find(RecordName name)
+    {
+        _find.Parameters["$key"].Value = name.ToString();
+        using var found = _find.ExecuteReader();
+        return found.Read() ? new(name, found.GetString(0), found.GetFieldValue<byte[]>(1)) : null;
+    }
+
     private Task<bool> ChangeAsync(Change change)
     {
         _waiting.Add(change);
@@ -170,7 +269,11 @@ internal sealed class RecordFile : IDisposable
                 changes.Add(next);
             }
 
-            Write(changes);
+            lock (_writingGate)
+            {
+                Write(changes);
+            }
+
             changes.Clear();
         }
     }
@@ -191,7 +294,7 @@ internal sealed class RecordFile : IDisposable
         catch (Exception e)
         {
             RollBack();
-            changes.ForEach(change => change.Ended.SetException(e));
+            changes.ForEach(change => change.Ended.SetException(Explain(e)));
             return;
         }
 
@@ -228,7 +331,7 @@ internal sealed class RecordFile : IDisposable
     /// <param name="Expected">The version that the record must have; null if there must be none.</param>
     /// <param name="Version">The new version.</param>
     /// <param name="Value">The new value; null removes the record.</param>
-    private sealed record Change(string Key, long? Expected, long Version, byte[]? Value)
+    private sealed record Change(string Key, string? Expected, long Version, byte[]? Value)
     {
         public TaskCompletionSource<bool> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

@@ -1,0 +1,91 @@
+using System.Buffers.Binary;
+using System.Numerics;
+using Microsoft.Win32.SafeHandles;
+using Throttle.Silo.Data;
+
+namespace Throttle.Silo.Backups;
+
+/// <summary>The pages of a SQLite database, with the committed changes of its write-ahead log. Either file may be damaged or missing.</summary>
+internal sealed class SqlitePages : IDisposable
+{
+    private const int DefaultSize = 4096;
+    private const int LogHead = 32;
+    private const int FrameHead = 24;
+
+    private readonly SafeFileHandle? _file;
+    private readonly SafeFileHandle? _log;
+    private readonly Dictionary<uint, long> _logged = [];
+
+    public SqlitePages(DatabaseFiles files)
+    {
+        (_file, _log) = (Open(files.Path), Open(files.LogPath));
+        var head = Read(_file, 0, 18);
+        var size = BinaryPrimitives.ReadUInt16BigEndian(head.AsSpan(16)) is var stated and not 1 ? stated : 65_536;
+        Size = head.AsSpan().StartsWith(DatabaseFiles.Magic) && size >= 512 && BitOperations.IsPow2(size) ? size : DefaultSize;
+        ReadLog();
+        Count = _logged.Keys.Append((uint)(_file is null ? 0 : RandomAccess.GetLength(_file) / Size)).Max();
+    }
+
+    /// <summary>The size of a page in bytes.</summary>
+    public int Size { get; }
+
+    /// <summary>The number of the last page. The first one is 1.</summary>
+    public uint Count { get; }
+
+    public static uint NumberAt(byte[] bytes, int offset) => BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(offset));
+
+    /// <summary>Returns a page. A missing one is all zeros.</summary>
+    public byte[] Read(uint number) =>
+        _logged.TryGetValue(number, out var offset) ? Read(_log, offset, Size) : Read(number is 0 || number > Count ? null : _file, (number - 1L) * Size, Size);
+
+    public void Dispose()
+    {
+        _file?.Dispose();
+        _log?.Dispose();
+    }
+
+    private static SafeFileHandle? Open(string path) => File.Exists(path) ? File.OpenHandle(path) : null;
+
+    private static byte[] Read(SafeFileHandle? file, long offset, int length)
+    {
+        var bytes = new byte[length];
+        _ = file is null ? 0 : RandomAccess.Read(file, bytes, offset);
+        return bytes;
+    }
+
+    private static (uint, uint) Sum((uint First, uint Second) sum, ReadOnlySpan<byte> bytes, bool isBigEndian)
+    {
+        for (; !bytes.IsEmpty; bytes = bytes[8..])
+        {
+            sum.First = unchecked(sum.First + Word(bytes) + sum.Second);
+            sum.Second = unchecked(sum.Second + Word(bytes[4..]) + sum.First);
+        }
+
+        return sum;
+
+        uint Word(ReadOnlySpan<byte> at) => isBigEndian ? BinaryPrimitives.ReadUInt32BigEndian(at) : BinaryPrimitives.ReadUInt32LittleEndian(at);
+    }
+
+    /// <summary>Each frame continues the checksum of the one before. The first frame that does not is a remnant, or was not written whole.</summary>
+    private void ReadLog()
+    {
+        var (head, length, uncommitted) = (Read(_log, 0, LogHead), _log is null ? 0 : RandomAccess.GetLength(_log), new List<(uint Page, long Offset)>());
+        var (sum, isBigEndian) = ((NumberAt(head, 24), NumberAt(head, 28)), head[3] % 2 == 1);
+        for (long offset = LogHead; offset + FrameHead + Size <= length; offset += FrameHead + Size)
+        {
+            var frame = Read(_log, offset, FrameHead + Size);
+            sum = Sum(Sum(sum, frame.AsSpan(0, 8), isBigEndian), frame.AsSpan(FrameHead), isBigEndian);
+            if (sum != (NumberAt(frame, 16), NumberAt(frame, 20)))
+            {
+                return;
+            }
+
+            uncommitted.Add((NumberAt(frame, 0), offset + FrameHead));
+            if (NumberAt(frame, 4) > 0)
+            {
+                uncommitted.ForEach(page => _logged[page.Page] = page.Offset);
+                uncommitted.Clear();
+            }
+        }
+    }
+}

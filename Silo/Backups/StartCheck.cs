@@ -1,0 +1,54 @@
+using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
+using Throttle.Server.Hosting;
+using Throttle.Silo.Stores;
+
+namespace Throttle.Silo.Backups;
+
+/// <summary>Ends the start of a silo whose store would make it answer with wrong balances or wrong rules.</summary>
+internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan patience, bool hasRuleFile) : ILifecycleParticipant<ISiloLifecycle>
+{
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(StartCheck), ServiceLifecycleStage.RuntimeInitialize - 1, CheckAsync);
+
+    private async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        for (var began = TimeProvider.System.GetTimestamp(); records is not null;)
+        {
+            try
+            {
+                if (await FaultOfAsync(records, cancellationToken).ConfigureAwait(false) is { } fault)
+                {
+                    throw new ServerStartException([fault]);
+                }
+
+                return;
+            }
+            catch (IOException) when (TimeProvider.System.GetElapsedTime(began) < patience)
+            {
+                // A starting silo waits for its store.
+                await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<string?> FaultOfAsync(IRecords store, CancellationToken cancellationToken)
+    {
+        if (await store.ReadAsync(StoreImport.Unfinished).ConfigureAwait(false) is not null)
+        {
+            return StoreImport.UnfinishedFault;
+        }
+
+        var needed = await Task.WhenAll(RecordNames.OverridePages.Prepend(RecordNames.Rules).Select(store.ReadAsync)).ConfigureAwait(false);
+        if (Array.Find(needed, raw => raw is not null && !codec.IsReadable(raw)) is { } bad)
+        {
+            return $"The stored record '{bad.Name.State}' is damaged, or is from a newer version of Throttle. "
+                + "Restore a backup with 'throttle import', or remove the record with 'throttle salvage'.";
+        }
+
+        // Running silos bring lost rules back.
+        return needed[0] is null && !hasRuleFile && (store is not SharedStore shared || await shared.CountActiveSilosAsync().ConfigureAwait(false) == 0)
+            && await store.HasAnyAsync(new(RecordNames.Bucket, RecordNames.TokenGrain, ""), cancellationToken).ConfigureAwait(false)
+            ? "The store holds buckets, but has lost its rules. Name your rule file with --rules, or restore a backup with 'throttle import'."
+            : null;
+    }
+}

@@ -1,0 +1,100 @@
+using System.Text.Json;
+using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
+
+namespace Throttle.Silo.Backups;
+
+/// <summary>Writes all records of a store as JSON Lines. Silos may use the store meanwhile: each bucket is read together with its ids.</summary>
+internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<RecordName> reportUnreadable)
+{
+    private const int PagesAtOnce = 64;
+    private const int MostAttempts = 100;
+
+    /// <summary>Writes the export, and returns the number of its records. Unreadable ones are reported and left out.</summary>
+    public async Task<long> WriteAsync(Stream output, Action<long> reportProgress, CancellationToken cancellationToken)
+    {
+        if (await records.ReadAsync(StoreImport.Unfinished).ConfigureAwait(false) is not null)
+        {
+            throw new IOException(StoreImport.UnfinishedFault);
+        }
+
+        var (buffered, count) = (new BufferedStream(output, 1 << 16), 0L);
+        Write(buffered, new() { Format = ExportLine.FormatName, Version = ExportLine.LatestVersion });
+        await foreach (var page in records.PagesAsync(null, cancellationToken).ConfigureAwait(false))
+        {
+            // An import builds the index anew, because a queue can get its first work after the index was read.
+            foreach (var found in page.Where(raw => raw.Name.Kind() is not (RecordNames.Ids or RecordNames.WorkIndex)))
+            {
+                foreach (var (name, _, value) in await WithPagesAsync(found).ConfigureAwait(false))
+                {
+                    Write(buffered, new() { State = name.State, Grain = name.Type, Key = name.Key, Value = Sealed(name, value) });
+                    count++;
+                }
+            }
+
+            reportProgress(count);
+        }
+
+        // A mistyped service id must not look like a successful backup.
+        Write(buffered, new() { Records = count > 0 ? count : throw new IOException("The store holds no records. Check its address and --service-id.") });
+        await buffered.FlushAsync(cancellationToken).ConfigureAwait(false);
+        return count;
+    }
+
+    /// <summary>Returns a value with a checksum, which those of version 0.1.0 lack; null if it is damaged.</summary>
+    public static byte[]? Sealed(RecordName name, byte[] value) => RecordChecksum.TryOpen(name, value, out var payload) ? RecordChecksum.Seal(name, payload.Span) : null;
+
+    private static void Write(Stream output, ExportLine line)
+    {
+        output.Write(JsonSerializer.SerializeToUtf8Bytes(line, ExportJson.Default.ExportLine));
+        output.WriteByte((byte)'\n');
+    }
+
+    /// <summary>Returns a record with the pages that it names. If its owner has dropped one of them meanwhile, the newer record is used.</summary>
+    private async ValueTask<RawRecord[]> WithPagesAsync(RawRecord first)
+    {
+        var (raw, pages) = ((RawRecord?)first, (Dictionary<RecordName, RawRecord?>?)null);
+        for (var attempt = 0; raw is not null; attempt++)
+        {
+            var record = Read(raw);
+            if (record is not BucketRecord { Pages: not null } bucket)
+            {
+                return record is null ? [] : [raw];
+            }
+
+            // Pages never change, so a further attempt reads only the new ones.
+            pages ??= [];
+            var names = raw.Name.PagesOf(bucket).ToList();
+            foreach (var some in names.Where(name => !pages.ContainsKey(name)).Chunk(PagesAtOnce))
+            {
+                foreach (var (name, page) in some.Zip(await Task.WhenAll(some.Select(records.ReadAsync)).ConfigureAwait(false)))
+                {
+                    pages[name] = page;
+                }
+            }
+
+            var missing = names.FindAll(name => pages[name] is null);
+            var newer = missing.Count == 0 || attempt == MostAttempts ? raw : await records.ReadAsync(raw.Name).ConfigureAwait(false);
+            if (newer?.Tag == raw.Tag)
+            {
+                missing.ForEach(reportUnreadable);
+                return [.. names.Select(name => pages[name]).OfType<RawRecord>().Where(page => Read(page) is not null), raw];
+            }
+
+            raw = newer;
+        }
+
+        return [];
+    }
+
+    private object? Read(RawRecord raw)
+    {
+        var record = codec.Read(raw);
+        if (record is null)
+        {
+            reportUnreadable(raw.Name);
+        }
+
+        return record;
+    }
+}

@@ -1,0 +1,104 @@
+using System.Security.Cryptography;
+using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
+
+namespace Throttle.Silo.Backups;
+
+/// <summary>Fills a store from an export that was checked whole. No server may use the store meanwhile.</summary>
+/// <remarks>
+/// Records refer to each other by the versions of the rules, so two stores are never merged. While the import runs, a marker in the store names
+/// the export. The marker keeps servers from starting, and lets the same export continue.
+/// </remarks>
+internal sealed class StoreImport
+{
+    public const string UnfinishedFault = "An import into the store has not finished. Repeat 'throttle import' with the same file.";
+
+    private readonly Stream _file;
+    private readonly byte[] _marker;
+
+    private StoreImport(Stream file, long count, byte[] hash) => (_file, Count, _marker) = (file, count, RecordChecksum.Seal(Unfinished, hash));
+
+    /// <summary>The name of the marker.</summary>
+    public static RecordName Unfinished { get; } = new("import", "throttle-import", "unfinished");
+
+    /// <summary>The number of records in the export.</summary>
+    public long Count { get; }
+
+    /// <summary>Checks an export in a stream that can seek, and that stays open.</summary>
+    /// <exception cref="InvalidDataException">See <see cref="ExportReader.ReadAsync"/>.</exception>
+    public static async Task<StoreImport> CheckAsync(Stream file, Action<long> reportProgress, CancellationToken cancellationToken)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var count = 0L;
+        await foreach (var raw in ExportReader.ReadAsync(file, cancellationToken).ConfigureAwait(false))
+        {
+            hash.AppendData(raw.Value);
+            reportProgress(++count);
+        }
+
+        return new(file, count, hash.GetHashAndReset());
+    }
+
+    /// <summary>Writes the records.</summary>
+    /// <returns>False if the store already holds all of them.</returns>
+    /// <exception cref="IOException">The store has failed, or holds other data that may not be replaced.</exception>
+    public async Task<bool> WriteAsync(IRecords records, RecordCodec codec, bool replaces, Action<long> reportProgress, CancellationToken cancellationToken)
+    {
+        var marker = await records.ReadAsync(Unfinished).ConfigureAwait(false);
+        if (marker?.Value.AsSpan().SequenceEqual(_marker) != true && await records.HasAnyAsync(null, cancellationToken).ConfigureAwait(false))
+        {
+            if (!replaces)
+            {
+                return marker is null && await IsInAsync(records, cancellationToken).ConfigureAwait(false)
+                    ? false
+                    : throw new IOException("The store holds other data, and nothing was changed. Use an empty store, or --replace to delete that data first.");
+            }
+
+            await ClearAsync(records, cancellationToken).ConfigureAwait(false);
+        }
+
+        await records.PutAsync(Unfinished, _marker).ConfigureAwait(false);
+        var (index, count) = (new QueueIndex(codec), 0L);
+        await foreach (var page in PagesAsync(cancellationToken).ConfigureAwait(false))
+        {
+            // A scan of Redis can repeat a record.
+            await Task.WhenAll(Enumerable.Reverse(page).DistinctBy(raw => raw.Name).Select(raw => records.PutAsync(raw.Name, raw.Value))).ConfigureAwait(false);
+            index.Add(page);
+            reportProgress(count += page.Length);
+        }
+
+        await index.WriteAsync(records).ConfigureAwait(false);
+        return await records.ReadAsync(Unfinished).ConfigureAwait(false) is { } own && own.Value.AsSpan().SequenceEqual(_marker)
+            && await records.DeleteAsync(Unfinished, own.Tag).ConfigureAwait(false)
+            ? true
+            : throw new IOException("The store was emptied or changed during the import. Repeat the command with --replace.");
+    }
+
+    private static async Task ClearAsync(IRecords records, CancellationToken cancellationToken)
+    {
+        // This marker fits no export, so that a repeat clears the rest.
+        await records.PutAsync(Unfinished, RecordChecksum.Seal(Unfinished, [])).ConfigureAwait(false);
+        await foreach (var page in records.PagesAsync(null, cancellationToken).ConfigureAwait(false))
+        {
+            await records.DeleteAllAsync(page.Where(raw => raw.Name != Unfinished)).ConfigureAwait(false);
+        }
+    }
+
+    private IAsyncEnumerable<RawRecord[]> PagesAsync(CancellationToken cancellationToken) => ExportReader.ReadAsync(_file, cancellationToken).Chunk(RecordScans.PageSize);
+
+    /// <summary>Whether an export of the store would give the same records.</summary>
+    private async Task<bool> IsInAsync(IRecords records, CancellationToken cancellationToken)
+    {
+        await foreach (var page in PagesAsync(cancellationToken).ConfigureAwait(false))
+        {
+            var found = await Task.WhenAll(page.Select(raw => records.ReadAsync(raw.Name))).ConfigureAwait(false);
+            if (page.Zip(found).Any(pair => pair.Second is null || !pair.First.Value.AsSpan().SequenceEqual(StoreExport.Sealed(pair.First.Name, pair.Second.Value))))
+            {
+                return false;
+            }
+        }
+
+        return Count == await records.PagesAsync(null, cancellationToken)
+            .Select(page => page.LongCount(raw => raw.Name.State != RecordNames.WorkIndex)).SumAsync(cancellationToken).ConfigureAwait(false);
+    }
+}
