@@ -38,6 +38,10 @@ tests:
         values: 0x60
       - series: throttle_clock_difference_seconds{job="throttle", instance="a"}
         values: -0.9x60
+      - series: throttle_rules_file_stale{job="throttle", instance="a"}
+        values: 0x22 1x8 0x29
+      - series: throttle_certificate_remaining_seconds{job="throttle", instance="a", file="tls.crt"}
+        values: 604800x60
       - series: throttle_regions_behind{job="throttle", instance="a", peer="us"}
         values: 0 5 0x58
       - series: throttle_work_total{job="throttle", instance="a", rule="mail", outcome="retried"}
@@ -79,12 +83,18 @@ tests:
         values: 1x60
       - series: throttle_clock_difference_seconds{job="throttle", instance="a"}
         values: -1.1x60
+      - series: throttle_rules_file_stale{job="throttle", instance="a"}
+        values: 1x60
+      - series: throttle_certificate_remaining_seconds{job="throttle", instance="a", file="tls.crt"}
+        values: 604799x60
       - series: throttle_regions_behind{job="throttle", instance="a", peer="us"}
         values: 1x60
       - series: throttle_regions_failures_total{job="throttle", instance="a", peer="us"}
         values: 0+1x60
       - series: throttle_work_total{job="throttle", instance="a", rule="mail", outcome="expired"}
         values: 0+1x60
+      - series: throttle_records_unreadable{job="throttle", instance="a"}
+        values: 2+0x60
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 40m
@@ -103,6 +113,10 @@ tests:
             value: 1
           - labels: '{alertname="ThrottleRulesDiffer"}'
             value: 1
+          - labels: '{alertname="ThrottleRuleFileStale"}'
+            value: 1
+          - labels: '{alertname="ThrottleCertificateExpires"}'
+            value: 1
           - labels: '{alertname="ThrottleSiloUnreachable"}'
             value: 1
           - labels: '{alertname="ThrottleClockWrong"}'
@@ -110,6 +124,8 @@ tests:
           - labels: '{alertname="ThrottleRegionBehind"}'
             value: 1
           - labels: '{alertname="ThrottleWorkLost"}'
+            value: 1
+          - labels: '{alertname="ThrottleRecordsUnreadable"}'
             value: 1
     alert_rule_test:
       - eval_time: 40m

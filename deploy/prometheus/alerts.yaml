@@ -73,6 +73,24 @@ groups:
           summary: The servers of {{ $labels.job }} have used different versions of the rules for two minutes.
           runbook: docs/operations.md#throttlerulesdiffer
 
+      - alert: ThrottleRuleFileStale
+        expr: throttle_rules_file_stale > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The rule file of {{ $labels.instance }} is not in force.
+          runbook: docs/operations.md#throttlerulefilestale
+
+      - alert: ThrottleCertificateExpires
+        expr: throttle_certificate_remaining_seconds < 7 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate {{ $labels.file }} of {{ $labels.instance }} has less than a week left.
+          runbook: docs/operations.md#throttlecertificateexpires
+
       - alert: ThrottleSiloUnreachable
         expr: max by (instance) (throttle_silos_unreachable) > 0
         for: 1m
@@ -108,3 +126,12 @@ groups:
         annotations:
           summary: Items of the queue {{ $labels.rule }} are given up, because they fail or wait too long.
           runbook: docs/operations.md#throttleworklost
+
+      - alert: ThrottleRecordsUnreadable
+        expr: throttle_records_unreadable > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The server {{ $labels.instance }} cannot read {{ $value }} stored records.
+          runbook: docs/operations.md#throttlerecordsunreadable

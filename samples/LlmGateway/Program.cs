@@ -1,35 +1,50 @@
-// A gateway for a model server. It limits each user's requests, tokens and concurrent calls, and charges the tokens that were really used. This
-// program also plays the model server, under /model:
+// A gateway for OpenAI's chat and Responses APIs, and for Anthropic's Messages API. It limits each user's requests, tokens and concurrent calls,
+// and charges the tokens that were really used. --Upstream is the model server's URL, without /v1. Without it, a stand-in answers chat calls:
 //
 //   dotnet run --project samples/LlmGateway
 //   curl -i http://localhost:5000/v1/chat/completions -H 'X-User: 42' -d '{"max_tokens":500,"messages":[{"role":"user","content":"Count to ten"}]}'
 using Throttle.AspNetCore.Answers;
 using Throttle.Core;
+using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Samples.LlmGateway;
-using Yarp.ReverseProxy.Forwarder;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.Services.AddHttpForwarder();
+var refill = Rate.Parse(builder.Configuration["Refill"] ?? "1000000/h");
+using var model = new ModelServer(builder.Configuration["Upstream"]);
 
+// The debt lets a call be charged in full even if it costs more than its user has left.
 // snippet: gateway rules
 builder.Services.AddSingleton<IThrottle>(_ => new LocalThrottle(
     LimitBy.TokenBucket("requests", capacity: 60, refill: "60/m", "user"),
-    LimitBy.TokenBucket("tokens", capacity: 20_000, refill: "20000/m", "user") with { Cost = Cost.Parse("input + 6 * output") },
+    new Rule { Id = "tokens", Key = ["user"], Cost = Cost.Parse("input + 6 * output"), Limit = new TokenBucketSpec(1_000_000, refill) { Debt = 10_000_000 } },
     LimitBy.Concurrency("running", limit: 4, lease: "10m", "user")));
 
 // end snippet
 
 var app = builder.Build();
-app.MapPost("/model/v1/chat/completions", StandInModel.AnswerAsync);
+foreach (var path in new[] { ModelCall.Chat, "/v1/responses", "/v1/messages" })
+{
+    app.MapPost(path, async (HttpContext context, IThrottle throttle) =>
+    {
+        try
+        {
+            await ForwardAsync(context, throttle, UserOf(context), await ModelCall.ReadAsync(context.Request, path));
+        }
+        catch (BadHttpRequestException e)
+        {
+            await Results.Problem(e.Message, statusCode: e.StatusCode).ExecuteAsync(context);
+        }
+    });
+}
 
-using var client = new HttpMessageInvoker(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, UseProxy = false });
-app.MapPost("/v1/chat/completions", async (HttpContext context, IThrottle throttle, IHttpForwarder forwarder) =>
+app.Run();
+
+async Task ForwardAsync(HttpContext context, IThrottle throttle, string user, ModelCall call)
 {
     // snippet: gateway
-    var estimate = await TokenUsage.EstimateAsync(context.Request);
-    await using var hold = await throttle.HoldAsync(new([("user", UserOf(context)), .. estimate.ToAttributes()]), context.RequestAborted);
+    await using var hold = await throttle.HoldAsync(new([("user", user), .. call.Estimate.ToAttributes()]), context.RequestAborted);
     RateLimitFields.Set(context.Response.Headers, hold.Decision);
     if (!hold.Decision.IsAllowed)
     {
@@ -37,18 +52,20 @@ app.MapPost("/v1/chat/completions", async (HttpContext context, IThrottle thrott
         return;
     }
 
-    var answer = new AnswerTail(context.Response.Body);
-    context.Response.Body = answer;
-    await forwarder.SendAsync(context, $"http://{context.Request.Host}/model", client);
-
-    // An answer without usage was cut off. Its estimate stands, because the tokens may have been used. A failed call costs nothing.
-    if (context.Response.StatusCode == StatusCodes.Status200OK)
+    var used = call.Estimate;
+    try
     {
-        await hold.SettleAsync(attributes: [.. (TokenUsage.Find(answer.Text) ?? estimate).ToAttributes()], cancellationToken: CancellationToken.None);
+        used = await model.RelayAsync(context, call);
+    }
+    finally
+    {
+        await hold.SettleAsync(attributes: [.. used.ToAttributes()], cancellationToken: CancellationToken.None);
     }
 
     // end snippet
-});
-app.Run();
+}
 
-static string UserOf(HttpContext context) => context.Request.Headers["X-User"].ToString();
+// A client can write any header. Take the user from your authentication, or let a proxy in front of the gateway replace this one.
+static string UserOf(HttpContext context) => context.Request.Headers["X-User"] is [{ Length: > 0 and <= 200 } user]
+    ? user
+    : throw new BadHttpRequestException("Send one header X-User of 1 to 200 characters.");

@@ -1,37 +1,30 @@
+using System.Net;
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace Throttle.Samples.LlmGateway;
 
-/// <summary>A server that answers like a model server: it counts to the number of tokens that it may use, at most ten.</summary>
-internal static class StandInModel
+/// <summary>Answers chat calls in this process, so that the sample runs without a model server. It always counts to ten.</summary>
+internal sealed class StandInModel : HttpMessageHandler
 {
-    private const int MostTokens = 10;
-
-    public static async Task AnswerAsync(HttpContext context)
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        using var body = await JsonDocument.ParseAsync(context.Request.Body, cancellationToken: context.RequestAborted);
-        var tokens = body.RootElement.TryGetProperty("max_tokens", out var most) ? Math.Min(MostTokens, most.GetInt32()) : MostTokens;
-        var words = Enumerable.Range(1, tokens).Select(number => $"{number} ").ToArray();
-        var usage = new { prompt_tokens = 8, completion_tokens = tokens };
-        if (!body.RootElement.TryGetProperty("stream", out var stream) || !stream.GetBoolean())
+        if (request.RequestUri!.AbsolutePath != ModelCall.Chat)
         {
-            await context.Response.WriteAsJsonAsync(new { choices = new[] { new { message = new { content = string.Concat(words) } } }, usage }, context.RequestAborted);
-            return;
+            return new(HttpStatusCode.NotImplemented) { Content = new StringContent("The stand-in answers only chat calls; set --Upstream.") };
         }
 
-        context.Response.ContentType = "text/event-stream";
-        foreach (var word in words)
+        var body = await request.Content!.ReadFromJsonAsync<JsonObject>(JsonSerializerOptions.Default, cancellationToken);
+        var words = Enumerable.Range(1, 10).Select(number => $"{number} ").ToArray();
+        var usage = new { prompt_tokens = 8, completion_tokens = words.Length };
+        if ((bool?)body!["stream"] != true)
         {
-            await SendAsync(context, new { choices = new[] { new { delta = new { content = word } } } });
+            return new() { Content = JsonContent.Create(new { choices = new[] { new { message = new { content = string.Concat(words) } } }, usage }) };
         }
 
-        await SendAsync(context, new { choices = Array.Empty<object>(), usage });
-        await context.Response.WriteAsync("data: [DONE]\n\n", context.RequestAborted);
-    }
-
-    private static async Task SendAsync(HttpContext context, object part)
-    {
-        await context.Response.WriteAsync($"data: {JsonSerializer.Serialize(part)}\n\n", context.RequestAborted);
-        await context.Response.Body.FlushAsync(context.RequestAborted);
+        object[] chunks = [.. words.Select(word => new { choices = new[] { new { delta = new { content = word } } } }), new { choices = Array.Empty<object>(), usage }];
+        var events = string.Concat(chunks.Select(chunk => $"data: {JsonSerializer.Serialize(chunk)}\n\n"));
+        return new() { Content = new StringContent($"{events}data: [DONE]\n\n", Encoding.UTF8, "text/event-stream") };
     }
 }

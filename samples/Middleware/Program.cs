@@ -3,10 +3,12 @@
 //   dotnet run --project samples/Middleware
 //   for i in $(seq 12); do curl -s -o /dev/null -w '%{http_code} ' http://localhost:5000/; done
 //   for i in $(seq 4); do curl -si -X POST http://localhost:5000/login; done
+// snippet: middleware
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
+// end snippet
 
 // snippet: middleware
 var builder = WebApplication.CreateBuilder(args);

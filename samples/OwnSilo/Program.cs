@@ -18,7 +18,7 @@ builder.Host.UseOrleans(silo => silo
     .UseLocalhostClustering(siloPort, builder.Configuration.GetValue("gateway-port", 30000), new IPEndPoint(IPAddress.Loopback, siloPort))
 
     // Rules, persisted buckets and queues are kept here. In production a storage that outlives the cluster, such as Redis.
-    .AddMemoryGrainStorage("throttle")
+    .AddMemoryGrainStorage(ThrottleProviders.Storage)
 
     // A cluster without rules begins with these. One that has rules keeps them; IRules.ReplaceAsync changes them at any silo.
     .AddThrottleGrains(options => options.FirstRules = new(

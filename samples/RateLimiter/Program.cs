@@ -3,9 +3,11 @@
 //   dotnet run --project samples/RateLimiter
 //   for i in $(seq 12); do curl -s -o /dev/null -w '%{http_code} ' http://localhost:5000/; done
 //   for i in 1 2 3; do curl -s -w ' %{http_code}\n' http://localhost:5000/report & done; wait
+// snippet: rate limiter
 using Microsoft.AspNetCore.RateLimiting;
 using Throttle.AspNetCore.Limiters;
 using Throttle.Core;
+// end snippet
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 

@@ -1,0 +1,13 @@
+{{- if .Values.prometheusRule.enabled }}
+{{- $alerts := .Files.Get "files/alerts.yaml" | replace `job="throttle"` (printf "job=%q" (include "throttle.name" .)) }}
+{{- with .Values.prometheusRule.runbookBaseUrl }}
+{{- $alerts = replace "runbook: " (printf "runbook_url: %s/" (trimSuffix "/" .)) $alerts }}
+{{- end }}
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata: {{- include "throttle.metadata" . | nindent 2 }}
+    {{- with .Values.prometheusRule.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec: {{- nindent 2 $alerts }}
+{{- end }}

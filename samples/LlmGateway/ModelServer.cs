@@ -1,0 +1,110 @@
+using System.Net;
+using System.Text;
+
+namespace Throttle.Samples.LlmGateway;
+
+/// <summary>Passes calls to one configured server, and its answers back. Nothing in a request can choose another server.</summary>
+/// <param name="upstream">The server's URL; null for the stand-in.</param>
+internal sealed class ModelServer(string? upstream) : IDisposable
+{
+    private static readonly TimeSpan LongestCall = TimeSpan.FromMinutes(10);
+    private static readonly string[] RequestHeaders = ["Authorization", "X-Api-Key", "Anthropic-Version", "Anthropic-Beta", "OpenAI-Organization", "OpenAI-Project"];
+    private static readonly string[] ResponseHeaders = ["Retry-After", "Request-Id", "X-Request-Id", "X-Should-Retry"];
+
+    private readonly string _address = Uri.TryCreate(upstream ?? "http://stand-in.invalid", UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
+        ? url.GetLeftPart(UriPartial.Path).TrimEnd('/')
+        : throw new ArgumentException($"Upstream is '{upstream}'; use a URL that starts with http:// or https://.", nameof(upstream));
+
+    // The gateway chooses the compression itself. A client could otherwise ask for one that hides the usage.
+    private readonly HttpMessageInvoker _client = new(upstream is null
+        ? new StandInModel()
+        : new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.All, AllowAutoRedirect = false, UseCookies = false, UseProxy = false });
+
+    public void Dispose() => _client.Dispose();
+
+    /// <summary>Makes the call, and returns the tokens to charge: none if the server refused the call or could not be reached.</summary>
+    /// <remarks>The usage comes last. So the answer is read to its end even if the client has left; the web server then discards the writes.</remarks>
+    public async Task<TokenUsage> RelayAsync(HttpContext context, ModelCall call)
+    {
+        using var deadline = new CancellationTokenSource(LongestCall);
+        using var request = RequestOf(context.Request, call);
+        var usage = new UsageReader(call.Estimate);
+        try
+        {
+            using var answer = await _client.SendAsync(request, deadline.Token);
+            usage = answer.IsSuccessStatusCode ? usage : new(new(0, 0));
+            await CopyAsync(answer, context.Response, usage, call.HidesUsage, deadline.Token);
+            return usage.Usage;
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or InvalidDataException or OperationCanceledException)
+        {
+            if (context.Response.HasStarted)
+            {
+                context.Abort();
+            }
+            else
+            {
+                await Results.Problem("The model server gave no answer.", statusCode: StatusCodes.Status502BadGateway).ExecuteAsync(context);
+            }
+
+            return e is HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError }
+                ? new(0, 0)
+                : usage.Usage;
+        }
+    }
+
+    private HttpRequestMessage RequestOf(HttpRequest from, ModelCall call)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Post, _address + call.Path) { Content = new StringContent(call.Body, Encoding.UTF8, "application/json") };
+        foreach (var name in RequestHeaders.Where(from.Headers.ContainsKey))
+        {
+            request.Headers.TryAddWithoutValidation(name, from.Headers[name].ToString());
+        }
+
+        return request;
+    }
+
+    private static async Task CopyAsync(HttpResponseMessage answer, HttpResponse response, UsageReader usage, bool hidesUsage, CancellationToken deadline)
+    {
+        (response.StatusCode, response.ContentType) = ((int)answer.StatusCode, answer.Content.Headers.ContentType?.ToString());
+        foreach (var name in ResponseHeaders.Where(answer.Headers.Contains))
+        {
+            response.Headers[name] = answer.Headers.GetValues(name).ToArray();
+        }
+
+        using var body = new StreamReader(await answer.Content.ReadAsStreamAsync(deadline));
+        if (string.Equals(answer.Content.Headers.ContentType?.MediaType, "text/event-stream", StringComparison.OrdinalIgnoreCase))
+        {
+            await CopyEventsAsync(body, response, usage, hidesUsage, deadline);
+        }
+        else if (await body.ReadToEndAsync(deadline) is { Length: > 0 } text)
+        {
+            usage.Read(text);
+            await response.WriteAsync(text, deadline);
+        }
+    }
+
+    /// <summary>Passes each event on when it is complete. Unlike a parser of events, this keeps the comments that hold a connection open.</summary>
+    private static async Task CopyEventsAsync(StreamReader body, HttpResponse response, UsageReader usage, bool hidesUsage, CancellationToken deadline)
+    {
+        const string Data = "data:";
+        var lines = new List<string>();
+        for (var line = ""; line is not null;)
+        {
+            line = await body.ReadLineAsync(deadline);
+            if (!string.IsNullOrEmpty(line))
+            {
+                lines.Add(line);
+                continue;
+            }
+
+            var isUsage = usage.Read(string.Join('\n', lines.Where(field => field.StartsWith(Data, StringComparison.Ordinal)).Select(field => field[Data.Length..])));
+            if (lines.Count > 0 && !(isUsage && hidesUsage))
+            {
+                await response.WriteAsync($"{string.Join('\n', lines)}\n\n", deadline);
+            }
+
+            lines.Clear();
+        }
+    }
+}

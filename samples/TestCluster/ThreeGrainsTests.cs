@@ -1,0 +1,25 @@
+// snippet: test cluster
+using Orleans.TestingHost;
+using Throttle.Client;
+using Throttle.Core.Rules;
+
+public sealed class ThreeGrainsTests
+{
+    [Fact]
+    public async Task AfterAMinute_TheBucketRefills_AndTheQueueDrains()
+    {
+        var builder = new InProcessTestClusterBuilder { Options = { ConfigureFileLogging = false } };
+        var throttle = builder.AddThrottle(LimitBy.Queue("mail", capacity: 10, drain: "1/m", "user"));
+        await using var cluster = builder.Build();
+        await cluster.DeployAsync();
+        await cluster.Client.GetRules().SetAsync(LimitBy.TokenBucket("api", capacity: 2, refill: "1/m", "user"));
+        var bucket = cluster.Client.GetTokenBucket("api", "ada");
+        Assert.True((await bucket.AcquireAsync(2)).IsAllowed);
+        Assert.Equal(TimeSpan.FromMinutes(1), (await bucket.AcquireAsync()).RetryAfter);
+        await cluster.Client.GetLeakyBucket("mail", "ada").EnqueueAsync("welcome", "Hello");
+        throttle.Clock.Advance(TimeSpan.FromMinutes(1));
+        Assert.True((await bucket.AcquireAsync()).IsAllowed);
+        Assert.Equal("welcome", (await throttle.NextDeliveryAsync()).Work.Id);
+    }
+}
+// end snippet
