@@ -22,6 +22,12 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
     /// <summary>The most permits of a <c>memory</c> bucket that the documents allow beyond its rule.</summary>
     public double MemoryBeyond { get; init; }
 
+    /// <summary>The same for a <c>persisted</c> bucket.</summary>
+    public double PersistedBeyond { get; init; }
+
+    /// <summary>Whether the store is PostgreSQL, not Redis.</summary>
+    public bool IsPostgres => Name.StartsWith("postgres", StringComparison.Ordinal);
+
     /// <summary>Whether the load comes from a .NET client of the cluster. Otherwise it comes by HTTP, through a load balancer.</summary>
     public bool AsksAsClient { get; init; }
 
@@ -59,6 +65,19 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
         {
             HealAsync = cluster => cluster.TellStorageAsync("config", "set", "maxmemory", "0"),
         },
+        new("redis-empty", "Redis crashes and starts empty, while a silo restarts", cluster => cluster.Storage.CrashAsync())
+        {
+            HealAsync = StartEmptyAsync,
+            PersistedBeyond = LoadKey.Capacity,
+        },
+        new("postgres-silo", "PostgreSQL: a silo crashes (`kill -9`)", cluster => cluster.Silos[2].CrashAsync()),
+        new("postgres-crash", "PostgreSQL crashes, and starts again later", cluster => cluster.Storage.AbortAsync()) { HealAsync = cluster => cluster.Storage.StartAsync() },
+        new("postgres-cut", "PostgreSQL is cut off for a while", cluster => cluster.Storage.Machine.CutAsync()) { HealAsync = cluster => cluster.Storage.Machine.HealAsync() },
+        new("postgres-empty", "PostgreSQL crashes and starts empty, while a silo restarts", cluster => cluster.Storage.AbortAsync())
+        {
+            HealAsync = StartEmptyAsync,
+            PersistedBeyond = LoadKey.Capacity,
+        },
         new("clock", "the clock of a silo goes an hour ahead, and back later", cluster => Do(() => cluster.SetClock(TimeSpan.FromHours(1))))
         {
             MovesClocks = true,
@@ -67,14 +86,14 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
     ];
 
     /// <summary>The most permits that the documents allow beyond a rule.</summary>
-    public double StatedBeyond(string durability) => string.Equals(durability, "memory", StringComparison.Ordinal) ? MemoryBeyond : 0;
+    public double StatedBeyond(string durability) => string.Equals(durability, "memory", StringComparison.Ordinal) ? MemoryBeyond : PersistedBeyond;
 
     /// <summary>Runs a cluster under load, causes the fault, and ends it.</summary>
     /// <param name="time">The time that the fault lasts, and the shortest time that the load runs afterwards.</param>
     /// <returns>The figures of each durability.</returns>
     public async Task<FaultFigures[]> RunAsync(TimeSpan time)
     {
-        using var cluster = await FaultCluster.StartAsync(LoadKey.Rules, MovesClocks);
+        using var cluster = await FaultCluster.StartAsync(LoadKey.Rules, MovesClocks, IsPostgres);
         using var balancer = new LoadBalancer(cluster.Silos.Select(silo => silo.Endpoint));
         await balancer.WaitUntilAllAreReadyAsync();
         using var stopping = new CancellationTokenSource();
@@ -98,6 +117,15 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
         await stopping.CancelAsync();
         var asks = await asking;
         return [.. LoadKey.Durabilities.Select(durability => FaultFigures.Of(this, durability, asks, hurtAt, turnedAt))];
+    }
+
+    /// <summary>The restarted silo waits for the store, so it finds the empty membership table as early as the others.</summary>
+    private static async Task StartEmptyAsync(FaultCluster cluster)
+    {
+        await cluster.Silos[2].CrashAsync();
+        var starting = cluster.Silos[2].StartAsync();
+        await Task.Delay(Steady, TimeProvider.System);
+        await Task.WhenAll(starting, cluster.Store.StartEmptyAsync());
     }
 
     private static Task CutAsync(FaultCluster cluster, params IPAddress[] others) => cluster.Silos[2].Machine.CutAsync(others);

@@ -3,12 +3,11 @@ using Throttle.Benchmarks.Programs;
 
 namespace Throttle.Benchmarks.Faults;
 
-/// <summary>Three silos and Redis, each on a machine of its own, with the default settings.</summary>
+/// <summary>Three silos and their store, each on a machine of its own, with the default settings.</summary>
 internal sealed class FaultCluster : IDisposable
 {
     private const int SiloCount = 3;
     private const int HttpPort = 8080;
-    private const int RedisPort = 6379;
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("throttle-faults-");
 
     private string ClockFile => Path.Combine(_folder.FullName, "clock");
@@ -16,18 +15,22 @@ internal sealed class FaultCluster : IDisposable
     /// <summary>The silos.</summary>
     public IReadOnlyList<Node> Silos { get; private set; } = [];
 
-    /// <summary>Redis, which stores the list of members, the rules and the persisted buckets.</summary>
-    public Node Storage { get; private set; } = null!;
+    /// <summary>The store of the list of members, the rules and the persisted buckets.</summary>
+    public FaultStore Store { get; private set; } = null!;
+
+    /// <summary>The process of the store.</summary>
+    public Node Storage => Store.Node;
 
     /// <summary>Starts all machines.</summary>
     /// <param name="rules">The rules, as YAML.</param>
     /// <param name="movesClocks">Whether <see cref="SetClock"/> will be used.</param>
-    public static async Task<FaultCluster> StartAsync(string rules, bool movesClocks)
+    /// <param name="isPostgres">Whether the store is PostgreSQL, not Redis.</param>
+    public static async Task<FaultCluster> StartAsync(string rules, bool movesClocks, bool isPostgres = false)
     {
         var cluster = new FaultCluster();
         try
         {
-            await cluster.StartAllAsync(await PrivateNetwork.CreateAsync(), rules, movesClocks);
+            await cluster.StartAllAsync(await PrivateNetwork.CreateAsync(), rules, movesClocks, isPostgres);
             return cluster;
         }
         catch
@@ -53,17 +56,16 @@ internal sealed class FaultCluster : IDisposable
             node.Dispose();
         }
 
-        Storage?.Dispose();
+        Store?.Node.Dispose();
         _folder.Delete(recursive: true);
     }
 
-    private async Task StartAllAsync(PrivateNetwork network, string rules, bool movesClocks)
+    private async Task StartAllAsync(PrivateNetwork network, string rules, bool movesClocks, bool isPostgres)
     {
         var ruleFile = Path.Combine(_folder.FullName, "rules.yaml");
         File.WriteAllText(ruleFile, rules);
-        Storage = new(await network.AddMachineAsync(), RedisPort, [
-            InstalledPrograms.Find("redis-server")!, "--protected-mode", "no", "--save", "", "--appendonly", "yes", "--appendfsync", "always", "--dir", _folder.FullName]);
-        await Storage.StartAsync();
+        Store = new(await network.AddMachineAsync(), Path.Combine(_folder.FullName, "store"), isPostgres);
+        await Store.StartEmptyAsync();
         var silos = new List<Node>();
         for (var i = 0; i < SiloCount; i++)
         {
@@ -77,7 +79,7 @@ internal sealed class FaultCluster : IDisposable
 
                 // The load balancer looks twice a second whether a silo is ready.
                 "--drain-delay", "2s",
-                "--redis", $"{Storage.Endpoint}",
+                .. Store.Option,
                 "--advertised-address", $"{machine.Address}",
                 "--rules", ruleFile]));
         }

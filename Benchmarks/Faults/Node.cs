@@ -9,6 +9,7 @@ namespace Throttle.Benchmarks.Faults;
 /// <param name="command">The program and its arguments.</param>
 internal sealed class Node(Machine machine, int port, string[] command) : IDisposable
 {
+    private const int SigQuit = 3;
     private const int SigKill = 9;
     private const int SigTerm = 15;
     private const int SigCont = 18;
@@ -28,6 +29,13 @@ internal sealed class Node(Machine machine, int port, string[] command) : IDispo
     public async Task CrashAsync()
     {
         _process!.Send(SigKill);
+        await _process.WaitForExitAsync();
+    }
+
+    /// <summary>Makes PostgreSQL end all its processes without a checkpoint, so that it recovers at its next start as after a crash.</summary>
+    public async Task AbortAsync()
+    {
+        _process!.Send(SigQuit);
         await _process.WaitForExitAsync();
     }
 

@@ -16,7 +16,7 @@ internal sealed class PrivateNetwork
 
     /// <summary>Runs a command where it may create a private network, and without the rights of an administrator outside of it.</summary>
     public static string[] Command { get; } =
-        ["unshare", "--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
+        ["unshare", "--map-root-user", "--net", "--ipc", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
     /// <summary>Returns why this machine cannot have a private network, or null if it can.</summary>
     public static async Task<string?> FindObstacleAsync()

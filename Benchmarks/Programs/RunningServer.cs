@@ -12,6 +12,9 @@ internal sealed record RunningServer(int HttpPort, int RedisPort, params IReadOn
     /// <summary>The port for gRPC; 0 for none.</summary>
     public int GrpcPort { get; init; }
 
+    /// <summary>The port for Orleans clients; 0 for none.</summary>
+    public int GatewayPort { get; init; }
+
     /// <summary>The memory of the server's processes at the moment, in millions of bytes.</summary>
     public double Megabytes => Processes.Sum(id =>
     {

@@ -86,6 +86,11 @@ internal sealed class ServerProcess : IDisposable
     /// <summary>Waits until the process has ended.</summary>
     public Task WaitForExitAsync() => _process.WaitForExitAsync();
 
+    public int ExitCode => _process.ExitCode;
+
+    /// <summary>Waits for the end of the program, and gives its standard output and standard error.</summary>
+    public async Task<string> ReadOutputAsync() => string.Concat(await _printed);
+
     /// <inheritdoc/>
     public void Dispose()
     {

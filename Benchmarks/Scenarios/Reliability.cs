@@ -3,6 +3,7 @@ using System.Text.Json;
 using Throttle.Benchmarks.Faults;
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
+using Throttle.Testing;
 
 namespace Throttle.Benchmarks.Scenarios;
 
@@ -23,7 +24,7 @@ internal static class Reliability
 
     public static async Task RunAsync(Session session)
     {
-        if (await PrivateNetwork.FindObstacleAsync() is { } obstacle)
+        if ((await PrivateNetwork.FindObstacleAsync() ?? PostgresServer.Missing?.TrimEnd('.')) is { } obstacle)
         {
             throw new PlatformNotSupportedException($"Faults cannot be caused here: {obstacle}.");
         }

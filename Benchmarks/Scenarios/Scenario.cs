@@ -14,6 +14,9 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
     /// <summary>All scenarios, in the order in which they run.</summary>
     public static IReadOnlyList<Scenario> All { get; } =
     [
+        new("traffic", "Several rules, stored quotas, new keys and holds on one server and three silos, against Lua on Redis", Traffic.RunAsync),
+        new("many-keys", "Two million keys with a stored quota on one server with 1 GiB", Scaling.FillAsync),
+        new("scaling", "Silos that join and restart under 500,000 live keys", Scaling.RollAsync),
         new("local", "LocalThrottle against System.Threading.RateLimiting, on 1 to 1,000,000 keys", Local.RunAsync),
         new("parts", "The cost of each part of a local decision: clock, lock, table, arithmetic, counting", Parts.RunAsync),
         new("recent", "A local decision while the throttle remembers recent decisions, against one without", Recent.RunAsync),
@@ -31,6 +34,8 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
         new("overload", "What a server still decides when it is asked for twice as much as it can", Overload.RunAsync),
         new("faults", "What a cluster admits, refuses and loses while machines, networks, storage and clocks fail", Reliability.RunAsync) { MeasuresSpeed = false },
         new("kills", "What a server that keeps its data in a folder grants, loses and repeats when it is killed; --rounds is the number of kills", Kills.RunAsync) { MeasuresSpeed = false },
+        new("backups", "Time and memory of export and import, with 100,000 and 1,000,000 buckets", Backups.RunAsync) { MeasuresSpeed = false },
+        new("restarts", "The size of a store over ten restarts, with keys that never return", Restarts.RunAsync) { MeasuresSpeed = false },
         new("changed-calls", "What a server does with a million changed gRPC messages and as many changed frames", ChangedCallsRun.RunAsync) { MeasuresSpeed = false },
     ];
 }

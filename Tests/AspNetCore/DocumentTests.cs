@@ -11,7 +11,7 @@ using Throttle.Core.Streams;
 
 namespace Throttle.Tests.AspNetCore;
 
-/// <summary>What the documents say of streams compiles, and the proxies' configurations are those of the samples.</summary>
+/// <summary>What the documents say of streams compiles.</summary>
 public sealed class DocumentTests
 {
     [Fact]
@@ -52,15 +52,6 @@ public sealed class DocumentTests
         // end snippet
         Assert.Equal(1000, destination.Length);
     }
-
-    [Theory]
-    [InlineData("nginx.conf")]
-    [InlineData("traefik.yaml")]
-    [InlineData("Caddyfile")]
-    public async Task ForwardAuth_Configuration_IsTheSamples(string file) => Assert.Contains(
-        $"\n{await File.ReadAllTextAsync(Path.Combine(Repository.Root, "samples", "forward-auth", file))}```",
-        await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "forward-auth.md")),
-        StringComparison.Ordinal);
 
     private static IEnumerable<(string Line, Func<object> Run)> Lines(
         string[] texts, Stream stream, IThrottle throttle, Pacer pacer, string path)

@@ -42,10 +42,9 @@ public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
         await server.AskAsync(Acme, 5);
         var page = await chromium.OpenAsync();
         await server.EnterAsync(page);
-        await ConsoleServer.ShowAsync(page, "Keys");
-        await page.GetByLabel("Rule", new() { Exact = true }).SelectOptionAsync("api");
-        await page.GetByLabel("Key", new() { Exact = true }).FillAsync("acme");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Explain" }).ClickAsync();
+        await page.GetByLabel("Find a customer").FillAsync("acme");
+        await page.Keyboard.PressAsync("Enter");
+        await page.GetByRole(AriaRole.Link, new() { Name = "acme" }).ClickAsync();
 
         await ChangeAsync(page, "Give back…", "Give back", "Our fault.", ("Permits", "2"));
         await Expect(page.GetByText("2 of 5", new() { Exact = true })).ToBeVisibleAsync();
@@ -86,9 +85,38 @@ public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
         await page.GotoAsync(new Uri(server.Address, "/console#/history").ToString());
         await page.GetByText("More for everybody.").ClickAsync();
         await Expect(page.Locator(".diff")).ToContainTextAsync("limit.capacity: 5 → 7");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Roll back" }).ClickAsync();
+        await Expect(page.Locator("dialog .diff")).ToContainTextAsync("limit.capacity: 7 → 5");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Cancel" }).ClickAsync();
+        await Expect(page.Locator("dialog")).ToHaveCountAsync(0);
         await ChangeAsync(page, "Roll back", "Roll back", "Too much.");
         await Expect(page.GetByText("Too much.")).ToBeVisibleAsync();
         Assert.Contains("\"capacity\":5", await server.GetAsync("/v1/rules/api"), StringComparison.Ordinal);
+    }
+
+    [BrowserFact]
+    public async Task Dialogs_OfARuleWithBalances_WarnBeforehand()
+    {
+        await using var server = await ConsoleServer.StartAsync(silos: 0);
+        var page = await chromium.OpenAsync();
+        await server.EnterAsync(page);
+        await page.GotoAsync(new Uri(server.Address, "/console#/rule").ToString());
+        await page.GetByLabel("Rule", new() { Exact = true }).FillAsync("id: paid\nkey: [user]\nlimit: { algorithm: credits, max: 100 }");
+        await Expect(page.Locator("#rule-check")).ToContainTextAsync("still kept under 'paid'");
+        await page.GetByLabel("Reason").FillAsync("We sell credits.");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Add" }).ClickAsync();
+        await Expect(page.Locator("pre")).ToContainTextAsync("credits");
+
+        foreach (var (screen, button, warning) in new[]
+        {
+            ("keys/paid/acme", "Reset", "loses its balance"), ("rule/paid", "Delete", "Balances are kept"), ("history", "Roll back", "Balances are kept"),
+        })
+        {
+            await page.GotoAsync(new Uri(server.Address, $"/console#/{screen}").ToString());
+            await page.GetByRole(AriaRole.Button, new() { Name = button }).ClickAsync();
+            await Expect(page.Locator("dialog .note.warn")).ToContainTextAsync(warning);
+            await page.GetByRole(AriaRole.Button, new() { Name = "Cancel" }).ClickAsync();
+        }
     }
 
     [BrowserFact]
@@ -139,7 +167,7 @@ public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
     }
 
     /// <summary>Presses a button of the page, fills the dialog, and confirms it.</summary>
-    private static async Task ChangeAsync(IPage page, string action, string confirm, string reason, params (string Label, string Value)[] values)
+    internal static async Task ChangeAsync(IPage page, string action, string confirm, string reason, params (string Label, string Value)[] values)
     {
         await page.GetByRole(AriaRole.Main).GetByRole(AriaRole.Button, new() { Name = action, Exact = true }).ClickAsync();
         var dialog = page.GetByRole(AriaRole.Dialog);

@@ -39,6 +39,9 @@ public sealed class Chromium : IAsyncLifetime
         {
             ViewportSize = new() { Width = width, Height = 860 },
             ColorScheme = isDark ? ColorScheme.Dark : ColorScheme.Light,
+
+            // It is noon there, so an override "until tonight" cannot end during a test.
+            TimezoneId = FormattableString.Invariant($"Etc/GMT{TimeProvider.System.GetUtcNow().Hour - 12:+0;-0}"),
         });
         context.SetDefaultTimeout(PatienceMs);
         return await context.NewPageAsync();

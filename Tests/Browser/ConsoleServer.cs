@@ -36,12 +36,17 @@ internal sealed class ConsoleServer : IAsyncDisposable
     /// <summary>The address of the first server.</summary>
     public Uri Address => new(_servers[0].Addresses[0]);
 
+    /// <summary>The services of the first server.</summary>
+    public IServiceProvider Services => _servers[0].Services;
+
     /// <summary>Starts the servers.</summary>
     /// <param name="silos">The number of silos; 0 for a node without Orleans.</param>
-    public static async Task<ConsoleServer> StartAsync(int silos)
+    /// <param name="text">The rule file.</param>
+    /// <param name="isReadOnly">Whether the file is the only source of the rules.</param>
+    public static async Task<ConsoleServer> StartAsync(int silos, string text = Rules, bool isReadOnly = false)
     {
         var server = new ConsoleServer();
-        var rules = server._folder.Write("rules.yaml", Rules);
+        var rules = server._folder.Write("rules.yaml", text);
         for (var i = 0; i < Math.Max(1, silos); i++)
         {
             var builder = new ServerBuilder(silos == 0 ? new LocalEngine() : new SiloEngine());
@@ -51,6 +56,7 @@ internal sealed class ConsoleServer : IAsyncDisposable
                 ["Redis:Port"] = "0",
                 ["Grpc:Port"] = "0",
                 ["Rules"] = rules,
+                ["RulesReadOnly"] = $"{isReadOnly}",
                 ["AdminToken"] = Token,
             };
             if (silos > 0)
@@ -104,6 +110,13 @@ internal sealed class ConsoleServer : IAsyncDisposable
 
     /// <summary>Reads from the API.</summary>
     public Task<string> GetAsync(string path) => _client.GetStringAsync(new Uri(Address, path));
+
+    /// <summary>Changes something through the API.</summary>
+    public async Task PostAsync(string path, string json)
+    {
+        using var answer = await _client.PostAsync(new Uri(Address, path), new StringContent(json, new MediaTypeHeaderValue("application/json")));
+        answer.EnsureSuccessStatusCode();
+    }
 
     /// <summary>Opens the console and signs in.</summary>
     public async Task EnterAsync(IPage page)

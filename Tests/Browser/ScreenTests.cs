@@ -17,6 +17,8 @@ public sealed class ScreenTests(Chromium chromium) : IClassFixture<Chromium>
         ("history", "#/history", "in force"),
         ("keys", "#/keys", "globex"),
         ("key", "#/keys/api/acme", "0 of 5"),
+        ("search", "#/search/acme", "Needs attention under api."),
+        ("overrides", "#/overrides", "No key has a limit of its own."),
         ("cluster", "#/cluster", "nodes answer"),
         ("what-if", "#/what-if", "Rules to try"),
         ("audit", "#/audit", "Nobody has changed anything."),
@@ -63,6 +65,18 @@ public sealed class ScreenTests(Chromium chromium) : IClassFixture<Chromium>
         await Assertions.Expect(page.GetByText("1 of 2 nodes does not answer")).ToBeVisibleAsync();
         await ConsoleServer.ShowAsync(page, "Overview");
         await Assertions.Expect(page.GetByText("does not answer. The numbers lack its part.")).ToBeVisibleAsync();
+
+        // If the other silo were killed, the first would wait half a minute for it when it stops.
+        other.Thaw();
+        other.Terminate();
+        await other.WaitForExitAsync();
+    }
+
+    /// <summary>Takes a picture of what another test has led to, and checks it like a screen.</summary>
+    internal static async Task CheckAsync(IPage page, string name)
+    {
+        await page.ScreenshotAsync(new() { Path = Path.Combine(Repository.Root, "artifacts", "console", $"{name}.png") });
+        Assert.Empty(await FaultsAsync(page, name));
     }
 
     private static async Task<IEnumerable<string>> FaultsAsync(IPage page, string screen)

@@ -55,6 +55,33 @@ public sealed class ActivityTests : IDisposable
     }
 
     [Fact]
+    public async Task Why_ForACostThatNeverFits_NamesTheRuleAndNoUnusedBalance()
+    {
+        const string Prepaid = "\n  - { id: prepaid, key: payer, limit: { algorithm: credits, max: 100, initial: 20 } }";
+        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Rules + Prepaid));
+        await node.Throttle.AcquireAsync(new([("user", "alice")], 3));
+
+        var run = await CommandRun.RunAsync("why", "alice", "--server", node.Addresses[0]);
+
+        Assert.Matches("^api alice: .* Refused 1 time ", run.Output);
+        Assert.DoesNotContain("prepaid", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task HiddenCharacters_InKeysAndErrors_DoNotReachTheTerminal()
+    {
+        const string Text = "a\u202E\u2066\u2028\u200B\e\nb";
+        await using var node = await StartAsync();
+        await AskAsync(node, Text, 3);
+
+        foreach (var args in new string[][] { ["top"], ["why", Text], ["reset", "api", "alice", "--reason", Text] })
+        {
+            var run = await CommandRun.RunAsync([.. args, "--server", node.Addresses[0]]);
+            Assert.Contains("a??????b", run.Output + run.Error, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task Why_UnderAnUnknownRule_SaysSo()
     {
         await using var node = await StartAsync();
@@ -77,7 +104,7 @@ public sealed class ActivityTests : IDisposable
         var json = await CommandRun.RunAsync("status", "--json", "--server", node.Addresses[0]);
 
         Assert.StartsWith("No decisions in the last minute.\n", before.Output, StringComparison.Ordinal);
-        Assert.StartsWith("Last minute: 10 decisions, 20.0 % refused, 0.0 % answered by on-error. 99 % take at most ", run.Output, StringComparison.Ordinal);
+        Assert.StartsWith("Last minute: 4 requests, 50.0 % refused. 99 % take at most ", run.Output, StringComparison.Ordinal);
         Assert.Matches(@"\n +local +active +", run.Output);
         Assert.Contains("\"rulesVersion\":1", json.Output, StringComparison.Ordinal);
     }
@@ -122,7 +149,7 @@ public sealed class ActivityTests : IDisposable
         var run = await CommandRun.RunAsync("reset", "api", "alice", "--reason", "They waited long enough.", "--server", node.Addresses[0]);
         var unknown = await CommandRun.RunAsync("reset", "nowhere", "alice", "--server", node.Addresses[0]);
 
-        Assert.Equal((0, "The key has all its permits again.\n"), (run.ExitCode, run.Output));
+        Assert.Equal((0, "The key starts anew: its counted use and any prepaid balance are gone.\n"), (run.ExitCode, run.Output));
         Assert.Equal(2, (await node.Throttle.InspectAsync("api", "alice"))!.Value.Limiter.Remaining);
         Assert.Contains("They waited long enough.", (await CommandRun.RunAsync("audit", "--json", "--server", node.Addresses[0])).Output, StringComparison.Ordinal);
         Assert.Equal(1, unknown.ExitCode);

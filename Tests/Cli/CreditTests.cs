@@ -27,4 +27,20 @@ public sealed class CreditTests : IDisposable
         ApprovedMessages.Expect("too much", tooMuch.Error.Replace(node.Addresses[0], "URL", StringComparison.Ordinal));
         Assert.Matches(@"^Added 1: 1 of 100 left \(credit [-0-9a-f]{36}\)\.\n$", unnamed.Output);
     }
+
+    [Fact]
+    public async Task Debit_UnderAPlanWithDebt_TakesOnceAndShowsTheBalance()
+    {
+        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", """
+            version: 1
+            rules:
+              - { id: prepaid, key: user, limit: { by: plan, default: { algorithm: credits, max: 10 }, gold: { algorithm: credits, max: 100, debt: 50 } } }
+            """));
+        async Task<string> RunAsync(string command, string permits) =>
+            (await CommandRun.RunAsync([command, "prepaid", "42", permits, "--id", permits, "--plan", "gold", "--server", node.Addresses[0]])).Output;
+
+        Assert.Contains("60 of 100 left", await RunAsync("credit", "60"), StringComparison.Ordinal);
+        Assert.StartsWith("Took 80: the balance is -20", await RunAsync("debit", "80"), StringComparison.Ordinal);
+        Assert.Contains("before: the balance is -20", await RunAsync("debit", "80"), StringComparison.Ordinal);
+    }
 }

@@ -23,8 +23,8 @@ public sealed partial class EnvoyTests : IDisposable
 
         var run = await CommandRun.RunAsync("rules", "import", "--envoy", Sample, "-o", output);
 
-        Assert.Equal((2, ""), (run.ExitCode, run.Output));
-        Assert.Equal($"'{output}' is good: 3 rules.\n", (await CommandRun.RunAsync("rules", "validate", output)).Output);
+        Assert.Equal((0, ""), (run.ExitCode, run.Output));
+        Assert.Equal($"'{output}' is good: 4 rules.\n", (await CommandRun.RunAsync("rules", "validate", output)).Output);
     }
 
     [UnixFact]
@@ -72,8 +72,8 @@ public sealed partial class EnvoyTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--envoy-shadow")]
-    [InlineData("--envoy-headers")]
+    [InlineData("--envoy-quota")]
+    [InlineData("--envoy-all-or-none")]
     public async Task Serve_FlagWithoutAConfiguration_IsAnError(string flag)
     {
         var run = await CommandRun.RunAsync("serve", flag);

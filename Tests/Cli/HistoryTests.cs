@@ -35,13 +35,35 @@ public sealed class HistoryTests : IDisposable
         Assert.Matches(@" 3 +1970-01-01 00:00:00 +admin +1 changed +rollback to version 1 *\n", history.Output);
         Assert.Matches(@" 2 +1970-01-01 00:00:00 +admin +1 changed +for the fair *\n +1 +1970-01-01 00:00:00 +start +1 added", history.Output);
         Assert.StartsWith("{\"versions\":[{\"version\":3,\"at\":0,", json.Output, StringComparison.Ordinal);
-        Assert.Matches(@" 1970-01-01 00:00:00 +admin +edit-rules +2 → 3 +rollback to", audit.Output);
+        Assert.Matches(@" 1970-01-01 00:00:00 +admin +edit-rules api +2 → 3 +rollback to", audit.Output);
 
         async Task<CommandRun> RunAsync(params string[] args)
         {
             var run = await CommandRun.RunAsync([.. args, .. server]);
             Assert.Equal((0, ""), (run.ExitCode, run.Error));
             return run;
+        }
+    }
+
+    [Fact]
+    public async Task Balances_AreAnnouncedByDiffKeptByRenameAndEndedByPurge()
+    {
+        const string Paid = "{ version: 1, rules: [{ id: paid, key: user, limit: { algorithm: credits, max: 100, initial: 10 } }] }";
+        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Paid));
+        await ExpectAsync(0, "9 of 100", "check", "user=1");
+
+        await ExpectAsync(2, "warning: paid: Balances are kept", "rules", "diff", _folder.Write("none.yaml", "{ version: 1, rules: [] }"));
+        await ExpectAsync(0, "version 2", "rules", "rename", "paid", "wallet");
+        await ExpectAsync(1, "needs --yes", "rules", "purge", "wallet");
+        await ExpectAsync(0, "8 of 100", "check", "user=1");
+        await ExpectAsync(0, "version 3", "rules", "purge", "wallet", "--yes");
+        await ExpectAsync(0, "9 of 100", "check", "user=1");
+
+        async Task ExpectAsync(int exitCode, string text, params string[] args)
+        {
+            var run = await CommandRun.RunAsync([.. args, "--server", node.Addresses[0]]);
+            Assert.Contains(text, run.Output + run.Error, StringComparison.Ordinal);
+            Assert.Equal(exitCode, run.ExitCode);
         }
     }
 

@@ -119,7 +119,6 @@ public sealed class ServeTests : IDisposable
 
         var before = await CommandRun.RunAsync(apply);
         await File.WriteAllTextAsync(token, "second\n");
-        var between = await CommandRun.RunAsync(apply);
         node.HangUp();
         await node.WaitForErrorAsync($"SIGHUP: The rule file '{_folder.PathOf("rules.yaml")}' was read; version ");
         await node.WaitForErrorAsync($"SIGHUP: The admin token file '{token}' was read again.");
@@ -128,7 +127,7 @@ public sealed class ServeTests : IDisposable
         node.HangUp();
         await node.WaitForErrorAsync("The previous token stays valid.");
 
-        Assert.Equal((0, 1, 0), (before.ExitCode, between.ExitCode, after.ExitCode));
+        Assert.Equal((0, 0), (before.ExitCode, after.ExitCode));
         Assert.Equal(HttpStatusCode.OK, (await AcquireAsync(url, body)).Status);
         Assert.DoesNotContain("second", node.Output + node.Error, StringComparison.Ordinal);
         node.Terminate();

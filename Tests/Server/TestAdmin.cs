@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Throttle.Core;
+using Throttle.Core.Local;
 using Throttle.Server.Access;
 using Throttle.Server.Audit;
 
@@ -11,6 +11,6 @@ internal static class TestAdmin
     /// <summary>Callers of a server without tokens.</summary>
     public static Callers Callers { get; } = new(() => null, null, TimeProvider.System);
 
-    public static AdminBuckets Of(IThrottle throttle) =>
-        new(throttle, new AuditTrail(TimeProvider.System, NullLogger<AuditTrail>.Instance, entries: null), TimeProvider.System);
+    public static AdminBuckets Of(LocalThrottle throttle) =>
+        new(throttle, throttle.Rules, new AuditTrail(TimeProvider.System, NullLogger<AuditTrail>.Instance, entries: null), TimeProvider.System);
 }

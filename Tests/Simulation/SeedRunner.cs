@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Throttle.Core.Rules;
+using Throttle.Testing.Book;
 using Throttle.Tests.Simulation.Stories;
 
 namespace Throttle.Tests.Simulation;
@@ -15,6 +16,9 @@ internal sealed class SeedRunner(TextWriter output)
 
     /// <inheritdoc cref="Story.IsByMessage"/>
     public bool IsByMessage { get; init; }
+
+    /// <summary>Whether the seeds are sequences of the account book instead of stories.</summary>
+    public bool IsBook { get; init; }
 
     /// <summary>The file that receives every event; null for none.</summary>
     public FileInfo? Trace { get; init; }
@@ -36,9 +40,9 @@ internal sealed class SeedRunner(TextWriter output)
         ThreadPool.SetMinThreads(1, ports);
         ThreadPool.SetMaxThreads(1, ports);
         var (watch, shownAt, total, broken) = (Stopwatch.StartNew(), TimeSpan.Zero, new Totals(), 0);
-        for (var seed = seeds.First; total.Steps < steps; seed++)
+        foreach (var seed in seeds)
         {
-            var outcome = RunSeed(seed);
+            var outcome = IsBook ? RunBook(seed) : RunSeed(seed);
             total = total.With(outcome);
             foreach (var (kind, count) in outcome.Happened)
             {
@@ -52,7 +56,7 @@ internal sealed class SeedRunner(TextWriter output)
                 output.WriteLine($"… seed {seed}: {total}");
             }
 
-            if (seed == seeds.Last || broken >= Enough)
+            if (total.Steps >= steps || broken >= Enough)
             {
                 break;
             }
@@ -69,24 +73,44 @@ internal sealed class SeedRunner(TextWriter output)
         story = Only is { Length: > 0 } only ? story.Only(only) : story;
         using var trace = Trace?.CreateText();
         var outcome = Stories.Run.Of(story, trace is null ? null : trace.WriteLine);
-        output.WriteLine($"seed {seed}: {(outcome.Violations.Length == 0 ? "kept" : "BROKEN")}, {outcome.Steps} steps, {outcome.Faults} faults, {outcome.Hash:x16}");
-        if (outcome.Violations.Length > 0)
+        Report(seed, outcome);
+        if (outcome.Violations.Length > 0 && IsShrinking)
         {
-            Report(story, outcome);
+            Shrink(story);
         }
 
         return outcome;
     }
 
-    private void Report(Story story, Outcome outcome)
+    private Outcome RunBook(ulong seed)
     {
-        Array.ForEach(outcome.Violations, violation => output.WriteLine($"  {violation}"));
-        if (!IsShrinking)
+        var whole = BookSequence.Of(seed);
+        var numbers = Only is { Length: > 0 } only ? only : [.. Enumerable.Range(0, whole.Length)];
+        var sequence = whole.Only(numbers);
+        using var trace = Trace?.CreateText();
+        var outcome = SimulatedBookHost.Run(seed, sequence, IsByMessage, trace is null ? null : trace.WriteLine);
+        Report(seed, outcome);
+        if (outcome.Violations.Length > 0 && IsShrinking)
         {
-            return;
+            string[] ViolationsOf(int[] steps) => SimulatedBookHost.Run(seed, sequence.Only(steps), IsByMessage).Violations;
+            var kept = new Shrinker(steps => ViolationsOf(steps).Length > 0).Shrink(sequence.Length);
+            output.WriteLine("  The shortest sequence that disagrees with the book:");
+            Array.ForEach([.. sequence.Only(kept).Lines, .. ViolationsOf(kept)], line => output.WriteLine($"    {line}"));
+            ShowCommand(seed, kept.Select(place => numbers[place]));
         }
 
-        var kept = new Shrinker(shorter => Stories.Run.Of(shorter).Violations.Length > 0).Shrink(story);
+        return outcome;
+    }
+
+    private void Report(ulong seed, Outcome outcome)
+    {
+        output.WriteLine($"seed {seed}: {(outcome.Violations.Length == 0 ? "kept" : "BROKEN")}, {outcome.Steps} steps, {outcome.Faults} faults, {outcome.Hash:x16}");
+        Array.ForEach(outcome.Violations, violation => output.WriteLine($"  {violation}"));
+    }
+
+    private void Shrink(Story story)
+    {
+        var kept = new Shrinker(steps => Stories.Run.Of(story.Only(steps)).Violations.Length > 0).Shrink(story.Steps.Length);
         var shortest = story.Only(kept);
         output.WriteLine($"  The shortest story that breaks a promise has {kept.Length} steps. The rules are:");
         Array.ForEach([.. story.Rules.Rules], rule => output.WriteLine($"    {rule.Id}: {rule.Limit}, {(rule.IsPersisted() ? "persisted" : "in memory")}"));
@@ -94,8 +118,11 @@ internal sealed class SeedRunner(TextWriter output)
         Array.ForEach(shortest.Steps, step => output.WriteLine($"    {Stories.Run.Seconds(step.At),-10} {step}"));
         output.WriteLine("  Then:");
         Array.ForEach(Stories.Run.Of(shortest).Violations, violation => output.WriteLine($"    {violation}"));
-        output.WriteLine($"  Run it again: dotnet run --project Benchmarks/Simulation -- --seeds {story.Seed} {(story.IsByMessage ? "--by-message " : "")}--only {string.Join(' ', shortest.Numbers)}");
+        ShowCommand(story.Seed, shortest.Numbers);
     }
+
+    private void ShowCommand(ulong seed, IEnumerable<int> steps) => output.WriteLine(
+        $"  Run it again: dotnet run --project Benchmarks/Simulation -- {(IsBook ? "--book " : "")}--seeds {seed} {(IsByMessage ? "--by-message " : "")}--only {string.Join(' ', steps)}");
 
     private readonly record struct Totals(long Seeds, long Steps, long Faults, long Violations)
     {

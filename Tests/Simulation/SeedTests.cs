@@ -5,7 +5,7 @@ namespace Throttle.Tests.Simulation;
 /// <summary>Every promise holds for a fixed set of seeds. The output of a failed one has a short story, and a command that runs it again.</summary>
 public sealed class SeedTests(SimulatedSeeds seeds) : IClassFixture<SimulatedSeeds>
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, SimulatedSeeds.Count)];
+    public static TheoryData<int> Seeds => [.. SimulatedSeeds.All];
 
     [Theory]
     [MemberData(nameof(Seeds))]

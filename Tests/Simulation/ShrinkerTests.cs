@@ -10,7 +10,7 @@ public sealed class ShrinkerTests
         var story = StoryWriter.Write(seed: 1);
         int[] needed = [7, 100, story.Steps.Length - 1];
 
-        var kept = new Shrinker(shorter => needed.All(shorter.Numbers.Contains)).Shrink(story);
+        var kept = new Shrinker(steps => needed.All(story.Only(steps).Numbers.Contains)).Shrink(story.Steps.Length);
 
         Assert.Equal(needed, kept);
         Assert.Equal(needed, story.Only(kept).Numbers);

@@ -6,8 +6,8 @@ namespace Throttle.Tests.Simulation;
 /// <summary>Runs the fixed seeds once, in a process of their own, and keeps what it printed about each.</summary>
 public sealed partial class SimulatedSeeds : IAsyncLifetime
 {
-    /// <summary>The number of seeds that every run of the tests uses.</summary>
-    public const int Count = 100;
+    /// <summary>The seeds that every run of the tests uses. Each one above 100 has found a fault that the first 100 miss; add any other that does.</summary>
+    public static readonly IReadOnlyList<int> All = [.. Enumerable.Range(1, 100), 119, 123, 100128, 100214, 400074, 400912, 500188, 500299];
 
     private readonly Dictionary<int, string> _reports = [];
 
@@ -32,7 +32,7 @@ public sealed partial class SimulatedSeeds : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var output = await RunAsync("--seeds", $"1-{Count}", "--no-progress");
+        var output = await RunAsync("--seeds", string.Join(',', All), "--steps", "1e9", "--no-progress");
         Summary = output[(output.LastIndexOf("Happened: ", StringComparison.Ordinal) + 1)..];
         foreach (var report in EachSeed().Split(output).Where(report => report.StartsWith("seed ", StringComparison.Ordinal)))
         {

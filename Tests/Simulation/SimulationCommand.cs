@@ -34,19 +34,21 @@ public static class SimulationCommand
 
     private static RootCommand Create()
     {
-        var seeds = CreateSeeds(new(1, ulong.MaxValue));
+        var seeds = CreateSeeds(Seeds.Parse("1-"));
         var steps = new Option<double>("--steps") { Description = "Stop after so many events, such as 1e9.", HelpName = "N", DefaultValueFactory = _ => 10_000_000 };
         var only = new Option<int[]>("--only") { Description = "Use only these steps of the story, as a report names them.", HelpName = "N", AllowMultipleArgumentsPerToken = true };
         var byMessage = new Option<bool>("--by-message") { Description = "Let buckets answer by messages only, without the faster ways." };
+        var book = new Option<bool>("--book") { Description = "Run sequences of the account book instead of stories." };
         var trace = new Option<FileInfo?>("--trace") { Description = "Write every event to a file.", HelpName = "FILE" };
         var enough = new Option<int>("--enough") { Description = "Stop after so many seeds that break a promise.", HelpName = "N", DefaultValueFactory = _ => int.MaxValue };
         var silent = new Option<bool>("--no-progress") { Description = "Do not show the progress." };
         var quiet = new Option<bool>("--no-shrink") { Description = "Do not look for a shorter story when a promise is broken." };
-        var root = new RootCommand("Run Throttle's cluster on simulated machines, which fail, and check every promise.") { seeds, steps, only, byMessage, trace, quiet, silent, enough };
+        var root = new RootCommand("Run Throttle's cluster on simulated machines, which fail, and check every promise.") { seeds, steps, only, byMessage, book, trace, quiet, silent, enough };
         root.SetAction(parsed => new SeedRunner(Console.Out)
         {
             Only = parsed.GetValue(only),
             IsByMessage = parsed.GetValue(byMessage),
+            IsBook = parsed.GetValue(book),
             Trace = parsed.GetValue(trace),
             IsShrinking = !parsed.GetValue(quiet),
             HasProgress = !parsed.GetValue(silent),
@@ -58,7 +60,7 @@ public static class SimulationCommand
 
     private static Command CreateMutants()
     {
-        var seeds = CreateSeeds(new(1, 150));
+        var seeds = CreateSeeds(Seeds.Parse("1-150"));
         var name = new Option<string?>("--name") { Description = "Run only the mutants whose names contain this text.", HelpName = "TEXT" };
         var mutants = new Command("mutants", "Put known faults into a copy of the sources, one at a time, and show which seeds find them.") { seeds, name };
         mutants.SetAction(parsed => new MutantRunner(Console.Out).Run(parsed.GetValue(seeds), parsed.GetValue(name)));
@@ -67,7 +69,7 @@ public static class SimulationCommand
 
     private static Option<Seeds> CreateSeeds(Seeds byDefault) => new("--seeds")
     {
-        Description = "The seeds to run: 17, 1-40, or 1- for all that follow.",
+        Description = "The seeds to run: 17, 1-40, or 1- for all that follow. Commas join several ranges.",
         HelpName = "RANGE",
         CustomParser = result => Parse(result, Seeds.Parse),
         DefaultValueFactory = _ => byDefault,

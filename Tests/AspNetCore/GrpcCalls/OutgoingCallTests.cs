@@ -23,7 +23,7 @@ public sealed class OutgoingCallTests
         await using var app = await StartAsync();
         await using var throttle = Throttle(app, LimitBy.TokenBucket("own", 100, "100/h"));
         CountingHandler? sent = null;
-        var client = app.Client(web, sends => new ThrottleHandler(throttle, new() { TimeProvider = app.Clock }) { InnerHandler = sent = new CountingHandler(sends) });
+        var client = app.Client(web, sends => new ThrottleHandler(throttle, new() { TimeProvider = app.Clock, MaxWait = 60 * Second }) { InnerHandler = sent = new CountingHandler(sends) });
         await client.SayAsync(new());
         await Assert.ThrowsAsync<RpcException>(async () => await client.SayAsync(new()));
         Assert.Equal(0, (await throttle.InspectAsync("own", ""))!.Value.Limiter.Remaining);

@@ -32,4 +32,23 @@ public sealed class ConcurrencyLimiterTests : LimiterContract
         Assert.True(limiter.AttemptAcquire(1).IsAcquired);
         Assert.False(limiter.AttemptAcquire(1).IsAcquired);
     }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public async Task NoPermits_WhileACallerWaitsForTwo_IsAnsweredAsByDotNet(int held, bool isFree)
+    {
+        await using var ours = Limiter(2, queueLimit: 2);
+        await using var theirs = new ConcurrencyLimiter(new() { PermitLimit = 2, QueueLimit = 2 });
+        foreach (var limiter in new RateLimiter[] { theirs, ours })
+        {
+            var lease = limiter.AttemptAcquire(held);
+            var waiting = limiter.AcquireAsync(2);
+
+            Assert.Equal(isFree, limiter.AttemptAcquire(0).IsAcquired);
+            Assert.False(limiter.AttemptAcquire(1).IsAcquired);
+            lease.Dispose();
+            using var granted = await waiting;
+        }
+    }
 }

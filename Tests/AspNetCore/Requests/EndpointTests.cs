@@ -80,7 +80,7 @@ public sealed class EndpointTests
         Assert.Equal("\"all\";q=100;w=360000, \"two\";q=2;w=7200", Header(first, "RateLimit-Policy"));
         await app.GetAsync("/");
         using var refused = await app.SendAsync("/");
-        Assert.Equal(("\"all\";r=97, \"two\";r=0;t=3600", "3600"), (Header(refused, "RateLimit"), Header(refused, "Retry-After")));
+        Assert.Equal(("\"all\";r=97;t=3600, \"two\";r=0;t=3600", "3600"), (Header(refused, "RateLimit"), Header(refused, "Retry-After")));
     }
 
     [Fact]

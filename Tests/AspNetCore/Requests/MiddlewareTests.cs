@@ -179,7 +179,7 @@ public sealed class MiddlewareTests
         await using var app = await StartAsync([LimitBy.TokenBucket("all", 5, "1/h")], o => o.Cost = c => c.Request.Query.ContainsKey("big") ? 4 : 1);
 
         using var big = await app.SendAsync("/?big");
-        Assert.Equal("\"all\";r=1;t=14400", TestApp.Header(big, "RateLimit"));
+        Assert.Equal("\"all\";r=1;t=3600", TestApp.Header(big, "RateLimit"));
         Assert.Equal(HttpStatusCode.TooManyRequests, await app.GetAsync("/?big"));
         Assert.Equal(HttpStatusCode.OK, await app.GetAsync("/"));
     }

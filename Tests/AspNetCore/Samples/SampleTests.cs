@@ -69,7 +69,7 @@ public sealed partial class SampleTests
         Assert.Equal("200", calls[calls.IndexOf("429") + 1]);
     }
 
-    /// <summary>Each estimate is 6,000 tokens of 20,000, and each answer uses fewer than 100. So ten calls pass only if they are settled.</summary>
+    /// <summary>Each estimate is 600,000 tokens of a million, and each answer uses fewer than 100. So ten calls pass only if they are settled.</summary>
     [Theory]
     [InlineData("false", "application/json")]
     [InlineData("true", "text/event-stream")]
@@ -79,13 +79,13 @@ public sealed partial class SampleTests
 
         for (var call = 0; call < 10; call++)
         {
-            using var answer = await CompleteAsync(sample.Client, 1000, isStreamed);
+            using var answer = await CompleteAsync(sample.Client, 100_000, isStreamed);
             Assert.Equal((HttpStatusCode.OK, type), (answer.StatusCode, answer.Content.Headers.ContentType!.MediaType));
-            Assert.Contains("\"completion_tokens\":10", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            Assert.Contains("10 \"", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             Assert.Contains("\"tokens\";r=", answer.Headers.GetValues("RateLimit").Single(), StringComparison.Ordinal);
         }
 
-        using var large = await CompleteAsync(sample.Client, 10_000, isStreamed);
+        using var large = await CompleteAsync(sample.Client, 1_000_000, isStreamed);
         Assert.Equal((HttpStatusCode.TooManyRequests, null), (large.StatusCode, large.Headers.RetryAfter));
     }
 

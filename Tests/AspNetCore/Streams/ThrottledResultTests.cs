@@ -49,7 +49,7 @@ public sealed class ThrottledResultTests
         Assert.Equal(Length, context.Response.ContentLength);
     }
 
-    /// <summary>Seed 001, case 12: a JSON array that is made while it is sent says what it was made of.</summary>
+    /// <summary>A JSON array that is made while it is sent says what it was made of.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

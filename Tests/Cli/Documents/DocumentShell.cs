@@ -3,88 +3,110 @@ using System.Text.RegularExpressions;
 namespace Throttle.Tests.Cli.Documents;
 
 /// <summary>
-/// Runs the commands of one document in a folder that has <c>./throttle</c>, <c>./run</c> and <c>samples</c>, as the project's folder does.
-/// The ports 8080, 8081 and 6380 are those of a node on a virtual clock, which begins with the sample rules unless a command starts another one.
+/// Runs the commands of one document as a reader types them. Only two things differ: ports are replaced by free ones, and the working
+/// directory is a scratch folder with the project's scripts, samples and built programs.
 /// </summary>
 internal sealed partial class DocumentShell : IAsyncDisposable
 {
-    private const string Start = "2026-01-01T00:00:00Z";
-
-    /// <summary>The programs of the project, and two that print something else to a file than to a terminal.</summary>
-    internal static readonly string Programs = $$"""
-        throttle() { dotnet '{{typeof(Throttle.Cli.Terminal).Assembly.Location}}' "$@"; }
-        ./throttle() { throttle "$@"; }
-        redis-cli() { command redis-cli --no-raw "$@"; }
-        curl() { command curl --no-progress-meter "$@"; }
-        buf() { '{{GrpcClient.Program}}' "$@"; }
-
-        """;
-
     private readonly TempFolder _folder = new();
-    private readonly string _http = $"{FreePorts.Take()}";
-    private readonly string _grpc = $"{FreePorts.Take()}";
-    private readonly string _redis = $"{FreePorts.Take()}";
-    private TestProcess? _node;
+    private readonly List<TestProcess> _servers = [];
+    private readonly Dictionary<string, string> _ports = new(StringComparer.Ordinal);
+    private string _exports = "export THROTTLE_SERVER=http://127.0.0.1:8080\n";
 
-    public DocumentShell() => Directory.CreateSymbolicLink(_folder.PathOf("samples"), Path.Combine(Repository.Root, "samples"));
+    public DocumentShell()
+    {
+        foreach (var name in new[] { "run", "throttle", "samples" })
+        {
+            File.CreateSymbolicLink(_folder.PathOf(name), Path.Combine(Repository.Root, name));
+        }
 
-    public void WriteFile(string name, string text) => _folder.Write(name, text);
+        // The programs were built with these tests, and the scratch folder has no sources to build them from.
+        _folder.Write("build.sh", $"{Document.Read("build.sh")}\nis_built() {{ true; }}\nbuild() {{ true; }}\n");
+        foreach (var project in new[] { "Cli", "Silo" })
+        {
+            var release = Directory.CreateDirectory(_folder.PathOf($"{project}/bin/Release"));
+            Directory.CreateSymbolicLink(Path.Combine(release.FullName, "net10.0"), AppContext.BaseDirectory);
+        }
+    }
 
-    /// <summary>Runs a command line.</summary>
-    /// <returns>All that it printed, with an end of line unless it printed nothing; nothing for a command that starts a node.</returns>
+    /// <summary>Whether a command starts a server, which a reader leaves running in a terminal of its own.</summary>
+    public static bool StartsServer(string line) => Serve().IsMatch(line);
+
+    public void WriteFile(string name, string text) => _folder.Write(name, ToFreePorts(text));
+
+    /// <summary>Starts a server, and waits for its banner. It runs until the end of the document.</summary>
+    public async Task StartAsync(string line)
+    {
+        var server = TestProcess.StartIn(_folder.Root, "bash", "-c", ScriptOf(line));
+        _servers.Add(server);
+        await server.WaitForOutputAsync("Try it");
+    }
+
+    /// <summary>Runs a command to its end.</summary>
+    /// <returns>All that it printed, with an end of line unless it printed nothing.</returns>
     public async Task<string> RunAsync(string line)
     {
-        if (Serve().Match(line) is { Success: true } serve)
+        var run = await TestProcess.RunInAsync(_folder.Root, "bash", "-c", ScriptOf(line));
+        if (line.StartsWith("export ", StringComparison.Ordinal))
         {
-            await StartNodeAsync(serve.Groups["options"].Value);
-            return "";
+            _exports += $"{line}\n";
         }
 
-        if (_node is null && NeedsNode().IsMatch(line))
-        {
-            await StartNodeAsync("");
-        }
-
-        var script = $"{Programs}exec 2>&1\nexport THROTTLE_SERVER=http://127.0.0.1:{_http}\n{ToPorts(line)}";
-        var run = await TestProcess.RunInAsync(_folder.Root, "bash", "-c", script);
-        var text = FromPorts(run.Output).ReplaceLineEndings("\n");
+        var text = FromFreePorts(run.Output).ReplaceLineEndings("\n");
         text = string.Join('\n', text.Split('\n').Select(printed => printed.TrimEnd())).Trim('\n');
         return text.Length == 0 ? "" : $"{text}\n";
     }
 
     public async ValueTask DisposeAsync()
     {
-        await StopNodeAsync();
+        foreach (var server in _servers)
+        {
+            await server.DisposeAsync();
+        }
+
         _folder.Dispose();
     }
 
-    private async Task StartNodeAsync(string options)
+    private string ScriptOf(string line)
     {
-        await StopNodeAsync();
-        var others = options.Replace("--virtual-clock", "", StringComparison.Ordinal);
-        var command = $"throttle serve {others} --virtual-clock {Start} --urls http://127.0.0.1:{_http} --redis-port {_redis} --grpc-port {_grpc}";
-        _node = TestProcess.StartIn(_folder.Root, "bash", "-c", Programs + command);
-        await _node.WaitForOutputAsync($":{_http}");
+        // npm installs buf outside the PATH.
+        var path = GrpcClient.Program is { } buf ? $"PATH=\"$PATH:{Path.GetDirectoryName(buf)}\"\n" : "";
+        return $"exec 2>&1\n{path}{ToFreePorts($"{_exports}{(StartsServer(line) ? DefaultPortsOf(line) : "")}{line}")}";
     }
 
-    private async Task StopNodeAsync()
+    /// <summary>Names a server's default ports as variables, so that they are replaced, too. Options of the command take precedence.</summary>
+    private string DefaultPortsOf(string line)
     {
-        if (_node is not null)
+        // A server starts without gRPC if another one has the default port.
+        var ports = $"THROTTLE_Urls=http://127.0.0.1:8080 THROTTLE_Redis__Port=6380 THROTTLE_Grpc__Port={(_servers.Count == 0 ? "8081" : "0")} ";
+
+        // Any of these settings would turn another kind of server into a silo, or into a member of a cluster.
+        if (Member().IsMatch(line))
         {
-            await _node.DisposeAsync();
-            _node = null;
+            return $"{ports}THROTTLE_Cluster__GatewayPort=30000 THROTTLE_Cluster__SiloPort=11111 THROTTLE_Cluster__Primary=127.0.0.1:11111 ";
         }
+
+        return SingleSilo().IsMatch(line) ? $"{ports}THROTTLE_Cluster__GatewayPort=30000 " : ports;
     }
 
-    private string ToPorts(string line) =>
-        line.Replace(":8080", $":{_http}", StringComparison.Ordinal).Replace(":8081", $":{_grpc}", StringComparison.Ordinal).Replace("-p 6380", $"-p {_redis}", StringComparison.Ordinal);
+    private string ToFreePorts(string text) =>
+        DocumentedPort().Replace(text, port => _ports.TryGetValue(port.Value, out var free) ? free : _ports[port.Value] = $"{FreePorts.Take()}");
 
-    private string FromPorts(string text) => text
-        .Replace($":{_http}", ":8080", StringComparison.Ordinal).Replace($":{_grpc}", ":8081", StringComparison.Ordinal).Replace($":{_redis}", ":6380", StringComparison.Ordinal);
+    private string FromFreePorts(string text) =>
+        PrintedPort().Replace(text, port => _ports.FirstOrDefault(pair => string.Equals(pair.Value, port.Value, StringComparison.Ordinal)).Key ?? port.Value);
 
-    [GeneratedRegex(@"^(\./run|(\./)?throttle serve)(?<options>( .*)?)$")]
+    [GeneratedRegex(@"^\./(run|throttle serve)( |$)")]
     private static partial Regex Serve();
 
-    [GeneratedRegex(":808[01]|-p 6380|throttle (check (?!--rules)|usage|credit|audit|overrides|rules (apply|diff|history|rollback|show$))")]
-    private static partial Regex NeedsNode();
+    [GeneratedRegex(@"--cluster|--silo-port|^\./run .*--virtual-clock")]
+    private static partial Regex Member();
+
+    [GeneratedRegex(@"^\./run|--data")]
+    private static partial Regex SingleSilo();
+
+    [GeneratedRegex(@"\b(638\d|80[89]\d|844\d|9000|1111\d|3000\d)\b")]
+    private static partial Regex DocumentedPort();
+
+    [GeneratedRegex(@"(?<=(127\.0\.0\.1|localhost):)\d+")]
+    private static partial Regex PrintedPort();
 }

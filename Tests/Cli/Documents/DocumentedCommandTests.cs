@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Throttle.Tests.Cli.Documents;
 
 /// <summary>
-/// The commands that documents show print what the documents show. Each <c>console</c> block is run by a shell, against a node on a
-/// virtual clock; <c>…</c> stands for output that is left out. Two comments above a block say otherwise:
+/// The commands that documents show print what the documents show. Each <c>console</c> block is run as typed, so a document
+/// starts its own server; <c>…</c> stands for output that is left out. Two comments above a block say otherwise:
 /// <c>&lt;!-- not run: REASON --&gt;</c>, and <c>&lt;!-- file: NAME --&gt;</c>, which makes a file of the block for the commands below it.
 /// </summary>
 public sealed partial class DocumentedCommandTests
@@ -28,6 +28,9 @@ public sealed partial class DocumentedCommandTests
             var content = block.Groups["text"];
             if (block.Groups["file"] is { Success: true } file)
             {
+                Assert.True(
+                    text[..block.Index].Contains($"`{file.Value}`", StringComparison.Ordinal),
+                    $"{path} uses the file {file.Value}, but does not tell the reader to save it.");
                 shell.WriteFile(file.Value, content.Value);
             }
             else if (IsRun(block))
@@ -37,7 +40,7 @@ public sealed partial class DocumentedCommandTests
                 foreach (Match command in Commands().Matches(content.Value))
                 {
                     var (line, shown) = (command.Groups["line"].Value, command.Groups["output"].Value);
-                    var printed = await shell.RunAsync(line);
+                    var printed = await RunAsync(shell, line, shown);
                     var isAsShown = Fits(shown, printed);
                     expected.Append($"$ {line}\n{(isAsShown ? shown : printed)}");
                     difference += isAsShown || difference.Length > 0 ? "" : $"$ {line}\nshould print, by the document:\n{shown}\nIt prints:\n{printed}";
@@ -48,16 +51,28 @@ public sealed partial class DocumentedCommandTests
         Document.Expect(path, expected.Append(text, end, text.Length - end).ToString(), difference);
     }
 
+    /// <summary>A document shows the output of a server only if the server refuses to start.</summary>
+    private static async Task<string> RunAsync(DocumentShell shell, string line, string shown)
+    {
+        if (shown.Length > 0 || !DocumentShell.StartsServer(line))
+        {
+            return await shell.RunAsync(line);
+        }
+
+        await shell.StartAsync(line);
+        return "";
+    }
+
     private static bool IsRun(Match block) =>
         block.Groups["language"].Value is "console" && !block.Groups["file"].Success && !block.Groups["reason"].Success;
 
-    internal static bool Fits(string shown, string printed) =>
+    private static bool Fits(string shown, string printed) =>
         Regex.IsMatch(printed, $"^{Regex.Escape(shown).Replace("…", ".*?", StringComparison.Ordinal)}$", RegexOptions.Singleline);
 
     [GeneratedRegex("(<!-- (not run: (?<reason>[^\n]+)|file: (?<file>[^\n]+)) -->\n *)?```(?<language>\\w*)\n(?<text>.*?)```", RegexOptions.Singleline)]
-    internal static partial Regex Blocks();
+    private static partial Regex Blocks();
 
     /// <summary>A command begins with <c>$ </c>, and goes on in the next line after a backslash. The lines up to the next command are its output.</summary>
     [GeneratedRegex(@"^\$ (?<line>([^\n]*\\\n)*[^\n]*)\n(?<output>((?!\$ )[^\n]*\n)*)", RegexOptions.Multiline)]
-    internal static partial Regex Commands();
+    private static partial Regex Commands();
 }

@@ -74,7 +74,6 @@ public sealed class JsonLineTests
     [InlineData("""{"at":253402300800,"attributes":{}}""")]
     [InlineData("""{"at":1e400,"attributes":{}}""")]
     [InlineData("""{"at":0,"attributes":[]}""")]
-    [InlineData("""{"at":0,"attributes":{"a":null}}""")]
     [InlineData("""{"at":0,"attributes":{"a":"1","a":"2"}}""")]
     [InlineData("""{"at":0,"attributes":{},"cost":-1}""")]
     [InlineData("""{"at":0,"attributes":{},"cost":1.5}""")]

@@ -14,7 +14,7 @@ public sealed class LineReaderTests
     [InlineData("\n", "")]
     [InlineData("\uFEFFa\nb", "a|b")]
     [InlineData("a\n\uFEFFb", "a|\uFEFFb")]
-    [InlineData("a\rb\n", "a\rb")]
+    [InlineData("a\rb\r\rc\r\n\nd\r", "a|b||c||d")]
     public void TryRead_Ends_AreTakenOff(string text, string lines) =>
         Assert.Equal(lines, string.Join('|', ReadAll(Encoding.UTF8.GetBytes(text)).Select(line => line.Text)));
 

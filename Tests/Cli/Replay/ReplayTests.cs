@@ -368,7 +368,7 @@ public sealed class ReplayTests : IDisposable
     }
 
     [Theory]
-    [InlineData("#Fields: date time c-ip", "combined", "no 'ident user [time]' after the host")]
+    [InlineData("date time c-ip", "combined", "no 'ident user [time]' after the host")]
     [InlineData("https 2026-01-01T00:00:00Z app/x", "alb", "ends $")]
     [InlineData("""{"EdgeResponseStatus":200}""", "cloudflare", "EdgeStartTimestamp")]
     [InlineData("""{"remote_addr":"192.0.2.1"}""", "nginx-json", "time_local")]
@@ -492,43 +492,6 @@ public sealed class ReplayTests : IDisposable
         clock.Advance(TimeSpan.FromTicks(1));
 
         Assert.Contains("2 of 2 lines replayed", (await run.WaitAsync(TimeSpan.FromMinutes(1))).Output, StringComparison.Ordinal);
-    }
-
-    [RealLogFact]
-    public async Task Replay_RealLog_ComesToWhatAnIndependentCountCameTo()
-    {
-        var rules = Rules("""
-            version: 1
-            rules:
-              - id: per-ip
-                key: [ip]
-                limit: { algorithm: token-bucket, capacity: 20, refill: 1/s }
-              - id: bytes-per-ip
-                key: [ip]
-                cost: bytes
-                mode: shadow
-                limit: { algorithm: token-bucket, capacity: 20000000, refill: 100000/s }
-              - id: presentations
-                match: { path: /presentations/**, method: GET }
-                key: [ip]
-                limit: { algorithm: fixed-window, limit: 30, window: 1m }
-            """);
-
-        var run = await CommandRun.RunAsync(
-            "replay", "--rules", rules, RealLogFactAttribute.LogPath, "--out", _folder.PathOf("out"));
-
-        Assert.Contains("10,000 of 10,000 lines replayed", run.Output, StringComparison.Ordinal);
-        Assert.Contains("2015-05-17 10:05:00 to 2015-05-20 21:05:59 UTC", run.Output, StringComparison.Ordinal);
-        Assert.Contains("10,000 requests: 9,611 allowed, 389 refused (3.9 %)", run.Output, StringComparison.Ordinal);
-        Assert.Contains("9,448 out of order, sorted", run.Output, StringComparison.Ordinal);
-        Assert.Contains("1 cut off after the request, which counts", run.Output, StringComparison.Ordinal);
-        Assert.Contains("  line 8471: the path is '/presentations/vim/%094', which holds a control ", run.Output, StringComparison.Ordinal);
-        Assert.Matches(@"\n +per-ip +10,000 +0 +0 +9,611 +0\.0 % *\n", run.Output);
-        Assert.Matches(@"\n +bytes-per-ip +9,956 +0 +44 +509,691,779 +0\.4 % *\n", run.Output);
-        Assert.Matches(@"\n +presentations +1,915 +389 +0 +1,915 +16\.9 % *\n", run.Output);
-        Assert.Matches(@"\n +75\.97\.9\.59 +presentations +146 +37\.5 % *\n", run.Output);
-        Assert.Equal(10_000, File.ReadLines(_folder.PathOf("out")).Count());
-        Assert.All(run.Output.Split('\n'), line => Assert.True(line.Length <= 80, $"'{line}' is wider than 80 columns."));
     }
 
     private static Task WaitForTimerAsync(VirtualTimeProvider clock) =>

@@ -35,7 +35,7 @@ public sealed partial class PermitsTests : IDisposable
         Assert.Matches(@"^    0\.00\d\d  worker-\d +permit +now\r?\n", run.Output);
     }
 
-    /// <summary>Seed 003, case 11: fifty workers, 100 ms, five ahead, five seconds.</summary>
+    /// <summary>Fifty workers, 100 ms, five ahead, five seconds.</summary>
     [Fact]
     public async Task Permits_FiftyWorkers_AreApartAndSomeAreRefused()
     {

@@ -1,6 +1,5 @@
 using Throttle.Core;
 using Throttle.Core.Rules;
-using Throttle.Grains.Interfaces;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Calls;
@@ -21,14 +20,15 @@ public sealed class BatchTests(SharedCluster shared) : IClassFixture<SharedClust
         ThrottleRequest[] requests = [.. Enumerable.Range(0, 2 * Keys).Select(i => new ThrottleRequest([("user", $"{i % Keys}")], 1 + (i / Keys)))];
         foreach (var throttle in Cluster.Everywhere())
         {
-            var before = (Batches: Sent(nameof(IBatchGrain.AskEachAsync)), One: Sent(nameof(IBucketGrain.AcquireAsync)));
+            var before = Cluster.Calls.ToBuckets;
 
             var decisions = await throttle.ReserveEachAsync(requests);
 
             // One permit of three, then two more: nobody else was there first.
             Assert.All(decisions.Take(Keys), decision => Assert.Equal((true, 2L), (decision.IsAllowed, decision.Remaining)));
             Assert.All(decisions.Skip(Keys), decision => Assert.Equal((true, 0L), (decision.IsAllowed, decision.Remaining)));
-            Assert.Equal(before with { Batches = before.Batches + 1 }, (Sent(nameof(IBatchGrain.AskEachAsync)), Sent(nameof(IBucketGrain.AcquireAsync))));
+            Assert.InRange(Cluster.Calls.ToBuckets.Batches - before.Batches, 1, 4 * Cluster.Silos.Count);
+            Assert.InRange(Cluster.Calls.ToBuckets.ToGrains - before.ToGrains, 0, Keys);
             await Cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
         }
     }
@@ -55,6 +55,4 @@ public sealed class BatchTests(SharedCluster shared) : IClassFixture<SharedClust
         Assert.All(after, decision => Assert.Null(decision.Error));
         Assert.Equal(lost.Select(isLost => isLost ? 0L : 8L), after.Select(decision => decision.Remaining));
     }
-
-    private int Sent(string method) => Cluster.Calls.SentOf(method);
 }

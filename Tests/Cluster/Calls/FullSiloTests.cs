@@ -11,7 +11,7 @@ namespace Throttle.Tests.Cluster.Calls;
 public sealed class FullSiloTests
 {
     private static readonly Rule Slow = LimitBy.TokenBucket("slow", 2, "1/10s", "user") with { OnError = OnError.Deny };
-    private static readonly Rule Kept = LimitBy.TokenBucket("kept", 2, "1/h", "user") with { OnError = OnError.Deny };
+    private static readonly Rule Kept = LimitBy.TokenBucket("kept", 2, "1/h", "user") with { OnError = OnError.Deny, Durability = Durability.Memory };
 
     [Theory]
     [InlineData(OnError.Deny)]

@@ -46,7 +46,7 @@ public sealed class PrefetchTests
         await watch.AskAsync(rounds: 300, cluster.Throttle, cluster.ThrottleOf(cluster.Silos[1]));
 
         Assert.Equal(watch.Asked, watch.Admitted);
-        Assert.InRange(cluster.Calls.SentOf(nameof(IBucketGrain.AcquireAsync)) + cluster.Calls.SentOf(nameof(IBucketGrain.RunAsync)), 1, watch.Asked / 3);
+        Assert.InRange(cluster.Calls.ToBuckets.ToGrains + cluster.Calls.AnsweredInBatches, 1, watch.Asked / 3);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class PrefetchTests
 
         await watch.AskAsync(rounds: 40, cluster.Throttle);
 
-        Assert.Equal(watch.Asked, cluster.Calls.SentOf(nameof(IBucketGrain.AcquireAsync)));
+        Assert.Equal(watch.Asked, cluster.Calls.SentOf(nameof(IBucketGrain.AcquireAsync)) + cluster.Calls.AnsweredInBatches);
     }
 
     [Fact]
@@ -75,25 +75,33 @@ public sealed class PrefetchTests
     }
 
     [Fact]
-    public async Task Kill_OfTheOwnerWhileClientsHoldPermits_AdmitsNoMoreThanOneBucket()
+    public async Task Kill_OfTheOwnerWhileClientsHoldPermits_AdmitsWhatOneBucketWould()
     {
         await using var cluster = await StartAsync(Hot, silos: 3);
         var watch = new Watch(cluster, Hot);
         await watch.AskAsync(rounds: 40, cluster.Throttle, cluster.ThrottleOf(cluster.Silos[1]));
 
         await cluster.KillAsync(cluster.Silos[0]);
+        var before = (watch.Asked, watch.Admitted, watch.Allowed, Sent: cluster.Calls.ToBuckets.ToGrains + cluster.Calls.AnsweredInBatches);
         await watch.AskAsync(rounds: 100, cluster.Throttle, cluster.ThrottleOf(cluster.Silos[1]));
+
+        Assert.InRange(watch.Admitted - before.Admitted, (watch.Allowed - before.Allowed) / 2, watch.Allowed);
+        Assert.InRange(cluster.Calls.ToBuckets.ToGrains + cluster.Calls.AnsweredInBatches - before.Sent, 1, (watch.Asked - before.Asked) / 2);
     }
 
     [Fact]
-    public async Task Stop_OfTheOwnerWhileClientsHoldPermits_AdmitsNoMoreThanOneBucket()
+    public async Task Stop_OfTheOwnerWhileClientsHoldPermits_AdmitsWhatOneBucketWould()
     {
         await using var cluster = await StartAsync(Hot, silos: 3);
         var watch = new Watch(cluster, Hot);
         await watch.AskAsync(rounds: 40, cluster.Throttle, cluster.ThrottleOf(cluster.Silos[1]));
 
         await cluster.Host.StopSiloAsync(cluster.Silos[0]);
+        var before = (watch.Asked, watch.Admitted, watch.Allowed, Sent: cluster.Calls.ToBuckets.ToGrains + cluster.Calls.AnsweredInBatches);
         await watch.AskAsync(rounds: 100, cluster.Throttle, cluster.ThrottleOf(cluster.Silos[1]));
+
+        Assert.InRange(watch.Admitted - before.Admitted, (watch.Allowed - before.Allowed) / 2, watch.Allowed);
+        Assert.InRange(cluster.Calls.ToBuckets.ToGrains + cluster.Calls.AnsweredInBatches - before.Sent, 1, (watch.Asked - before.Asked) / 2);
     }
 
     /// <summary>Starts a cluster in which the bucket of user 1 lives on the first silo.</summary>

@@ -27,8 +27,8 @@ public sealed class RequestIdTests
         await Eventually.IsTrueAsync(async () => (again = await cluster.Throttle.AcquireAsync(request)).Error is null, "the bucket answers again");
         Assert.Equal((true, first.At), (again.IsAllowed, again.At));
 
-        // A crash costs what was reserved in storage, a tenth of the limit.
-        Assert.InRange(again.Remaining, isKilled ? 350 : 400, 400);
+        // A request with an id reserves nothing in storage, so a crash costs nothing.
+        Assert.Equal(400, again.Remaining);
         Assert.Equal(40, Assert.Single(await cluster.Throttle.SettleAsync(first.Hold!, 40)).Settlement!.Value.Charged);
         Assert.Equal(again.Remaining + 60, (await cluster.Throttle.InspectAsync("daily", "1"))!.Value.Limiter.Remaining);
     }

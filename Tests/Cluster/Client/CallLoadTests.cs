@@ -11,13 +11,26 @@ public sealed class CallLoadTests
     private readonly VirtualTimeProvider _time = new(new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
     [Fact]
-    public void TryBegin_AnswersAreLate_RefusesUntilTheyAreInTime()
+    public void TryBegin_AfterAPause_KeepsTheCallersThatItHadButLetsNoBacklogGrow()
+    {
+        var load = new CallLoad(_time, Longest);
+        var calls = Begin(load, 1500);
+        _time.Advance(3 * Longest);
+
+        Assert.All(calls, call => load.End(call, isAnswered: true));
+
+        Assert.Equal(1500 + MostAlways, Enumerable.Range(0, 2000).Count(call => load.TryBegin(out _)));
+    }
+
+    [Fact]
+    public void TryBegin_AnswersStayVeryLate_RefusesUntilTheyAreInTime()
     {
         var load = new CallLoad(_time, Longest);
         var calls = Begin(load, MostAlways + 2);
 
-        _time.Advance(Longest + TimeSpan.FromTicks(1));
+        _time.Advance((2 * Longest) + TimeSpan.FromTicks(1));
         load.End(calls[0], isAnswered: true);
+        _time.Advance((2 * Longest) + TimeSpan.FromTicks(1));
         Assert.False(load.TryBegin(out _));
 
         // Only as many calls as are always allowed are under way, so the next one finds out whether the buckets have caught up.

@@ -1,12 +1,13 @@
 using Microsoft.Extensions.Hosting;
+using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Rules;
-using Throttle.Tests.Cluster.Harness;
+using Throttle.Tests.Cluster.Guest;
 
 namespace Throttle.Tests.Cluster.Client;
 
 /// <summary>What the documents show of a cluster's clients runs.</summary>
-public sealed class ClientExampleTests(SharedCluster shared) : IClassFixture<SharedCluster>
+public sealed class ClientExampleTests
 {
     [Fact]
     public void Client_RegistersAThrottle()
@@ -18,10 +19,13 @@ public sealed class ClientExampleTests(SharedCluster shared) : IClassFixture<Sha
     }
 
     [Fact]
-    public async Task Grain_Answers()
+    public async Task OwnSilo_AfterOthersHaveStopped_BeginsWithFullBuckets()
     {
-        await shared.Cluster.UseAsync(LimitBy.TokenBucket("per-client", 20, "10/s", "user"));
-        var reply = await ClientExamples.AskAsync(shared.Cluster.Client);
-        Assert.Equal((true, 19L), (reply.IsAllowed, reply.Remaining));
+        await using var app = new ApplicationCluster();
+        await app.StartAsync();
+        await app.StopAsync(await app.StartAsync());
+        var silo = await app.StartAsync(ClientExamples.AddSilo);
+
+        Assert.Equal(9, (await ApplicationCluster.GrainsOf(silo).GetTokenBucket("per-user", "42").AcquireAsync()).Remaining);
     }
 }

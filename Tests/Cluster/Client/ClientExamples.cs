@@ -3,6 +3,7 @@ using Orleans.Configuration;
 using Throttle.Client;
 using Throttle.Client.Connections;
 using Throttle.Core.Certificates;
+using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Interfaces;
 
@@ -14,6 +15,7 @@ internal static class ClientExamples
     public static void AddClient(HostApplicationBuilder builder)
     {
         // snippet: cluster client
+        // using Orleans.Configuration; using Throttle.Client;
         builder.UseOrleansClient(orleans => orleans
             .UseRedisClustering("10.0.0.5:6379")
             .Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = ("throttle", "throttle")));
@@ -41,13 +43,32 @@ internal static class ClientExamples
         // end snippet
     }
 
-    public static async Task<BucketReply> AskAsync(IClusterClient client)
+    public static void AddSilo(ISiloBuilder silo)
     {
-        // snippet: cluster grain
-        var reply = await client.GetGrain<ITokenBucketGrain>("per-client/42").AcquireAsync(1);
-        Console.WriteLine(reply.IsAllowed ? $"go, {reply.Remaining} left" : $"wait {reply.RetryAfter}");
+        // snippet: own silo
+        // using Throttle.Client; using Throttle.Core.Rules; using Throttle.Grains;
+        silo.AddMemoryGrainStorage(ThrottleProviders.Storage); // In production, a durable provider.
+        silo.AddThrottleGrains(options => options.FirstRules = new([LimitBy.TokenBucket("per-user", 10, "5/s", "user")]));
+        silo.Services.AddThrottleClient();
 
         // end snippet
-        return reply;
+    }
+
+    public static async Task<(BucketReply Reply, WorkReply Queued)> AskThreeGrainsAsync(IClusterClient client)
+    {
+        // snippet: three grains
+        // using Throttle.Client; using Throttle.Core.Rules;
+        // RuleGrain holds the versioned rules, which every silo caches.
+        await client.GetRules().SetAsync(LimitBy.TokenBucket("per-client", capacity: 20, refill: "10/s", "client"));
+        await client.GetRules().SetAsync(LimitBy.Queue("mail", capacity: 100, drain: "1/s", "client"));
+
+        // TokenBucketGrain owns one client's bucket, and refills it lazily.
+        var reply = await client.GetTokenBucket("per-client", "42").AcquireAsync();
+
+        // LeakyBucketGrain queues one client's work, and drains it on a grain timer.
+        var queued = await client.GetLeakyBucket("mail", "42").EnqueueAsync("job-1", "hello");
+
+        // end snippet
+        return (reply, queued);
     }
 }

@@ -36,6 +36,7 @@ public sealed class ThrottleClientOptionsTests
     [Theory]
     [InlineData(null, 3)]
     [InlineData(20, 20)]
+    [InlineData(60, 60)]
     public void AddThrottleClient_GatewaysAreRead_OftenUnlessSaid(int? said, int expected)
     {
         var services = new ServiceCollection();

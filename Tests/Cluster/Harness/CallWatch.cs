@@ -13,6 +13,9 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
     private readonly ConcurrentDictionary<string, int> _sentByMethod = [];
     private int _sent;
     private int _held;
+    private int _toGrains;
+    private int _batches;
+    private int _answeredInBatches;
     private int _watchesSent;
     private int _watchesHeld;
 
@@ -46,8 +49,16 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
     /// <summary>How many calls of a method were sent so far.</summary>
     public int SentOf(string method) => _sentByMethod.GetValueOrDefault(method);
 
+    /// <summary>The calls of the external client that were answered in batches.</summary>
+    public int AnsweredInBatches => Volatile.Read(ref _answeredInBatches);
+
+    /// <summary>The calls that were sent to the grains of buckets, and the batches, including those between silos.</summary>
+    public (int ToGrains, int Batches) ToBuckets => (Volatile.Read(ref _toGrains), Volatile.Read(ref _batches));
+
     public async Task Invoke(IOutgoingGrainCallContext context)
     {
+        Interlocked.Add(ref _toGrains, $"{context.TargetId.Type}" == "throttle-token-bucket" ? 1 : 0);
+        Interlocked.Add(ref _batches, context.Request.GetArgumentCount() > 0 && context.Request.GetArgument(0) is BatchWire ? 1 : 0);
         if (!IsOurs(context))
         {
             await context.Invoke();
@@ -59,6 +70,10 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
         try
         {
             await context.Invoke();
+            if (context is { Grain: IBatchGrain, Result: BucketReply[] replies })
+            {
+                Interlocked.Add(ref _answeredInBatches, replies.Count(reply => reply.Status == BucketStatus.Answered));
+            }
         }
         finally
         {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Orleans.Storage;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Tests.Cluster.Harness;
 
@@ -11,13 +12,17 @@ namespace Throttle.Tests.Cluster.Harness;
 /// </summary>
 public sealed class TestStorage : IGrainStorage
 {
-    private readonly Serializer _serializer = new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>();
+    private static readonly Serializer Serializer = new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>();
     private readonly ConcurrentDictionary<(string State, GrainId Grain), Record> _records = [];
     private readonly ConcurrentDictionary<GrainId, int> _writes = [];
     private volatile Func<StorageOperation, GrainId, StorageFault>? _fault;
     private readonly ConcurrentDictionary<StorageOperation, TaskCompletionSource> _held = [];
     private int _underWay;
     private int _waiting;
+    private long _bytesWritten;
+
+    /// <summary>The size of all records that were written.</summary>
+    public long BytesWritten => Interlocked.Read(ref _bytesWritten);
 
     /// <summary>Operations that have begun and not ended.</summary>
     public int UnderWay => Volatile.Read(ref _underWay);
@@ -25,14 +30,17 @@ public sealed class TestStorage : IGrainStorage
     /// <summary>Operations that a <see cref="Hold"/> holds back.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
+    /// <summary>Returns a task that an operation of a grain waits for. If the task fails, so does the operation.</summary>
+    public Func<GrainId, Task>? Delay { get; set; }
+
     /// <summary>How often a grain's records were written, failures left out.</summary>
     public int WritesOf(GrainId grain) => _writes.GetValueOrDefault(grain);
 
     /// <summary>Whether there is a record of the grain.</summary>
-    public bool Holds(GrainId grain) => _records.Keys.Any(k => k.Grain == grain);
+    public bool Holds(GrainId grain) => Grains.Contains(grain);
 
     /// <summary>Every record's grain.</summary>
-    public IEnumerable<GrainId> Grains => _records.Keys.Select(k => k.Grain);
+    public IEnumerable<GrainId> Grains => _records.Select(r => r.Value.GrainKey is { } key ? GrainId.Create(r.Key.Grain.Type, key) : r.Key.Grain);
 
     /// <summary>Holds operations of these kinds back from now on, or all where none is named, until <see cref="Release"/>.</summary>
     public void Hold(params StorageOperation[] kinds)
@@ -61,17 +69,35 @@ public sealed class TestStorage : IGrainStorage
     /// <summary>Forgets everything, as a store without a disk does that is started again.</summary>
     public void Lose() => _records.Clear();
 
+    /// <summary>Returns a storage with the present records. A cluster that starts on it is this one after a crash.</summary>
+    public TestStorage Copy()
+    {
+        var copy = new TestStorage();
+        copy.GoBackTo(this);
+        return copy;
+    }
+
+    /// <summary>Loses every write since a copy was made, as a failover to a replica that lags does.</summary>
+    public void GoBackTo(TestStorage copy)
+    {
+        _records.Clear();
+        foreach (var (place, record) in copy._records)
+        {
+            _records[place] = record;
+        }
+    }
+
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         DoAsync(StorageOperation.Read, grainId, () =>
         {
             var isThere = _records.TryGetValue((stateName, grainId), out var record);
-            grainState.State = isThere ? _serializer.Deserialize<T>(record!.Bytes) : Activator.CreateInstance<T>();
+            grainState.State = isThere ? Serializer.Deserialize<T>(record!.Bytes) : Activator.CreateInstance<T>();
             (grainState.ETag, grainState.RecordExists) = (record?.ETag, isThere);
         });
 
     public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
-        var written = new Record(_serializer.SerializeToArray(grainState.State!), Guid.NewGuid().ToString("N"));
+        var written = new Record(Serializer.SerializeToArray(grainState.State!), Guid.NewGuid().ToString("N"), (grainState.State as BucketRecord)?.GrainKey);
         return DoAsync(StorageOperation.Write, grainId, () =>
         {
             _records.AddOrUpdate(
@@ -81,6 +107,7 @@ public sealed class TestStorage : IGrainStorage
                     ? written
                     : throw Conflict(grainId, stored.ETag, grainState.ETag));
             (grainState.ETag, grainState.RecordExists) = (written.ETag, true);
+            Interlocked.Add(ref _bytesWritten, written.Bytes.Length);
             _writes.AddOrUpdate(grainId, 1, (_, n) => n + 1);
         });
     }
@@ -114,6 +141,7 @@ public sealed class TestStorage : IGrainStorage
                 Interlocked.Decrement(ref _waiting);
             }
 
+            await (Delay?.Invoke(grain) ?? Task.CompletedTask);
             var fault = _fault?.Invoke(operation, grain) ?? StorageFault.None;
             if (fault == StorageFault.Conflict)
             {
@@ -136,5 +164,5 @@ public sealed class TestStorage : IGrainStorage
         }
     }
 
-    private sealed record Record(byte[] Bytes, string ETag);
+    private sealed record Record(byte[] Bytes, string ETag, string? GrainKey);
 }

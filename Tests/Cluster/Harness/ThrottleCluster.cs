@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Runtime.Placement;
 using Orleans.Storage;
@@ -26,6 +27,10 @@ public sealed class ThrottleCluster : IAsyncDisposable
     private static readonly TimeSpan LongEnough = TimeSpan.FromDays(100);
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    // A starting silo calls GC.GetTotalMemory(true), which repeats full collections until the heap changes by less than 5 %. While other tests
+    // allocate, only a large heap does that at once. Nothing touches these pages, so they take no physical memory.
+    private static readonly byte[] Ballast = GC.AllocateUninitializedArray<byte>(512 << 20, pinned: true);
 
     private readonly ConcurrentDictionary<IServiceProvider, CountedThrottle> _throttles = [];
 
@@ -58,6 +63,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
     public static async Task<ThrottleCluster> StartAsync(ClusterSetup? setup = null)
     {
+        GC.KeepAlive(Ballast);
         setup ??= new();
         var time = new VirtualTimeProvider(setup.Start);
         var calls = new CallWatch();
@@ -95,6 +101,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
     {
         await AdvanceAsync(LongEnough);
         await EndBucketsAsync();
+        await ResetBalancesAsync();
         await Rules.ReplaceAsync(rules);
         await EveryoneHasAsync(Rules.Current.Version);
         foreach (var old in Rules.Overrides.All())
@@ -199,6 +206,19 @@ public sealed class ThrottleCluster : IAsyncDisposable
         await EndsAsync(Host.DisposeAsync().AsTask(), "the cluster to end");
     }
 
+    /// <summary>Resets the buckets that neither time nor an edit ends.</summary>
+    private async Task ResetBalancesAsync()
+    {
+        var left = Storage.Grains.Where(grain => $"{grain.Type}" == "throttle-token-bucket").Select(grain => $"{grain.Key}")
+            .Where(key => !BucketGrainKey.IsInline(key)).Select(BucketGrainKey.Parse).Distinct().ToArray();
+        if (left.Length > 0)
+        {
+            await Rules.ReplaceAsync([.. left.Select(bucket => bucket.RuleId).Distinct().Select(id => LimitBy.Credits(id, 1, 0, "key"))]);
+            await Task.WhenAll(left.Select(bucket => Bucket(bucket.RuleId, bucket.Key).RunAsync(new ResetOp(), Rules.Current.Version).AsTask()));
+            await EndBucketsAsync();
+        }
+    }
+
     private static async Task EndsAsync(Task task, string what)
     {
         try
@@ -221,6 +241,8 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
     private static void ConfigureSilo(ISiloBuilder silo, ClusterSetup setup, TestClock clock, CallWatch calls)
     {
+        // Orleans forces full collections whenever a silo starts. Each would scan 18 MB of empty cache for every silo of the process.
+        silo.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 20_000);
         UseClock(silo.Services, clock);
         silo.AddIncomingGrainCallFilter(calls);
         silo.AddOutgoingGrainCallFilter(calls);
@@ -235,6 +257,9 @@ public sealed class ThrottleCluster : IAsyncDisposable
         silo.AddThrottleGrains(options =>
         {
             options.FirstRules = new RuleSet(setup.Rules);
+
+            // Buckets stay where a test has placed them.
+            options.RebalanceInterval = Timeout.InfiniteTimeSpan;
             setup.Buckets(options);
         });
         silo.Services.AddThrottleClient(o => o.Timeout = setup.Timeout);

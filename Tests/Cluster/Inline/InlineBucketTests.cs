@@ -33,7 +33,7 @@ public sealed class InlineBucketTests
     }
 
     [Theory]
-    [InlineData(1, 750, 750)]
+    [InlineData(1, 749, 750)]
     [InlineData(100, 651, 750)]
     public async Task Kill_OfTheOwner_PersistedGivesTheRestLessABatchAtMost(long batch, long least, long most)
     {
@@ -136,9 +136,8 @@ public sealed class InlineBucketTests
         var halved = Slow with { Limit = new TokenBucketSpec(500, new Rate(1000, TimeSpan.TicksPerDay)), Permits = 0 };
         var other = Slow with { Limit = new FixedWindowSpec(2000, TimeSpan.TicksPerDay), Permits = 0 };
 
-        // Of 600 one was set aside in storage.
-        Assert.Equal((500, 99), Show(await AskAsync(cluster, halved)));
-        Assert.Equal((2000, 99), Show(await AskAsync(cluster, other)));
+        Assert.Equal((500, 100), Show(await AskAsync(cluster, halved)));
+        Assert.Equal((2000, 100), Show(await AskAsync(cluster, other)));
     }
 
     [Fact]

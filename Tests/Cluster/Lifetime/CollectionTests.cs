@@ -99,6 +99,33 @@ public sealed class CollectionTests : IAsyncLifetime
         Assert.Equal(4, (await throttle.AcquireAsync([("user", "five")])).Remaining);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Collect_IdleQuota_LeavesMemoryIfItsRecordExpiresWithoutIt(bool isSwept)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = [Rules[0], Rules[1] with { Durability = Durability.Persisted }],
+            Start = TimeProvider.System.GetUtcNow() - TimeSpan.FromDays(1),
+            Buckets = options => options.IsStoreSwept = isSwept,
+        });
+        await cluster.Throttle.AcquireAsync([("user", "1")], 2);
+        await cluster.Throttle.AcquireAsync([("user", "1")], 2);
+
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                await cluster.Client.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
+                return await cluster.SiloOfAsync(isSwept ? "long" : "short", "1") is null;
+            },
+            "the idle bucket is collected");
+
+        Assert.Equal(isSwept, await cluster.SiloOfAsync("long", "1") is null);
+        Assert.Equal(6, (await cluster.Throttle.InspectAsync("long", "1"))!.Value.Limiter.Remaining);
+    }
+
     private Task CollectAsync() => Cluster.Client.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
 
     private bool Lives(string rule) => Cluster.Host.TryGetGrainContext(Cluster.Bucket(rule, "1").GetGrainId(), out _);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -7,6 +8,7 @@ using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
 using Throttle.Tests.Cluster.Harness;
 using Throttle.Tests.Cluster.Queues;
 
@@ -15,8 +17,10 @@ namespace Throttle.Tests.Cluster.Membership;
 /// <summary>A silo that no longer knows whether it still is a member.</summary>
 public sealed class ClusterContactTests
 {
-    [Fact]
-    public async Task Silo_ReachesNeitherListNorOthers_GrantsNothingUntilItDoes()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Silo_ReachesNobodyOrIsNotListed_GrantsNothingMeanwhile(bool isListEmpty)
     {
         await using var cluster = await ThrottleCluster.StartAsync(new()
         {
@@ -30,9 +34,10 @@ public sealed class ClusterContactTests
         var throttle = cluster.ThrottleOf(cluster.Silos[0]);
         await Eventually.IsTrueAsync(async () => (await throttle.AcquireAsync([("user", "1")])).Error is null, "the bucket answers");
         var (isReachable, time) = (false, new VirtualTimeProvider(DateTimeOffset.UnixEpoch));
-        using var contact = await StartAsync(services, owned, time, () => isReachable);
+        using var contact = await StartAsync(services, owned, time, () => isReachable || isListEmpty, () => isReachable);
 
         await CheckUntilAsync(() => contact.LostFor > TimeSpan.Zero);
+        Assert.Equal(isListEmpty, contact.IsUnlisted);
         var (known, unknown) = (await throttle.AcquireAsync([("user", "1")]), await throttle.AcquireAsync([("user", "2")]));
         Assert.Equal((false, false), (known.IsAllowed, unknown.IsAllowed));
         Assert.NotNull(known.Error);
@@ -105,12 +110,52 @@ public sealed class ClusterContactTests
         Assert.True((await waiting).IsAllowed);
     }
 
+    [Fact]
+    public async Task Silo_HandsItsBucketsOver_KeepsRenewingItsContact()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Services = WatchOften });
+        var silo = cluster.Silos[1];
+        var (owned, status) = (silo.ServiceProvider.GetRequiredService<OwnedBuckets>(), silo.ServiceProvider.GetRequiredService<ISiloStatusOracle>());
+        cluster.Setup.Stop.Close();
+        var stopping = cluster.Host.StopSiloAsync(silo);
+        try
+        {
+            await Eventually.IsTrueAsync(() => status.CurrentStatus == SiloStatus.ShuttingDown, "the silo stops");
+            owned.OpenUntil = 0;
+            await Eventually.IsTrueAsync(() => owned.OpenUntil > 0, "the silo renews its contact");
+        }
+        finally
+        {
+            cluster.Setup.Stop.Open();
+            await stopping;
+        }
+    }
+
+    [Fact]
+    public async Task Silo_WithOneFakeClockForEverything_IsNotFencedByIt()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Services = services => WatchOften(services.AddKeyedSingleton(
+                TimeProviderNames.Membership, (provider, _) => provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains))),
+        });
+        var owned = cluster.Silos[0].ServiceProvider.GetRequiredService<OwnedBuckets>();
+
+        owned.OpenUntil = 0;
+
+        await Eventually.IsTrueAsync(() => owned.OpenUntil == Ticks.Never, "no advance of the clock can close the buckets");
+    }
+
+    private static void WatchOften(IServiceCollection services) => services.Replace(ServiceDescriptor.Singleton(provider => ActivatorUtilities.CreateInstance<ClusterContact>(
+        provider, Options.Create(new ClusterMembershipOptions { ProbeTimeout = TimeSpan.FromMilliseconds(100), MaxProbeTimeout = TimeSpan.FromMinutes(5) }))));
+
     /// <summary>Otherwise the silo's own watch would open the buckets again.</summary>
     private static void StopWatching(IServiceCollection services) =>
         services.PostConfigure<ClusterMembershipOptions>(o => o.ProbeTimeout = TimeSpan.FromDays(1));
 
     /// <summary>Starts a watch whose list of members has another silo, which nobody reaches.</summary>
-    private static async Task<ClusterContact> StartAsync(IServiceProvider services, OwnedBuckets owned, TimeProvider time, Func<bool> isReachable)
+    private static async Task<ClusterContact> StartAsync(IServiceProvider services, OwnedBuckets owned, TimeProvider time, Func<bool> isReachable, Func<bool> isListed)
     {
         var self = services.GetRequiredService<ILocalSiloDetails>();
         var other = SiloAddress.New(new(self.SiloAddress.Endpoint.Address, 1), 1);
@@ -121,13 +166,15 @@ public sealed class ClusterContactTests
             : ValueTask.FromException(new TimeoutException("The list of members does not answer.")));
         var contact = new ClusterContact(
             membership,
+            Fake.Of<IMembershipTable>(_ => Task.FromResult(
+                isListed() ? new MembershipTableData(Tuple.Create(new MembershipEntry { SiloAddress = self.SiloAddress }, ""), new(1, "")) : new(new(0, "")))),
             new SiloAgents(_ => throw new TimeoutException("The silo does not answer."), membership, TimeProvider.System),
             owned,
             self,
             Options.Create(new ClusterMembershipOptions { ProbeTimeout = TimeSpan.FromSeconds(1) }),
-            time,
             TimeProvider.System,
-            NullLogger<ClusterContact>.Instance);
+            NullLogger<ClusterContact>.Instance,
+            new(time));
         var stages = new List<ILifecycleObserver>();
         contact.Participate(Fake.Of<ISiloLifecycle>(arguments =>
         {

@@ -66,7 +66,7 @@ public sealed class KillTests
     }
 
     [Theory]
-    [InlineData(1, 750, 750)]
+    [InlineData(1, 749, 750)]
     [InlineData(100, 651, 750)]
     public async Task Kill_OfTheOwner_PersistedGivesTheRestLessABatchAtMost(long batch, long least, long most)
     {

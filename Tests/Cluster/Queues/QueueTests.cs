@@ -24,6 +24,26 @@ public sealed class QueueTests : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
+    public async Task Work_OfARenamedAndPurgedRule_IsStillDeliveredInOrder()
+    {
+        await _cluster.Queues.EnqueueAsync("mail", "1", Work("0"));
+        await _cluster.Queues.EnqueueAsync("mail", "1", Work("1"));
+        await GotAsync("1", 1);
+
+        await _cluster.Rules.ReplaceAsync([Mail with { Id = "post", Buckets = "mail" }]);
+        await _cluster.Queues.EnqueueAsync("post", "1", Work("2"));
+        await _cluster.EveryoneHasAsync((await _cluster.Rules.PurgeAsync("post")).Version);
+        for (var count = 2; count <= 3; count++)
+        {
+            await _cluster.ArmedAsync(_cluster.Time.GetUtcNow().UtcTicks + Ticks.PerSecond);
+            await _cluster.AdvanceAsync(Second);
+            await GotAsync("1", count);
+        }
+
+        Assert.Equal(["0", "1", "2"], _worker.Of("1"));
+    }
+
+    [Fact]
     public async Task Enqueue_FromEverywhere_IsDeliveredInOrderAtItsTurn()
     {
         var all = _cluster.Silos.Select(QueuesOf).Append(_cluster.Queues).ToArray();

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
+using Throttle.AspNetCore.Regions;
 using Throttle.Core.Regions;
-using Throttle.Server.Regions;
 
 namespace Throttle.Tests.Cluster.Regions;
 

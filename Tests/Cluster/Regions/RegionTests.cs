@@ -17,7 +17,7 @@ public sealed class RegionTests
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly string[] Both = ["eu", "us"];
 
-    /// <summary>Cases 9 and 11 of seed 000, and 6 and 8 of seed 002: two regions are clusters, one is a node by itself.</summary>
+    /// <summary>Two regions are clusters, one is a node by itself.</summary>
     [Fact]
     public async Task ThreeRegions_BurstPartitionHeal_ConvergeAndRepay()
     {
@@ -76,7 +76,6 @@ public sealed class RegionTests
         Assert.InRange(reports, 0, most);
     }
 
-    /// <summary>Case 11 of seed 000.</summary>
     [Fact]
     public async Task Exchange_AnswersLostOrEverythingTwice_ChangesNothing()
     {

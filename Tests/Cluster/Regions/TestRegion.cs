@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Throttle.AspNetCore.Regions;
 using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
@@ -61,7 +62,7 @@ internal sealed class TestRegion : IAsyncDisposable
         var time = new VirtualTimeProvider(new ClusterSetup().Start);
         var regionCounts = new RegionCounts(name, 1);
         var node = new LocalThrottle(new LocalRules([rule]), new() { TimeProvider = time, RegionCounts = regionCounts });
-        var exchange = new PeerExchange(Options(network, name, peers), new(node), NullLoggerFactory.Instance).Start(regionCounts);
+        var exchange = new PeerExchange(Options(network, name, peers).ToSettings(), new(node), NullLoggerFactory.Instance).Start(regionCounts);
         network.Add(name, () => regionCounts);
         return new(name, rule, node, exchange, time);
     }

@@ -1,7 +1,9 @@
+using System.Net;
 using System.Text;
 using System.Text.Json;
 using Throttle.Server;
 using Throttle.Server.Hosting;
+using Throttle.Silo;
 
 namespace Throttle.Tests.Cluster.Silo;
 
@@ -108,6 +110,17 @@ public sealed class DataNodeTests : IDisposable
     }
 
     [Theory]
+    [InlineData(30_000, null, "token", false, true)]
+    [InlineData(30_000, null, null, true, true)]
+    [InlineData(30_000, null, null, false, false)]
+    [InlineData(30_000, "ca.pem", "token", true, false)]
+    [InlineData(0, null, "token", true, false)]
+    public void Gateway_OpenBesideTokensOrToOthers_IsWarnedOf(int port, string? ca, string? token, bool isPublic, bool warns) => Assert.Equal(
+        warns,
+        OpenGateway.WarningOf(new() { Data = "data", GatewayPort = port, Ca = ca }, new() { AdminToken = token }, isPublic ? IPAddress.Any : IPAddress.Loopback) is not null);
+
+    [Theory]
+    [InlineData("Cluster:Postgres", "Host=127.0.0.1", "Cluster:Data (--data) and Cluster:Postgres (--postgres) are both given")]
     [InlineData("Cluster:Redis", "127.0.0.1:1", "Cluster:Data (--data) and Cluster:Redis (--redis) are both given")]
     [InlineData("Cluster:Primary", "127.0.0.1:1", "Cluster:Data (--data) and Cluster:Primary (--primary) are both given")]
     [InlineData("Cluster:Enabled", "true", "Cluster:Data (--data) and Cluster:Enabled (--cluster) are both given")]

@@ -98,6 +98,7 @@ public sealed partial class MonitoringTests
     [
         ("Cluster:Data", folder.PathOf("data")),
         ("Rules", folder.Write("rules.yaml", Rules)),
+        ("Certificate", folder.Write("server.pem", TestCertificate.Pem(days: 30))),
         ("Regions:Name", "here"),
         ("Regions:Peers", "http://127.0.0.1:9"),
         ("Regions:Token", "token-of-the-regions"),

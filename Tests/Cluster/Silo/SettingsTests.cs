@@ -25,8 +25,8 @@ public sealed class SettingsTests
             var data = new TheoryData<string, string, bool>();
             foreach (var option in new ServerBuilder(new SiloEngine()).Table.All)
             {
-                var property = option.Section.Values.GetType().GetProperty(option.Key.Split(':')[^1])!;
-                if (property.GetCustomAttributes(typeof(RangeAttribute), inherit: false) is not [RangeAttribute range])
+                var property = option.Section.Values.GetType().GetProperty(option.Key.Split(':')[^1]);
+                if (property?.GetCustomAttributes(typeof(RangeAttribute), inherit: false) is not [RangeAttribute range])
                 {
                     continue;
                 }
@@ -74,7 +74,7 @@ public sealed class SettingsTests
     {
         Assert.Null(Bind().Get<EnvoyOptions>().Config);
         ApprovedMessages.Expect(
-            "flags without a configuration", string.Join('\n', FaultsOf(("Envoy:Shadow", "true"), ("Envoy:Quota", "false"), ("Envoy:Headers", "true"))));
+            "flags without a configuration", string.Join('\n', FaultsOf(("Envoy:Shadow", "true"), ("Envoy:Quota", "true"), ("Envoy:Headers", "true"))));
         var envoy = Bind(("Envoy:Config", "dir"), ("Envoy:Shadow", "true"), ("Envoy:MergeDomains", "true"), ("Envoy:AllOrNone", "true")).Get<EnvoyOptions>();
         Assert.Equal(
             ("dir", true, true, true, false, false, false), (envoy.Config, envoy.Shadow, envoy.MergeDomains, envoy.AllOrNone, envoy.Quota, envoy.Headers, envoy.Metadata));

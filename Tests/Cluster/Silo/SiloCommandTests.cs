@@ -77,14 +77,17 @@ public sealed class SiloCommandTests
         Assert.DoesNotContain("   at ", error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Redis_NotThere_IsAnErrorWithoutItsPassword()
+    [Theory]
+    [InlineData("--redis", "127.0.0.1:PORT,password=secret,connectTimeout=200,connectRetry=0", "Redis")]
+    [InlineData("--postgres", "postgres://ann:secret@127.0.0.1:PORT/app", "PostgreSQL")]
+    public async Task Store_NotThereInTime_IsAnErrorWithoutItsPassword(string option, string connection, string store)
     {
         var (code, _, error) = await RunAsync(
-            "--redis", $"127.0.0.1:{FreePorts.Take()},password=secret,connectTimeout=200,connectRetry=0", "--advertised-address", "127.0.0.1",
+            option, connection.Replace("PORT", $"{FreePorts.Take()}", StringComparison.Ordinal), "--join-timeout", "1s", "--advertised-address", "127.0.0.1",
             "--urls", "http://127.0.0.1:0", "--redis-port", "0", "--silo-port", $"{FreePorts.Take()}", "--gateway-port", $"{FreePorts.Take()}");
         Assert.Equal(1, code);
-        Assert.Contains("throttle: Redis at 127.0.0.1:", error, StringComparison.Ordinal);
+        Assert.Contains("has waited for 1s", error, StringComparison.Ordinal);
+        Assert.Contains($"throttle: {store} at 127.0.0.1:", error, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", error, StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", error, StringComparison.Ordinal);
     }

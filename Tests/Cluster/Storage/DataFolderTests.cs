@@ -32,13 +32,13 @@ public sealed class DataFolderTests : IDisposable
     {
         using (var first = DataFolder.Open(_folder.Root))
         {
-            await first.Records.WriteAsync("a", null, [1]);
+            await first.Records.WriteAsync(new("a", "b", "c"), null, [1]);
         }
 
         _folder.Write("throttle.db", "This is no database, but a text that is longer than the head of one. It goes on for more than a hundred bytes.");
-        using var second = DataFolder.Open(_folder.Root);
+        using var second = DataFolder.Open(_folder.Root, discardsDamage: true);
 
-        Assert.Null(await second.Records.ReadAsync("a"));
+        Assert.Null(await second.Records.ReadAsync(new("a", "b", "c")));
         var kept = Assert.Single(Directory.GetFiles(_folder.Root, "throttle.db.damaged-*"));
         Assert.Contains($"has kept the file as '{kept}'", second.Damage, StringComparison.Ordinal);
         Assert.StartsWith("This is no database", await File.ReadAllTextAsync(kept), StringComparison.Ordinal);

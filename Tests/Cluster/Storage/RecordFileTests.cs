@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using Throttle.Silo.Data;
+using static Throttle.Tests.Cluster.Stores.RecordsContract;
 
 namespace Throttle.Tests.Cluster.Storage;
 
@@ -16,58 +17,62 @@ public sealed class RecordFileTests : IDisposable
     {
         using (var first = RecordFile.Open(FilePath))
         {
-            var version = await first.WriteAsync("a", null, [1]);
-            Assert.NotNull(await first.WriteAsync("a", version, [2, 3]));
-            Assert.NotNull(await first.WriteAsync("empty", null, []));
+            var version = await first.WriteAsync(Name("a"), null, [1]);
+            Assert.NotNull(await first.WriteAsync(Name("a"), version, [2, 3]));
+            Assert.NotNull(await first.WriteAsync(Name("empty"), null, []));
         }
 
         using var second = RecordFile.Open(FilePath);
         Assert.Equal("23", await TextAsync(second, "a"));
         Assert.Equal("", await TextAsync(second, "empty"));
-        Assert.Null(await second.ReadAsync("b"));
+        Assert.Null(await second.ReadAsync(Name("b")));
     }
 
     [Fact]
-    public async Task Write_OfAnotherVersion_ChangesNothing()
+    public async Task Snapshot_WhileTheFileChanges_SeesTheOldRecords()
     {
         using var file = RecordFile.Open(FilePath);
-        var version = (await file.WriteAsync("a", null, [1]))!.Value;
+        var version = await file.WriteAsync(Name("a"), null, [1]);
+        using var snapshot = RecordFile.Open(FilePath, isSnapshot: true);
 
-        Assert.Null(await file.WriteAsync("a", null, [2]));
-        Assert.Null(await file.WriteAsync("a", version + 1, [2]));
-        Assert.False(await file.RemoveAsync("a", version + 1));
-        Assert.Equal((version, 1), ((await file.ReadAsync("a"))!.Value.Version, (await file.ReadAsync("a"))!.Value.Value[0]));
+        await file.WriteAsync(Name("a"), version, [2]);
 
-        // A record that is made anew does not get its old version again.
-        Assert.True(await file.RemoveAsync("a", version));
-        Assert.NotNull(await file.WriteAsync("a", null, [3]));
-        Assert.Null(await file.WriteAsync("a", version, [4]));
+        Assert.Equal(("1", "2", false, true), (await TextAsync(snapshot, "a"), await TextAsync(file, "a"), snapshot.IsNew, file.IsNew));
+        await Assert.ThrowsAsync<IOException>(() => snapshot.WriteAsync(Name("b"), null, [1]));
+    }
+
+    [UnixFact]
+    public async Task Scrub_AfterADeletion_LeavesNoTraceInTheFiles()
+    {
+        using var file = RecordFile.Open(FilePath);
+        await file.DeleteAsync(Name("customer"), (await file.WriteAsync(Name("customer"), null, [1]))!);
+
+        await file.ScrubAsync();
+
+        Assert.All(Directory.GetFiles(_folder.Root), path => Assert.DoesNotContain("customer", File.ReadAllText(path), StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Write_ManyAtOnce_EachIsDone()
+    public void Open_WithoutItsTable_SaysThatTheFileIsDamaged()
     {
-        using var file = RecordFile.Open(FilePath);
+        RecordFile.Open(FilePath).Dispose();
+        Run("DROP TABLE records");
 
-        var versions = await Task.WhenAll(Enumerable.Range(0, 5_000).Select(i => file.WriteAsync($"{i}", null, BitConverter.GetBytes(i))));
-
-        Assert.DoesNotContain(null, versions);
-        Assert.Equal(versions.Length, versions.Distinct().Count());
-        Assert.Equal(4_999, BitConverter.ToInt32((await file.ReadAsync("4999"))!.Value.Value));
+        Assert.Throws<InvalidDataException>(() => RecordFile.Open(FilePath));
     }
 
     [Fact]
     public async Task Write_DiskFails_FailsAndGoesOnLater()
     {
         using var file = RecordFile.Open(FilePath);
-        var version = await file.WriteAsync("a", null, [1]);
+        var version = await file.WriteAsync(Name("a"), null, [1]);
         Run("CREATE TRIGGER full BEFORE UPDATE ON records BEGIN SELECT RAISE(ABORT, 'disk full'); END");
 
-        await Assert.ThrowsAsync<SqliteException>(() => file.WriteAsync("a", version, [2]));
+        await Assert.ThrowsAsync<IOException>(() => file.WriteAsync(Name("a"), version, [2]));
         Assert.Equal("1", await TextAsync(file, "a"));
 
         Run("DROP TRIGGER full");
-        Assert.NotNull(await file.WriteAsync("a", version, [3]));
+        Assert.NotNull(await file.WriteAsync(Name("a"), version, [3]));
         Assert.Equal("3", await TextAsync(file, "a"));
     }
 
@@ -78,7 +83,7 @@ public sealed class RecordFileTests : IDisposable
     {
         using (var file = RecordFile.Open(FilePath))
         {
-            await Task.WhenAll(Enumerable.Range(0, 1_000).Select(i => file.WriteAsync($"{i}", null, new byte[100])));
+            await Task.WhenAll(Enumerable.Range(0, 1_000).Select(i => file.WriteAsync(Name($"{i}"), null, new byte[100])));
         }
 
         using (var damaged = File.OpenWrite(FilePath))
@@ -100,7 +105,7 @@ public sealed class RecordFileTests : IDisposable
         Assert.Contains("newer version of Throttle", fault.Message, StringComparison.Ordinal);
     }
 
-    private static async Task<string> TextAsync(RecordFile file, string key) => string.Concat((await file.ReadAsync(key))!.Value.Value);
+    private static async Task<string> TextAsync(RecordFile file, string key) => string.Concat((await file.ReadAsync(Name(key)))!.Value);
 
     private void Run(string sql)
     {

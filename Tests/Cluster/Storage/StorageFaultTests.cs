@@ -145,9 +145,7 @@ public sealed class StorageFaultTests(SharedCluster shared) : IClassFixture<Shar
         Assert.NotNull(failed.Error);
         var next = await Cluster.Throttle.AcquireAsync([("user", "conflict")]);
         Assert.True(next.IsAllowed);
-
-        // The first write had set a tenth of the limit aside.
-        Assert.InRange(next.Remaining, 59, 69);
+        Assert.Equal(69, next.Remaining);
     }
 
     [Fact]

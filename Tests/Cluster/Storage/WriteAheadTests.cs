@@ -22,8 +22,8 @@ public sealed class WriteAheadTests(SharedCluster shared) : IClassFixture<Shared
             Assert.True((await Cluster.Throttle.AcquireAsync([("user", "1")])).IsAllowed);
         }
 
-        // The first write holds the first permit and 100 more, and so has each after it.
-        Assert.Equal(10, Writes("daily", "1") - before);
+        // The writes reserve 0, 1, 3, 10, 18, 37 and 75 permits, and from then on 100 each.
+        Assert.Equal(16, Writes("daily", "1") - before);
     }
 
     [Fact]
@@ -36,7 +36,24 @@ public sealed class WriteAheadTests(SharedCluster shared) : IClassFixture<Shared
             from throttle in Cluster.Everywhere() from _ in Enumerable.Range(0, 300) select throttle.AcquireAsync([("user", "1")]).AsTask());
 
         Assert.Equal(1000, decisions.Count(d => d.IsAllowed));
-        Assert.InRange(Writes("daily", "1") - before, 1, 10);
+        Assert.InRange(Writes("daily", "1") - before, 1, 16);
+    }
+
+    [Theory]
+    [InlineData(7, 3)]
+    [InlineData(108, 4)]
+    [InlineData(109, 5)]
+    public async Task Acquire_BusyKeyWithALargeLimit_ReservesOnePercent(int calls, int writes)
+    {
+        await Cluster.UseAsync(LimitBy.FixedWindow("large", 10_000, "30d", "user"));
+        var before = Writes("large", $"{calls}");
+
+        for (var i = 0; i < calls; i++)
+        {
+            await Cluster.Throttle.AcquireAsync([("user", $"{calls}")]);
+        }
+
+        Assert.Equal(writes, Writes("large", $"{calls}") - before);
     }
 
     [Fact]
@@ -45,12 +62,13 @@ public sealed class WriteAheadTests(SharedCluster shared) : IClassFixture<Shared
         await Cluster.UseAsync(LimitBy.TokenBucket("daily", 20, "20/d", "user"));
         var before = Writes("daily", "1");
 
-        for (var i = 0; i < 6; i++)
+        for (var i = 0; i < 14; i++)
         {
             await Cluster.Throttle.AcquireAsync([("user", "1")]);
         }
 
-        Assert.Equal(2, Writes("daily", "1") - before);
+        // The first write covers one call, the second two, and each later one three.
+        Assert.Equal(6, Writes("daily", "1") - before);
     }
 
     [Fact]
@@ -120,6 +138,8 @@ public sealed class WriteAheadTests(SharedCluster shared) : IClassFixture<Shared
     {
         await Cluster.UseAsync(Daily);
         await Cluster.Throttle.AcquireAsync([("user", "1")], 250);
+        await Cluster.Throttle.AcquireAsync([("user", "1")], 250);
+        await Cluster.Throttle.AcquireAsync([("user", "once")], 250);
         var before = Writes("daily", "1");
 
         await Cluster.AdvanceAsync(TimeSpan.FromSeconds(10) - TimeSpan.FromTicks(1));
@@ -128,22 +148,23 @@ public sealed class WriteAheadTests(SharedCluster shared) : IClassFixture<Shared
         await Cluster.AdvanceAsync(TimeSpan.FromTicks(1));
 
         await Eventually.IsTrueAsync(() => Writes("daily", "1") == before + 1, "the exact state is written");
+        Assert.Equal(1, Writes("daily", "once"));
     }
 
     [Fact]
     public async Task Bucket_NewAgain_HasNoRecord()
     {
         await Cluster.UseAsync(Daily);
-        await Cluster.Throttle.AcquireAsync([("user", "new again")], 250);
-        Assert.True(Cluster.Storage.Holds(Cluster.Bucket("daily", "new again").GetGrainId()));
+        await Cluster.Throttle.AcquireAsync([("user", "new-again")], 250);
+        Assert.True(Cluster.Storage.Holds(Cluster.Bucket("daily", "new-again").GetGrainId()));
 
         await Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         await Cluster.SettleAsync();
         await Cluster.AdvanceAsync(TimeSpan.FromDays(1));
-        await Cluster.Host.DeactivateAsync(Cluster.Bucket("daily", "new again"));
+        await Cluster.Host.DeactivateAsync(Cluster.Bucket("daily", "new-again"));
 
-        Assert.False(Cluster.Storage.Holds(Cluster.Bucket("daily", "new again").GetGrainId()));
-        Assert.Equal(999, (await Cluster.Throttle.AcquireAsync([("user", "new again")])).Remaining);
+        Assert.False(Cluster.Storage.Holds(Cluster.Bucket("daily", "new-again").GetGrainId()));
+        Assert.Equal(999, (await Cluster.Throttle.AcquireAsync([("user", "new-again")])).Remaining);
     }
 
     [Fact]

@@ -31,6 +31,10 @@ public sealed class WirePinTests
     }
 
     [Fact]
+    public void Members_ThatGoOverTheWire_ArePublicSoThatJsonStorageKeepsThem() => Assert.DoesNotContain(
+        WireTypes.Serialized.Where(t => !t.IsEnum).SelectMany(Members), member => member is not PropertyInfo { GetMethod.IsPublic: true });
+
+    [Fact]
     public void Methods_ThatAreCalledOverTheWire_HaveAnAliasEachItsOwn()
     {
         foreach (var called in WireTypes.Called)

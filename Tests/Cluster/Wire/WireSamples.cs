@@ -5,8 +5,10 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
 using Throttle.Grains.Audit;
+using Throttle.Grains.Idempotency;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
+using Throttle.Grains.Interfaces.Surrogates;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Rules;
@@ -42,6 +44,8 @@ internal static class WireSamples
     {
         BucketsSince = 11,
     };
+
+    private static readonly RequestNoteWire Note = new(Grant.LeaseId, 1, 2, 3, ReturnsAtEnd: true, 4, Guid.AllBitsSet, IsHold: true);
 
     private static readonly HeardCountWire Heard = new("us", 9_007_199_254_740_993, 12, 3);
 
@@ -85,6 +89,7 @@ internal static class WireSamples
 
     private static readonly RuleVersionRecord PastVersion = new(Version, [Rule], ["old"], ["old", "per-client"]);
 
+    private static readonly StoredAnswerWire Answered = new(Guid.AllBitsSet, Guid.Empty, 639_000_000_000_000_001, [1, 2]);
     private static readonly AuditEntryWire Change = new(639_000_000_000_000_001, "admin", "reset", "per-client", "42", "3", "20", "for the fair");
 
     private static readonly OverridePageWire Overrides = new(
@@ -102,6 +107,14 @@ internal static class WireSamples
     public static IReadOnlyDictionary<string, object> All { get; } = Values()
         .Select(v => (Name: NameOf(v), Value: v))
         .Append(("BucketRecord.heard", new BucketRecord { Limit = Limit, State = [1, 2, 255], Heard = [Heard] }))
+        .Append(("BucketRecord.paged", new BucketRecord { Limit = Limit, State = [1], WholeState = [2], Pages = [3, 4], DroppedPages = [5, 6], Writer = 7, Sequence = 8 }))
+        .Append(("MovedBucket.paged", new MovedBucket { Limit = Limit, State = [1], WholeState = [2], Pages = [3, 4], Sequence = 8, WrittenAt = 9 }))
+        .Append(("RequestNoteWire", Note))
+        .Append(("RuleDecisionWire", new RuleDecisionWire(new("a", [1], []), null, "k", Reply)))
+        .Append(("DecisionSurrogate", new DecisionSurrogate([], 1, IsAllowed: true, 2, 3, Note, "h", IsRepeated: true)))
+        .Append(("ExceptionSurrogate", new ExceptionSurrogate("m", "s", [1L, "v"])))
+        .Append(("IdPageRecord", new IdPageRecord { Notes = [1, 2, 255] }))
+        .Append(("RuleWire.reset", new RuleWire("a", [], [], 5) { QuotasSince = 3 }))
         .Append(("MovedBucket.heard", new MovedBucket { Limit = Limit, State = [3, 0, 254], Heard = [Heard], Own = Heard, IsPresumed = true }))
         .ToDictionary(v => v.Name, v => v.Value, StringComparer.Ordinal);
 
@@ -115,7 +128,7 @@ internal static class WireSamples
         new BucketRecord { Limit = Limit, State = [1, 2, 255], RulesVersion = 12 }, new RulesRecord { Rules = RuleSet, Latest = PastVersion },
         Version, PastVersion, new PastRulesWire(Version, [Rule]), new RuleHistoryRecord { First = 20, Items = [PastVersion], Stamp = Stamp },
         Overrides.Overrides[0], Overrides, new OverridePagesWire(13, [Overrides]), new OverrideRecord { Page = Overrides },
-        Change, new AuditPageWire([Change], 700), new AuditRecord { First = 700, Items = [Change], Stamp = Stamp },
+        Answered, new AnswerRecord { First = 70, Items = [Answered], Stamp = Stamp }, Change, new AuditPageWire([Change], 700), new AuditRecord { First = 700, Items = [Change], Stamp = Stamp },
         new MovedBucket { Limit = Limit, State = [3, 0, 254], IsPersisted = true, Etag = "7", HasRecord = true, RulesVersion = 12, IsStored = true },
         Counts, new RuleUsageWire("per-client", "S192.0.2.1:11111:12345", Counts), new UsageNodeWire("S192.0.2.1:11111:12345", true),
         new UsageReply(new Guid("0f0e0d0c-0b0a-0908-0706-050403020100"), 638_999_999_999_999_999),

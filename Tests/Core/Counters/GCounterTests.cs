@@ -4,7 +4,7 @@ using Throttle.Core.Counters;
 
 namespace Throttle.Tests.Core.Counters;
 
-/// <summary>The counter of seed 000, with its cases 4 to 7.</summary>
+/// <summary>The grow-only counter, and how it merges.</summary>
 public sealed class GCounterTests
 {
     private static readonly string[] Ids = ["A", "B", "C", "D", "é", "a longer id"];
@@ -19,7 +19,6 @@ public sealed class GCounterTests
     [Fact]
     public void Merge_OfTwoThatCounted_IsBothOnceAndOwnSlotsStay()
     {
-        // Case 4.
         var a = GCounter.Zero.Add("A", 5);
         var b = GCounter.Zero.Add("B", 3);
 
@@ -35,7 +34,6 @@ public sealed class GCounterTests
     [Fact]
     public void Add_Negative_IsAnErrorAndZeroChangesNothing()
     {
-        // Case 5.
         var counter = GCounter.Of("A", 5);
 
         var error = Assert.Throws<ArgumentOutOfRangeException>(() => counter.Add("A", -1));
@@ -48,7 +46,6 @@ public sealed class GCounterTests
 
     [Fact]
     public void Merge_AnyStates_IsCommutativeAssociativeAndIdempotent() =>
-        // Case 6.
         Prop.ForAll(
             Arb.From(from x in AnyCounter from y in AnyCounter from z in AnyCounter select (x, y, z)),
             s => s.x.Merge(s.y).Merge(s.z).Equals(s.x.Merge(s.y.Merge(s.z)))
@@ -60,7 +57,7 @@ public sealed class GCounterTests
     [Fact]
     public void Merge_SlotUnknownHere_IsIncluded()
     {
-        // Case 7, corrected: the union of the ids. The original drops D.
+        // A merge has the union of the ids.
         var a = GCounter.Of("A", 1).Merge(GCounter.Of("D", 6));
 
         Assert.Equal(7, a.Value);

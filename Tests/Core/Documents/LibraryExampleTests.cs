@@ -1,9 +1,13 @@
 using Throttle.Core;
+// snippet: inline
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
+// end snippet
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
+// snippet: test
 using Throttle.Core.Time;
+// end snippet
 
 namespace Throttle.Tests.Core.Documents;
 
@@ -26,22 +30,28 @@ public sealed class LibraryExampleTests
     public async Task Lease_OfAReport_IsFreeAgainAfterwards()
     {
         // snippet: lease
-        await using var throttle = new LocalThrottle(LimitBy.Concurrency("reports", limit: 3, lease: "30s", key: "user"));
-        var decision = await throttle.AcquireAsync([("user", "42")]);
-        if (decision.IsAllowed)
+        await using var throttle = new LocalThrottle(LimitBy.Concurrency("reports", limit: 3, lease: TimeSpan.FromSeconds(30), key: "user"));
+        await using var lease = await throttle.LeaseAsync([("user", "42")]);
+        if (lease.IsAllowed)
         {
-            try
-            {
-                await WriteReportAsync();
-            }
-            finally
-            {
-                await throttle.ReturnAsync(decision);
-            }
+            await WriteReportAsync();
         }
 
         // end snippet
-        Assert.Equal((true, 0), (decision.IsAllowed, throttle.BucketCount));
+        await lease.DisposeAsync();
+        Assert.Equal((true, 0), (lease.IsAllowed, throttle.BucketCount));
+    }
+
+    [Fact]
+    public async Task Fake_AnswersAndRecords()
+    {
+        // snippet: fake throttle
+        var throttle = new FakeThrottle(request => request.Cost > 5 ? Decision.Refused(TimeSpan.FromSeconds(3)) : Decision.Allowed());
+
+        Assert.False((await throttle.AcquireAsync([("user", "42"), ("plan", "free")], cost: 9)).IsAllowed);
+        Assert.Equal([new ThrottleRequest([("user", "42"), ("plan", "free")], Cost: 9)], throttle.Requests);
+
+        // end snippet
     }
 
     [Fact]

@@ -28,4 +28,11 @@ public sealed class LinkTests
         var documents = Document.All().Where(path => path.StartsWith("docs/", StringComparison.Ordinal) && path.Count(c => c == '/') == 1);
         Assert.Equal(["docs/index.md"], documents.Except(linked, StringComparer.Ordinal));
     }
+
+    [Fact]
+    public void IndexOfDecisions_LinksEveryDecision()
+    {
+        var decisions = Document.All().Where(path => path.StartsWith("docs/decisions/", StringComparison.Ordinal)).Select(path => path.Split('/')[^1]);
+        Assert.Equal(["README.md"], decisions.Except(Document.LinksOf("docs/decisions/README.md"), StringComparer.Ordinal));
+    }
 }

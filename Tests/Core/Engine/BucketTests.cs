@@ -356,4 +356,20 @@ public sealed class BucketTests
 
         Assert.False(bucket.IsDurable(later));
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Undo_OfManyCallsUnderAMonthlyRate_CostsNoPermit(bool hasFastBandwidth)
+    {
+        var monthly = new Bandwidth(1_000, new(1_000, 30 * Ticks.PerDay));
+        var bucket = Bucket.Create(new TokenBucketSpec(hasFastBandwidth ? [monthly, new(2_000, new(2_000, Ticks.PerSecond))] : [monthly]), 0);
+
+        for (var second = 0; second < 50; second++)
+        {
+            bucket.Undo(bucket.Acquire(1, second * Ticks.PerSecond).Grant, (second + 1) * Ticks.PerSecond);
+        }
+
+        Assert.Equal(1_000, bucket.Peek(0, 50 * Ticks.PerSecond).Remaining);
+    }
 }

@@ -44,18 +44,40 @@ public sealed class NotedGrantsTests
         Assert.False(bucket.IsDurable(Now));
     }
 
-    [Fact]
-    public void Ids_MoreThanABucketRemembers_ForgetsThoseThatEndFirst()
+    [Theory]
+    [InlineData(true, RequestId.MaxPerBucket)]
+    [InlineData(false, NotedGrants.MaxOpen)]
+    public void Ids_MoreThanABucketRemembers_ForgetsThoseThatEndFirstButNoHold(bool areSettled, int most)
     {
         var bucket = Bucket.Create(Daily, Now);
-        for (var id = 0; id <= RequestId.MaxPerBucket; id++)
+        bucket.Run(new AcquireOnceOp(new(IdOf(-5), 0, 100, Ticks.PerSecond, ReturnsAtEnd: false) { IsHold = true }, 100), Now);
+        for (var id = 0; id <= most; id++)
         {
             Acquire(bucket, id, 1, Now + id);
+            _ = areSettled ? bucket.Run(new SettleOp(IdOf(id)), Now + id) : default;
         }
 
-        var remaining = 1_000_000 - RequestId.MaxPerBucket - 1;
+        var remaining = 1_000_000 - most - 1;
+        Assert.Equal(100, bucket.Run(new SettleOp(IdOf(-5), Units: 0), Now).Returned);
         Assert.Equal((OnceOutcome.Repeated, remaining), Acquire(bucket, 1, 1, Now + 1));
         Assert.Equal((OnceOutcome.New, remaining - 1), Acquire(bucket, 0, 1, Now + 1));
+        Assert.True(bucket.IsFresh(Now + Ticks.PerDay));
+    }
+
+    [Fact]
+    public void Withdraw_OfAFailedCall_TakesBackOnlyWhatNobodyElseWasGranted()
+    {
+        var bucket = Bucket.Create(Daily, Now);
+        Assert.Equal(0, bucket.Run(new WithdrawOp(IdOf(1), 1), Now));
+        Assert.Equal(OnceOutcome.Late, bucket.Run(Ask(1), Now).Outcome);
+
+        bucket.Run(Ask(2), Now);
+        Assert.Equal(100, bucket.Run(new WithdrawOp(IdOf(1), 2), Now));
+
+        bucket.Run(Ask(3), Now);
+        bucket.Run(Ask(4), Now);
+        Assert.Equal((0, 0), (bucket.Run(new WithdrawOp(IdOf(1), 3), Now), bucket.Run(new WithdrawOp(IdOf(1), 4), Now)));
+        Assert.Equal(999_900, bucket.Peek(0, Now).Remaining);
     }
 
     /// <summary>Messages were so late that their request was sent again by a third call, and its permits were given back during a fifth.</summary>

@@ -7,7 +7,7 @@ using Throttle.Core.Time;
 
 namespace Throttle.Tests.Core.Engine;
 
-/// <summary>The acceptance cases of the seeds that need threads: 002 case 5 and 003 case 11.</summary>
+/// <summary>Limits hold when many threads ask at once.</summary>
 public sealed class SeedThreadTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

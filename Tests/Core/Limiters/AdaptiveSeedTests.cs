@@ -4,11 +4,11 @@ using Throttle.Core.Time;
 namespace Throttle.Tests.Core.Limiters;
 
 /// <summary>
-/// asyncutils.buckets (MIT): what its LeakyBucket does, by the numbers of our list of its cases. Its values have four or more digits;
+/// asyncutils.buckets (MIT): what its LeakyBucket does. Its values have four or more digits;
 /// ours are in billionths, so they agree to the last digit that is published.
 /// </summary>
 /// <remarks>
-/// The original starts full; ours starts empty, and is made full here. Case 2 is none; 9 and 11 are of its token bucket, and rows of a table.
+/// The original starts full; ours starts empty, and is made full here.
 /// </remarks>
 public sealed class AdaptiveSeedTests
 {
@@ -22,7 +22,7 @@ public sealed class AdaptiveSeedTests
 
     public static TheoryData<long, string, string, string> SingleSteps => new()
     {
-        // The edge values of its section: one step from a factor of 1. Capacity, fill level, factor before, after.
+        // Edge values: one step from a factor of 1. Capacity, fill level, factor before, after.
         { 10, "0", "1", "1.4" },
         { 10, "0.3", "1", "1.4" },
         { 10, "0.300000001", "1", "1" },
@@ -87,7 +87,7 @@ public sealed class AdaptiveSeedTests
         Assert.Equal(end, factor.Value.ToString("0.0000", System.Globalization.CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Case 1: full at 0; nothing that does not wait adjusts anything.</summary>
+    /// <summary>Full at 0; nothing that does not wait adjusts anything.</summary>
     [Fact]
     public void Case1_FullAtZero_OneASecondPasses()
     {
@@ -98,7 +98,7 @@ public sealed class AdaptiveSeedTests
         Assert.Equal(Factor.One, _ten.FactorOf(state, Start + (2 * Second)));
     }
 
-    /// <summary>Case 1, started empty, as ours does.</summary>
+    /// <summary>A bucket that starts empty, as ours does.</summary>
     [Fact]
     public void Case1_StartedEmpty_TenPassAndTheEleventhDoesNot()
     {
@@ -144,7 +144,7 @@ public sealed class AdaptiveSeedTests
     }
 
     /// <summary>
-    /// Case 6: the original's loop drains and adjusts once a second while a bucket is in use; that is what adjusting by elapsed
+    /// The original's loop drains and adjusts once a second while a bucket is in use; that is what adjusting by elapsed
     /// time does at any time. It is filled a tick before the first second, so that the loop's first look counts.
     /// </summary>
     [Theory]
@@ -187,7 +187,7 @@ public sealed class AdaptiveSeedTests
         Assert.True(_ten.Acquire(ref state, 11, Start, Ticks.Never).NeverFits);
     }
 
-    /// <summary>Case 12 for this limiter: who leaves the line pays nothing, and the next is served as if nobody had been there.</summary>
+    /// <summary>Who leaves the line pays nothing, and the next is served as if nobody had been there.</summary>
     [Fact]
     public void Case12_WaitTakenBack_LeavesLevelAndFactorAsTheyWere()
     {

@@ -22,7 +22,7 @@ public sealed class AlgorithmsTests
     public void Limiter_Each_HasAContractClass()
     {
         Assert.NotEmpty(CoreLimiters.Types);
-        Assert.Empty(CoreLimiters.Types.Except(Covered.Select(pair => pair.Limiter)).Select(type => type.Name));
+        Assert.Empty(CoreLimiters.Types.Select(type => type.Name).Except(Covered.Select(pair => pair.Limiter.Name)));
     }
 
     [Fact]

@@ -42,6 +42,12 @@ public sealed class AnythingTests
                 new FixedWindow(7, CalendarUnit.Minute, TimeZoneInfo.FindSystemTimeZoneById("America/New_York")),
                 new FixedWindow(70, CalendarUnit.Month, TimeZoneInfo.FindSystemTimeZoneById("Asia/Kolkata")),
             ]),
+        [typeof(BillingWindow)] = () => Check(3_020, [.. new BillingWindowContractTests().AllCases]),
+        [typeof(LockoutLimiter<>)] = () =>
+        {
+            Check(3_021, [.. new LockoutContractTests().AllCases]);
+            Check(3_022, [.. Numbers.Select((n, i) => new LockoutLimiter<SlidingLogState>(new SlidingLog(n.Limit, n.Ticks), 1 + (i * Ticks.PerSecond)))]);
+        },
         [typeof(SlidingLog)] = () => Check(3_005, [.. Numbers.Select(n => new SlidingLog(n.Limit, n.Ticks))]),
         [typeof(SlidingWindow)] = () => Check(3_006, [.. Numbers.Select(n => new SlidingWindow(n.Limit, n.Ticks))]),
         [typeof(Spacing)] = () => Check(3_007, [.. Numbers.Select((n, i) => new Spacing(n.Ticks, i % 4))]),
@@ -164,10 +170,10 @@ public sealed class AnythingTests
         var seen = limiter.Peek(state, 0, now).Grant.ValidAt;
         Assert.True(seen >= now, "A grant before the present.");
         var asked = limiter.Peek(state, 0, seen);
-        Assert.InRange(asked.Remaining, 0, limiter.Limit);
+        Assert.InRange(asked.Remaining, 0, limiter is Credits ? asked.Limit : limiter.Limit);
         Assert.Equal(asked.Remaining > 0, limiter.Peek(state, Math.Max(1, asked.Remaining), seen).DelayTicks == 0
             && limiter.Peek(state, Math.Max(1, asked.Remaining), seen).IsAllowed);
-        Assert.Equal(asked.Remaining == limiter.Limit, limiter.Peek(state, Math.Min(limiter.Limit, asked.Remaining + 1), seen).IsAllowed);
+        Assert.Equal(asked.Remaining >= limiter.Limit, limiter.Peek(state, Math.Min(limiter.Limit, asked.Remaining + 1), seen).IsAllowed);
         CheckReset(limiter, state, seen, asked.ResetAfterTicks);
         foreach (var cost in new[] { 1, (limiter.Limit / 2) + 1, limiter.Limit })
         {
@@ -185,6 +191,14 @@ public sealed class AnythingTests
     private static void CheckReset<TState>(ILimiter<TState> limiter, in TState state, long seen, long reset)
         where TState : struct
     {
+        if (limiter is BillingWindow)
+        {
+            // The bucket remembers its period for a while after it is full again.
+            Assert.Equal(reset == 0, limiter.Peek(state, 0, seen).Remaining == limiter.Limit);
+            Assert.True(limiter.IsFresh(state, seen + (reset == 0 ? BillingWindow.MemoryTicks : reset) + BillingWindow.MemoryTicks));
+            return;
+        }
+
         Assert.Equal(reset == 0, limiter.IsFresh(state, seen));
         if (reset > 0 && reset <= Ticks.MaxInstant - seen)
         {

@@ -49,7 +49,7 @@ public sealed class CreditsContractTests : LimiterContract<CreditsState>
 
         Assert.Equal(CreditOutcome.Added, Credit(bucket, 10, "order-1"));
         Assert.Equal(CreditOutcome.Repeated, Credit(bucket, 10, "order-1"));
-        Assert.Equal(CreditOutcome.Repeated, Credit(bucket, 99, "order-1"));
+        Assert.Equal(CreditOutcome.OtherAmount, Credit(bucket, 99, "order-1"));
         Assert.Equal(CreditOutcome.Added, Credit(bucket, 10, "order-2"));
 
         var restored = Bucket.Restore(bucket.Spec, bucket.Save());
@@ -58,7 +58,7 @@ public sealed class CreditsContractTests : LimiterContract<CreditsState>
     }
 
     [Fact]
-    public void Credit_ManyIds_RemembersTheLatest64()
+    public void Credit_ManyIds_RemembersTheLatest64AfterTheirTime()
     {
         var bucket = Bucket.Create(new CreditsSpec(1_000, 0), Start);
         for (var i = 0; i < 100; i++)
@@ -66,9 +66,26 @@ public sealed class CreditsContractTests : LimiterContract<CreditsState>
             Assert.Equal(CreditOutcome.Added, Credit(bucket, 1, $"{i}"));
         }
 
+        bucket.Serve(Start + (35 * Ticks.PerDay));
+
         Assert.Equal(CreditOutcome.Repeated, Credit(bucket, 1, "36"));
         Assert.Equal(CreditOutcome.Added, Credit(bucket, 1, "35"));
         Assert.Equal(101, Level(bucket).Remaining);
+    }
+
+    [Theory]
+    [InlineData(30, 100)]
+    [InlineData(90, 140)]
+    public void Return_OfMoreThanWasEverTaken_PassesTheMostOnlyByWhatWasPaidFor(long credit, long balance)
+    {
+        var bucket = Bucket.Create(new CreditsSpec(100, 50), Start);
+        bucket.Acquire(50, Start);
+        Credit(bucket, credit, "a");
+        bucket = bucket.Copy();
+
+        bucket.Return(new(1_000_000, Start), Start);
+
+        Assert.Equal(balance, Level(bucket).Remaining);
     }
 
     [Fact]
@@ -129,13 +146,7 @@ public sealed class CreditsContractTests : LimiterContract<CreditsState>
         Assert.False(bucket.IsDurable(Start));
     }
 
-    protected override long MostAfter(OnChange onChange, long before, ILimiter<CreditsState> old, ILimiter<CreditsState> changed) => onChange switch
-    {
-        OnChange.Reset => changed.Limit,
-        OnChange.Proportional => (long)((Int128)before * changed.Limit / old.Limit),
-        OnChange.Additive => Math.Min(changed.Limit, before + Math.Max(0, changed.Limit - old.Limit)),
-        _ => Math.Min(changed.Limit, before),
-    };
+    protected override long MostAfter(OnChange onChange, long before, ILimiter<CreditsState> old, ILimiter<CreditsState> changed) => before;
 
     private static (long Remaining, long ResetAfter) Level(Bucket bucket)
     {

@@ -6,6 +6,9 @@ namespace Throttle.Tests.Core.Limiters;
 /// <content>When a bucket is as new, and what is saved of it.</content>
 public abstract partial class LimiterContract<TState>
 {
+    /// <summary>How long a bucket that is full again still differs from a new one.</summary>
+    protected virtual long MemoryTicks => 0;
+
     [Theory]
     [LimiterCases]
     public void IsNew_AroundReset_IsTrueOnlyThen(string caseName) => Check(caseName, (limiter, start) =>
@@ -18,17 +21,18 @@ public abstract partial class LimiterContract<TState>
             Assert.True(reset > 0);
             Assert.False(limiter.IsFresh(state, start));
             var due = Ticks.Add(start, reset);
-            if (due > Ticks.MaxInstant)
+            var fresh = Ticks.Add(due, MemoryTicks);
+            if (fresh > Ticks.MaxInstant)
             {
                 Assert.False(limiter.IsFresh(state, Ticks.MaxInstant));
                 continue;
             }
 
-            Assert.False(limiter.IsFresh(state, due - 1));
-            Assert.True(limiter.IsFresh(state, due), $"not new {reset} ticks on, when it should be");
+            Assert.False(limiter.IsFresh(state, fresh - 1));
+            Assert.True(limiter.IsFresh(state, fresh), $"not new {reset} ticks on, when it should be");
             Assert.Equal(1, limiter.Peek(state, 0, due - 1).ResetAfterTicks);
             Assert.Equal(0, limiter.Peek(state, 0, due).ResetAfterTicks);
-            AssertSameAnswers(limiter, limiter.Create(due), state, due);
+            AssertSameAnswers(limiter, limiter.Create(fresh), state, fresh);
         }
     });
 

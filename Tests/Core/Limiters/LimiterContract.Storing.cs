@@ -9,6 +9,9 @@ public abstract partial class LimiterContract<TState>
     /// <summary>Whether permits that nobody asked for can be counted.</summary>
     protected virtual bool SetsAside => true;
 
+    /// <summary>Whether the grant of the last permit needs no write if that permit was set aside.</summary>
+    protected virtual bool CoversLastPermit => true;
+
     [Theory]
     [LimiterCases]
     public void Covers_TheSameState_IsTrueEverAfter(string caseName) => Check(caseName, (limiter, start) =>
@@ -69,7 +72,8 @@ public abstract partial class LimiterContract<TState>
                 var cost = left > 40 ? left - 20 : 1;
                 Assert.True(limiter.Acquire(ref actual, cost, start).IsAllowed);
                 left -= cost;
-                Assert.True(limiter.IsAtLeastAsStrict(stored, actual, start), $"{left} of {aside} left");
+                var isCovered = CoversLastPermit || left > 0 || aside < limiter.Limit;
+                Assert.True(isCovered == limiter.IsAtLeastAsStrict(stored, actual, start), $"{left} of {aside} left");
             }
 
             if (limiter.Acquire(ref actual, 1, start, Ticks.PerDay).IsAllowed)

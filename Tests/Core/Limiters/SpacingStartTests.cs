@@ -64,7 +64,7 @@ public sealed class SpacingStartTests
         Assert.Equal(StartAnswer.Wait(3 * Second / 10), _limiter.Start(ref state, second, 0, Start + (3 * Second)));
     }
 
-    /// <summary>Seed 003, case 12: the slot of a worker that died is nobody's, and the next is not disturbed.</summary>
+    /// <summary>The slot of a worker that died is nobody's, and the next is not disturbed.</summary>
     [Fact]
     public void Begin_HolderDiedBeforeIt_TheNextIsOnTime()
     {

@@ -35,6 +35,22 @@ public sealed class LocalWorkQueuesTests : IDisposable
     }
 
     [Fact]
+    public async Task Work_OfARenamedAndPurgedRule_IsStillDeliveredInOrder()
+    {
+        await EnqueueAsync("42", "1");
+        await EnqueueAsync("42", "2");
+        await EnqueueAsync("42", "3");
+        await GotAsync(1);
+
+        await _rules.ReplaceAsync(_rules.Current.Renamed(0, "post"));
+        await _rules.PurgeAsync("post");
+        await _queues.CancelAsync("post", "42", "3");
+        _time.Advance(10 * Second);
+
+        Assert.Equal([("mail", "1"), ("post", "2")], _collector.Got.Select(g => (g.Delivery.Rule.Id, g.Delivery.Work.Id)));
+    }
+
+    [Fact]
     public async Task Enqueue_FiveAtOnceOnThree_DeliversThreeAtZeroOneAndTwo()
     {
         var answers = new List<WorkAnswerStatus>();

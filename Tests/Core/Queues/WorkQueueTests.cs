@@ -15,9 +15,21 @@ public sealed class WorkQueueTests
     private readonly BucketWorkSlots _turns = new(OnePerSecond, Start);
 
     [Fact]
+    public void Enqueue_TinyItemsWithATraceContext_TakesTenThousand()
+    {
+        var spec = new QueueSpec(20_000, new Rate(1, Second));
+        var (queue, turns) = (new WorkQueue(spec), new BucketWorkSlots(spec, Start));
+        for (var i = 0; i <= 10_000; i++)
+        {
+            queue.Enqueue(new($"{i:d12}", new byte[1]) { TraceParent = $"00-{1:d32}-{1:d16}-01" }, turns, Start);
+        }
+
+        Assert.Equal(10_000, queue.Length);
+    }
+
+    [Fact]
     public void Enqueue_FiveAtOnceOnThree_DeliversThreeAndRefusesTwo()
     {
-        // Seed 002, case 12.
         var answers = Enumerable.Range(1, 5).Select(i => Enqueue($"{i}", Start)).ToArray();
 
         Assert.Equal([Start, Start + Second, Start + (2 * Second)], answers[..3].Select(a => a.Receipt.DueAt));

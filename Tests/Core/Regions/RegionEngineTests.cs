@@ -10,5 +10,5 @@ public sealed class RegionEngineTests : EngineContract
     protected override Task<EngineHarness> StartAsync(params Rule[] rules) =>
         Task.FromResult<EngineHarness>(new LocalHarness(Array.ConvertAll(rules, Shared), regionCounts: new("eu", 1)));
 
-    private static Rule Shared(Rule rule) => rule is { Plans: null, Limit: TokenBucketSpec { Bandwidths.Count: 1 } } ? rule with { AcrossRegions = true } : rule;
+    private static Rule Shared(Rule rule) => rule is { Plans: null, Limit: TokenBucketSpec { Bandwidths.Count: 1, HasLockout: false } } ? rule with { AcrossRegions = true } : rule;
 }

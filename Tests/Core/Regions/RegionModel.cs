@@ -19,7 +19,7 @@ namespace Throttle.Tests.Core.Regions;
 /// <para><b>Who is who.</b> Only a replica adds to its slots, and it takes none of them from others. After a restart without its
 /// memory it goes on under a new id, from what another one has saved.</para>
 /// <para>Pure: <c>now</c> is as in <see cref="ILimiter{TState}"/>, and each replica may go by a clock of its own. For one caller at a
-/// time. Sources: the seed's notes on negative tokens, and B. Raghavan et al., "Cloud Control with Distributed Rate Limiting",
+/// time. Source: B. Raghavan et al., "Cloud Control with Distributed Rate Limiting",
 /// SIGCOMM 2007, for the idea of charging a local bucket with what others admit.</para>
 /// </remarks>
 public sealed class RegionModel

@@ -2,12 +2,11 @@ using Throttle.Core.Streams;
 
 namespace Throttle.Tests.Core.Streams;
 
-/// <summary>Sequences: lazy, in order, cancelled without a trace. Cases 6, 7, 9 and 11 of seed 001 among them.</summary>
+/// <summary>Sequences: lazy, in order, cancelled without a trace.</summary>
 public sealed class SequenceTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>Seed 001, case 9.</summary>
     [Fact]
     public async Task Items_AfterThreeAskedFor_ThreeWerePulled()
     {
@@ -134,7 +133,7 @@ public sealed class SequenceTests
         Assert.Equal(("units", (object)cost), (error.ParamName, error.ActualValue));
     }
 
-    /// <summary>Seed 001, case 7, for bytes: split where the original fails, and where without its assertions it sends uncharged.</summary>
+    /// <summary>Bytes beyond the burst are split, and every chunk is charged.</summary>
     [Fact]
     public async Task Chunks_AboveTheBurst_AreSplitAndPaid()
     {
@@ -151,7 +150,7 @@ public sealed class SequenceTests
         Assert.Equal(Convert.ToHexString([.. chunks.SelectMany(c => c)]), string.Concat(sent.Select(s => s.Bytes)));
     }
 
-    /// <summary>Seed 001, case 11: bytes cost what they are, not what they look like.</summary>
+    /// <summary>Bytes cost what they are, not what they look like.</summary>
     [Fact]
     public async Task Chunks_OfBytes_CostTheirLength()
     {

@@ -5,7 +5,7 @@ using Throttle.Core.Time;
 
 namespace Throttle.Tests.Core.Streams;
 
-/// <summary>The table of the seed that limits generators.</summary>
+/// <summary>The rows of streams.tsv: when each chunk leaves.</summary>
 public sealed class StreamTableTests
 {
     private const string Table = "streams.tsv";

@@ -4,7 +4,7 @@ using Throttle.Core.Time;
 
 namespace Throttle.Tests.Core.Tables;
 
-/// <summary>The table of the seed that spaces calls, each row after those of its case before it.</summary>
+/// <summary>The rows of spacing.tsv, each after those of its case before it.</summary>
 public sealed class SpacingTableTests
 {
     private const string Table = "spacing.tsv";

@@ -84,7 +84,7 @@ public sealed class UsageTests
                 ("throttle.decisions", 1, "trial allowed"), ("throttle.decisions", 4, "trial shadow_refused"),
                 ("throttle.permits", 3, "hard"), ("throttle.permits", 1, "trial"),
             ],
-            seen.Where(s => s.Tags.Length > 0).OrderBy(s => s.Name, StringComparer.Ordinal).ThenBy(s => s.Tags, StringComparer.Ordinal));
+            seen.Where(s => s.Tags.Length > 0 && s.Value > 0).OrderBy(s => s.Name, StringComparer.Ordinal).ThenBy(s => s.Tags, StringComparer.Ordinal));
     }
 
     [Fact]

@@ -32,7 +32,7 @@ internal sealed class RedisTarget() : FuzzTarget("redis", "Redis commands, one a
     protected override bool Read(byte[] input)
     {
         using var throttle = new LocalThrottle(new LocalRules(Rules), new() { TimeProvider = new VirtualTimeProvider(Start) });
-        var admin = new AdminBuckets(throttle, new AuditTrail(TimeProvider.System, NullLogger<AuditTrail>.Instance, entries: null), TimeProvider.System);
+        var admin = new AdminBuckets(throttle, throttle.Rules, new AuditTrail(TimeProvider.System, NullLogger<AuditTrail>.Instance, entries: null), TimeProvider.System);
         var log = new FailureNote<RedisState>();
         var front = new RedisState(
             throttle, admin, throttle.Rules, throttle.InlineLimits, new ThrottleApiOptions(), new Callers(() => null, null, TimeProvider.System), new RedisOptions(), log);

@@ -58,8 +58,6 @@ public sealed class EnvoyConfigTests
     [InlineData("requests_per_unit: [1]")]
     [InlineData("unlimited: maybe")]
     [InlineData("replaces: x")]
-    [InlineData("shadow_mode: true")]
-    [InlineData("unit: day")]
     [InlineData("~: 1")]
     [InlineData("\"yes\": 1")]
     public void Read_BadLimit_SaysWhatIsAllowed(string line)
@@ -80,6 +78,23 @@ public sealed class EnvoyConfigTests
         Assert.Equal((3u, EnvoyUnit.Minute, true), (match.Limit.RequestsPerUnit, match.Limit.Unit, match.Limit.IsShadow));
         Assert.Equal("""{"a":[1,true,{"b":null}],"7":"x"}""", match.Metadata!.ToJsonString());
         Assert.Equal(3u, config.Match("d", new EnvoyDescriptor([new("other", "any")]))!.Limit.RequestsPerUnit);
+    }
+
+    [Theory]
+    [InlineData("unit: day, requests_per_unit: 1_000", "1000/DAY", 0)]
+    [InlineData("unit: day, requests_per_unit: 0xFFFFFFFF, unlimited: n", "4294967295/DAY", 0)]
+    [InlineData("unit: !custom day, requests_per_unit: +5", "5/DAY", 0)]
+    [InlineData("unit: day, <<: [{ unit: hour, requests_per_unit: 2 }, { requests_per_unit: 3 }]", "2/DAY", 0)]
+    [InlineData("unit: UNKNOWN, unlimited: y", "unlimited", 0)]
+    [InlineData("unit: hour, requests_per_unit: 2, unit: day", "2/DAY", 1)]
+    [InlineData("unit: day, requests_per_unit: 2, shadow_mode: true", "2/DAY", 1)]
+    public void Read_FileOfEnvoysServiceOrGateway_Loads(string fields, string limit, int warnings)
+    {
+        var config = EnvoyConfig.Read([new("a.yaml", $"name: a\ndomain: a\n---\nname: b\ndomain: b\ndescriptors: [{{ key: k, rate_limit: {{ {fields} }} }}]\n---\n")]);
+        var match = config.Match("b", new EnvoyDescriptor([new("k", "v")]))!;
+
+        Assert.Equal((2, limit, false), (config.DomainCount, Shown(match.Limit), match.Limit.IsShadow));
+        Assert.Equal(Enumerable.Repeat(6, warnings), config.Warnings.Select(warning => warning.Place.Line));
     }
 
     [Fact]

@@ -133,14 +133,12 @@ public sealed class EnvoyHttpTests
         static string Long(int bytes) => $"test-domain: key2={new string('x', bytes - 24)}";
         Assert.Equal(200, (await node.AskAsync(EnvoyTestNode.BodyOf(Long(1_024)))).Status);
         (status, answer) = await node.AskAsync(EnvoyTestNode.BodyOf($"test-domain: key6=x; {Long(1_025)[13..]}"));
-        Assert.Equal(400, status);
-        ApprovedMessages.Expect("long key", answer.GetProperty("detail").GetString());
+        Assert.Equal((200, 19), (status, answer.GetProperty("statuses")[1].GetProperty("limitRemaining").GetInt32()));
 
         // A limit of 0 has no bucket, and would be named in metrics all the same.
         var body = $$$"""{"domain":"test-domain","descriptors":[{"entries":[{"key":"{{{new string('k', 2_000)}}}","value":"v"}],"limit":{"unit":"SECOND"}}]}""";
-        (status, answer) = await node.AskAsync(body);
-        Assert.Equal(400, status);
-        ApprovedMessages.Expect("long key of a limit of 0", answer.GetProperty("detail").GetString());
+        Assert.Equal(429, (await node.AskAsync(body)).Status);
+        Assert.DoesNotContain(new string('k', 1_000), await node.Node.Client.GetStringAsync("/metrics"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -244,13 +242,11 @@ public sealed class EnvoyHttpTests
     }
 
     [Fact]
-    public async Task Post_WithoutAConfiguration_IsA404ThatSaysHow()
+    public async Task Post_WithoutAConfiguration_IsAnsweredByRules()
     {
         await using var node = await TestNode.StartAsync();
-        using var response = await node.PostAsync("/json", EnvoyTestNode.BodyOf("d: k=v"));
-        var problem = await TestNode.ProblemAsync(response, 404);
-        Assert.Equal("no-envoy-config", problem.GetProperty("code").GetString());
-        Assert.Contains("--envoy-config", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        var body = EnvoyTestNode.BodyOf("team/route: path=/api/x,user=1", 20);
+        Assert.Equal((200, 429), ((await node.AskAsync(body, "/json")).Status, (await node.AskAsync(body, "/json")).Status));
     }
 
     [Fact]

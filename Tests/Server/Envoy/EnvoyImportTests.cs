@@ -1,5 +1,4 @@
-using System.Runtime.InteropServices;
-using Throttle.Core;
+using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -82,8 +81,8 @@ public sealed class EnvoyImportTests
                 """),
         ]);
         var result = EnvoyImport.Convert(config);
-        Assert.Equal(["d-b-more", "d-c", "d-c-less", "d-e-f", "d-h-ab", "d-g"], result.Rules.Select(rule => rule.Id));
-        Assert.Equal((7, 1), (result.LeftOut, result.Unlimited));
+        Assert.Equal(["d-none", "d-domain", "d-a-x-a", "d-b", "d-b-more", "d-c", "d-c-less", "d-e", "d-e-f", "d-h-a", "d-h-a-exception", "d-h-ab", "d-g"], result.Rules.Select(rule => rule.Id));
+        Assert.Equal((1, 1), (result.LeftOut, result.Unlimited));
         ApprovedMessages.Expect("what rules cannot say", string.Join('\n', result.Notes));
     }
 
@@ -112,7 +111,7 @@ public sealed class EnvoyImportTests
     public async Task Convert_RandomConfigurations_DecideAsTheFront()
     {
         var (asked, converted) = (0, 0);
-        for (var seed = 1; seed <= 60; seed++)
+        for (var seed = 1; seed <= 150; seed++)
         {
             var (questions, rules) = await CompareAsync(RandomConfig(new Random(seed)), seed, 150);
             (asked, converted) = (asked + questions, converted + rules);
@@ -121,6 +120,18 @@ public sealed class EnvoyImportTests
         // The questions must reach rules, or nothing was compared.
         Assert.InRange(asked, 2_000, int.MaxValue);
         Assert.InRange(converted, 150, int.MaxValue);
+    }
+
+    [Fact]
+    public async Task Convert_MoreExceptionsThanARuleHasRoomFor_DecidesAsTheFront()
+    {
+        var values = string.Concat(Enumerable.Range(0, 2_001).Select(i => $", {{ key: k, value: v{i} }}"));
+        var below = string.Join(", ", Enumerable.Range(0, 40).Select(i => $"{{ key: more{i} }}"));
+        const string Limit = "key: k, rate_limit: { unit: day, requests_per_unit: 2 }";
+
+        var (_, rules) = await CompareAsync([new("a.yaml", $"domain: a\ndescriptors: [{{ {Limit} }}{values}]\n---\ndomain: b\ndescriptors: [{{ {Limit}, descriptors: [{below}] }}]")], 1, 400);
+
+        Assert.Equal(3 + 11, rules);
     }
 
     /// <summary>Asks the front and the converted rules the same, on one clock.</summary>
@@ -136,12 +147,13 @@ public sealed class EnvoyImportTests
         var options = new EnvoyOptions { Config = folder.Root };
         await using var source = await EnvoyConfigSource.OpenAsync(options, new RuleFileOptions { IsWatched = false });
         var result = EnvoyImport.Convert(source.Current);
-        var leftOut = result.Notes.Where(note => note.IsLeftOut).Select(note => note.Name).ToHashSet(StringComparer.Ordinal);
+        Assert.All(result.Notes.Where(note => note.IsLeftOut), note => Assert.Contains("contains a star", note.Reason, StringComparison.Ordinal));
 
         var clock = new VirtualTimeProvider(TestNode.Start);
         var settings = new LocalThrottleOptions { TimeProvider = clock };
-        await using var front = new LocalThrottle(LocalThrottleRules([]), settings);
-        await using var rules = new LocalThrottle(LocalThrottleRules(RuleFileReader.Read(RuleFileWriter.Write(result.Rules))), settings);
+        await using var front = new LocalThrottle(new LocalRules([]), settings);
+        var imported = new LocalRules(RuleFileReader.Read(RuleFileWriter.Write(result.Rules)));
+        await using var rules = new LocalThrottle(imported, settings);
         using var meter = new EnvoyMeter(front, source);
         var service = new EnvoyService(source, options, front.InlineLimits, meter, new ThrottleApiOptions { Clock = clock });
         var random = new Random(seed);
@@ -150,15 +162,16 @@ public sealed class EnvoyImportTests
         {
             clock.Advance(TimeSpan.FromSeconds(random.Next(4) * random.Next(20)));
             var request = Question(source.Current, random);
-            if (source.Current.Match(request.Domain, request.Descriptors[0]) is { } match && leftOut.Contains(match.FileRule))
+            if (!CanBeToldApart(source.Current, request, result))
             {
                 continue;
             }
 
             var (verdict, _) = await service.DecideAsync(request, default);
-            var decision = await rules.AcquireAsync(new ThrottleRequest(AttributesOf(request), request.HitsAddend));
+            var decision = await rules.TakeAsync(new(imported.Current, request.Domain, request.Descriptors[0], options.Ignored), request.HitsAddend);
             Assert.True(
-                !verdict.IsOver == decision.IsAllowed,
+                !verdict.IsOver == decision.IsAllowed
+                && decision.Rules.Where(rule => rule.Rule.Limit is not UnlimitedSpec).Select(rule => rule.Limiter.Remaining).SequenceEqual(verdict.Statuses.Where(one => one.Limit is not null).Select(one => (long)one.Remaining)),
                 $"Seed {seed}, question {i}: {request.Domain} {string.Join(',', request.Descriptors[0].Entries)} × {request.HitsAddend}: over is {verdict.IsOver}, the rule '{decision.Rule?.Id}' says {decision.IsAllowed}:\n{string.Join("\n||\n", files.Select(file => file.Text))}\n{RuleFileWriter.Write(result.Rules)}");
             asked += decision.Rules.Count > 0 ? 1 : 0;
         }
@@ -166,41 +179,31 @@ public sealed class EnvoyImportTests
         return (asked, result.Rules.Count);
     }
 
-    private static LocalRules LocalThrottleRules(IReadOnlyList<Rule> rules) => new(rules);
-
-    private static Attributes AttributesOf(EnvoyRequest request)
+    /// <summary>Whether no note says that rules lack the descriptor's limit, or confuse its keys with the same ones in another order.</summary>
+    private static bool CanBeToldApart(EnvoyConfig config, EnvoyRequest request, EnvoyImportResult result)
     {
-        var items = new List<(string, string)> { ("domain", request.Domain) };
-        items.AddRange(request.Descriptors[0].Entries.Select(entry => (entry.Key, entry.Value)));
-        return AttributesBuilder.Create(CollectionsMarshal.AsSpan(items));
+        var keys = string.Join(", ", EnvoyDescriptor.NamesOf(request.Descriptors[0].Entries.Select(entry => entry.Key)).SkipLast(1));
+        var limit = config.Match(request.Domain, request.Descriptors[0])?.FileRule;
+        return !result.Notes.Any(note => note.IsLeftOut ? note.Name == limit : note.Reason.Contains($"the keys {keys}, which", StringComparison.Ordinal));
     }
 
     /// <summary>A descriptor with the keys of some way through the configuration, and values that often match.</summary>
     private static EnvoyRequest Question(EnvoyConfig config, Random random)
     {
         var (domain, nodes) = config.Domains[random.Next(config.Domains.Count)];
-        while (true)
+        var entries = new List<EnvoyEntry>();
+        while (nodes.All.Count > 0 && (entries.Count == 0 || random.Next(4) > 0))
         {
-            var entries = new List<EnvoyEntry>();
-            var level = nodes;
-            EnvoyNode? last = null;
-            while (level.All.Count > 0 && (entries.Count == 0 || random.Next(4) > 0))
-            {
-                var node = last = level.All[random.Next(level.All.Count)];
-                var value = node.Value.Length > 0 && random.Next(4) > 0 ? node.Value.Replace("*", Word(random), StringComparison.Ordinal) : Word(random);
-                entries.Add(new EnvoyEntry(node.Key.Replace("*", "z", StringComparison.Ordinal), value));
-                level = node.Children;
-            }
-
-            // Of a descriptor that names a key twice there are no attributes; and the way must end where something is decided.
-            if (entries.DistinctBy(entry => entry.Key).Count() == entries.Count && (last!.Limit is not null || last.Children.All.Count == 0))
-            {
-                return new EnvoyRequest(domain, [new EnvoyDescriptor([.. entries])], (uint)random.Next(1, 4));
-            }
+            var node = nodes.All[random.Next(nodes.All.Count)];
+            var value = node.Value.Length > 0 && random.Next(4) > 0 ? node.Value.Replace("*", Word(random), StringComparison.Ordinal) : Word(random);
+            entries.Add(new EnvoyEntry(node.Key.Replace("*", "z", StringComparison.Ordinal), value));
+            nodes = node.Children;
         }
+
+        return new EnvoyRequest(domain, [new EnvoyDescriptor([.. entries])], (uint)random.Next(1, 4));
     }
 
-    private static string Word(Random random) => ((string[])["a", "b", "ab", "a/b", "x", "/"])[random.Next(6)];
+    private static string Word(Random random) => ((string[])["a", "b", "ab", "a/b", "x", "/", ""])[random.Next(7)];
 
     private static EnvoyFile[] RandomConfig(Random random) =>
         [.. Enumerable.Range(1, random.Next(1, 3)).Select(i => new EnvoyFile($"file{i}.yaml", $"{{ domain: d{i}, descriptors: [{Descriptors(random, 0)}] }}"))];
@@ -212,7 +215,7 @@ public sealed class EnvoyImportTests
         for (var n = random.Next(1, 5); n > 0; n--)
         {
             var key = $"k{random.Next(3) + (random.Next(3) > 0 ? depth * 3 : 0)}";
-            var value = ((string[])["", "", "a", "b", "a*", "*b", "a*/", "a/b", "*"])[random.Next(9)];
+            var value = ((string[])["", "", "a", "b", "a*", "*b", "a*/", "a/b", "*", "!a,**"])[random.Next(10)];
             if (!seen.Add((key, value)))
             {
                 continue;

@@ -72,6 +72,7 @@ public sealed class FailureTests
         ("POST", "/v1/failed/mail/1", """{"id":"1"}"""),
         ("DELETE", "/v1/failed/mail/1?id=1", null),
         ("GET", "/v1/usage", null),
+        ("GET", "/v1/search?key=1", null),
         ("GET", "/v1/explain?rule=per-client&key=1", null),
         ("POST", "/v1/GetRateLimits", """{"requests":[{"name":"n","uniqueKey":"1","hits":1,"limit":5,"duration":1000}]}"""),
         ("POST", "/json", """{"domain":"d","descriptors":[{"entries":[{"key":"a","value":"1"}]}]}"""),

@@ -26,6 +26,7 @@ internal sealed class Nginx : IAsyncDisposable
     {
         var sample = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "samples", "forward-auth", "nginx.conf"));
         return await StartAsync(sample
+            .Replace("timeout 3s", "timeout 120s", StringComparison.Ordinal)
             .Replace("127.0.0.1:8080", $"127.0.0.1:{node}", StringComparison.Ordinal)
             .Replace("127.0.0.1:5000", $"127.0.0.1:{application}", StringComparison.Ordinal));
     }

@@ -160,7 +160,6 @@ public sealed class GrpcTests
     [Theory]
     [InlineData("no.such.Service/Ask")]
     [InlineData("envoy.service.ratelimit.v3.RateLimitService/Ask")]
-    [InlineData(Method)]
     public async Task Call_OfSomethingThatIsMissing_IsUnimplemented(string method)
     {
         await using var node = await TestNode.StartAsync(configure: GrpcCaller.Listen);
@@ -230,7 +229,7 @@ public sealed class GrpcTests
         await using var node = await EnvoyTestNode.StartAsync(EnvoyConfigs.FilesOf("Basic"), node: GrpcCaller.Listen);
         using var caller = new GrpcCaller(node.Node.Node);
 
-        var status = await caller.FailAsync<RateLimitRequest, RateLimitResponse>(Method, new() { Domain = new('x', 1024 * 1024) });
+        var status = await caller.FailAsync<RateLimitRequest, RateLimitResponse>(Method, new() { Domain = new('x', EnvoyGrpc.MaxMessageBytes) });
 
         Assert.Equal(StatusCode.ResourceExhausted, status.StatusCode);
     }

@@ -20,7 +20,7 @@ public sealed class ActivityTests
         using var series = JsonDocument.Parse(await node.Client.GetStringAsync("/v1/series?span=2s"));
 
         Assert.Equal(
-            """{"slot":1,"from":1767225599,"nodes":{"answered":1,"silent":[]},"rules":[{"rule":"per-client","allowed":[0,2],"refused":[0,1],"shadowRefused":[0,0],"errors":[0,0]}],"latency":{"allowed":{"p50":0.000000080,"p99":0.000000080},"refused":{"p50":0.000000080,"p99":0.000000080}}}""",
+            """{"slot":1,"from":1767225599,"nodes":{"answered":1,"silent":[]},"rules":[{"rule":"per-client","allowed":[0,2],"refused":[0,1],"shadowRefused":[0,0],"errors":[0,0]}],"latency":{"allowed":{"p50":0.000000080,"p99":0.000000080},"refused":{"p50":0.000000080,"p99":0.000000080}},"requests":{"allowed":2,"refused":1}}""",
             series.RootElement.GetRawText());
         using var other = JsonDocument.Parse(await node.Client.GetStringAsync("/v1/series?rule=none&span=24h"));
         Assert.Equal((60, 0), (other.RootElement.GetProperty("slot").GetInt32(), other.RootElement.GetProperty("rules").GetArrayLength()));
@@ -134,7 +134,7 @@ public sealed class ActivityTests
         var text = explained.RootElement.GetRawText();
         Assert.StartsWith("""{"rule":{"id":"per-client",""", text, StringComparison.Ordinal);
         Assert.EndsWith(
-            ""","wouldAllow":false,"remaining":0,"limit":2,"retryAfter":3579,"fullAt":1767232800,"waiting":0,"leases":[],"override":null,"decisions":[{"at":1767225621,"outcome":"refused","permits":1,"remaining":0,"retryAfter":3579}],"watchedUntil":1767226221,"nodes":{"answered":1,"silent":[]}}""",
+            ""","wouldAllow":false,"remaining":0,"limit":2,"retryAfter":3579,"fullAt":1767232800,"waiting":0,"leases":[],"override":null,"decisions":[{"at":1767225621,"outcome":"refused","permits":1,"remaining":0,"retryAfter":3579}],"watchedUntil":1767226221,"nodes":{"answered":1,"silent":[]},"used":true}""",
             text,
             StringComparison.Ordinal);
     }

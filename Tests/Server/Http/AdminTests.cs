@@ -23,7 +23,7 @@ public sealed partial class AdminTests
         { "POST", "/v1/return", """{"attributes":{"user":"42","path":"/api/x"}}""" },
     };
 
-    public static TheoryData<string> Readings => new("/v1/rules", "/v1/rules/per-client", "/v1/usage", "/v1/usage?rule=per-client", "/v1/series", "/v1/top", "/v1/explain?rule=per-client", "/v1/cluster", "/v1/history", "/v1/history/1", "/v1/history/1/diff", "/v1/audit");
+    public static TheoryData<string> Readings => new("/v1/rules", "/v1/rules/per-client", "/v1/usage", "/v1/usage?rule=per-client", "/v1/series", "/v1/top", "/v1/search?key=42", "/v1/explain?rule=per-client", "/v1/cluster", "/v1/history", "/v1/history/1", "/v1/history/1/diff", "/v1/audit");
 
     [Theory]
     [MemberData(nameof(Edits))]

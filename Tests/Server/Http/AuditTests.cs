@@ -32,7 +32,7 @@ public sealed class AuditTests : IDisposable
 
         Assert.Equal(
             [
-                "local edit-rules  1 2 unused",
+                "local edit-rules level 1 2 unused",
                 "local set-factor level/ 1 2.5 ",
                 "local credit prepaid/a/b 100 105 ",
                 "local reset per-client/42 17 20 ",
@@ -108,6 +108,18 @@ public sealed class AuditTests : IDisposable
         await ChangeAsync(again, HttpMethod.Delete, "/v1/buckets/per-client/43");
 
         Assert.Equal(["local reset per-client/43 20 20 ", "local reset per-client/42 20 20 "], await ListAsync(again));
+    }
+
+    [Fact]
+    public async Task Audit_OfACreditWithTheSameIdAfterARestartThatLostIt_HasBoth()
+    {
+        var path = _folder.Write("rules.yaml", Rules);
+        for (var count = 1; count <= 2; count++)
+        {
+            await using var node = await TestNode.StartAsync(configure: server => server.Options.Rules = path);
+            await ChangeAsync(node, HttpMethod.Post, "/v1/buckets/prepaid/42/credit", """{"permits":5,"id":"x"}""");
+            Assert.Equal(count, (await ListAsync(node)).Length);
+        }
     }
 
     private static async Task<string[]> ListAsync(TestNode node, string query = "")

@@ -16,11 +16,10 @@ public sealed class HeaderTests
         for (var i = 1; i <= 21; i++)
         {
             using var response = await node.PostAsync("/v1/acquire", Ask);
-            var reset = (i + 9) / 10;
             Assert.Equal("\"per-client\";q=20;w=2", Header(response, "RateLimit-Policy"));
             Assert.Equal(
                 i <= 20
-                    ? string.Create(CultureInfo.InvariantCulture, $"\"per-client\";r={20 - i};t={reset}")
+                    ? string.Create(CultureInfo.InvariantCulture, $"\"per-client\";r={20 - i};t=1")
                     : "\"per-client\";r=0;t=1",
                 Header(response, "RateLimit"));
             Assert.Equal(i <= 20 ? null : "1", Header(response, "Retry-After"));

@@ -43,7 +43,7 @@ public sealed class HoldTests
         }
 
         using var other = await SendAsync(node, body.Replace("3", "4"), header);
-        var problem = await TestNode.ProblemAsync(other, 400);
+        var problem = await TestNode.ProblemAsync(other, header is null ? 400 : 422);
         ApprovedMessages.Expect("another request with the same id", problem.GetProperty("detail").GetString());
     }
 

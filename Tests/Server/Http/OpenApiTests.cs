@@ -21,6 +21,7 @@ public sealed partial class OpenApiTests
         ("GET", "/v1/buckets/none/42", null),
         ("PUT", "/v1/buckets/level/42", """{"factor":1.5}"""),
         ("POST", "/v1/buckets/prepaid/42/credit", """{"permits":5}"""),
+        ("POST", "/v1/buckets/prepaid/42/debit", """{"permits":5}"""),
         ("DELETE", "/v1/buckets/per-client/42", null),
         ("POST", "/v1/queues/mail/42?id=a", "work"),
         ("POST", "/v1/queues/mail/42?id=b", "work"),
@@ -37,6 +38,11 @@ public sealed partial class OpenApiTests
         ("GET", "/v1/history/1", null),
         ("GET", "/v1/history/3/diff", null),
         ("POST", "/v1/rollback", """{"version":1}"""),
+        ("POST", "/v1/diff", """{"version":1,"rules":[]}"""),
+        ("GET", "/v1/rules/per-client/effects", null),
+        ("POST", "/v1/rules/per-client/purge", null),
+        ("POST", "/v1/rules/per-client/rename", """{"to":"renamed"}"""),
+        ("POST", "/v1/rollback", """{"version":1}"""),
         ("GET", "/v1/audit", null),
         ("PUT", "/v1/overrides/per-client/4*", """{"limit":{"algorithm":"unlimited"}}"""),
         ("GET", "/v1/overrides/per-client/4*", null),
@@ -45,6 +51,7 @@ public sealed partial class OpenApiTests
         ("GET", "/v1/usage", null),
         ("GET", "/v1/series?span=5s", null),
         ("GET", "/v1/top?outcome=allowed", null),
+        ("GET", "/v1/search?key=42", null),
         ("GET", "/v1/explain?rule=per-client&key=42", null),
         ("GET", "/v1/cluster", null),
         ("GET", "/v1/clock", null),
@@ -102,7 +109,7 @@ public sealed partial class OpenApiTests
                 Assert.False(string.IsNullOrEmpty(operation.GetProperty("summary").GetString()), $"{what}: no summary.");
                 var isLater = method is "post" && path.Name.StartsWith("/v1/queues/", StringComparison.Ordinal);
                 Assert.True(operation.GetProperty("responses").TryGetProperty(isLater ? "202" : "200", out _), $"{what}: no good answer.");
-                Assert.Equal(method is "post" or "put", operation.TryGetProperty("requestBody", out _));
+                Assert.Equal(method is "post" or "put" && path.Name != "/v1/rules/{id}/purge", operation.TryGetProperty("requestBody", out _));
                 Assert.True(Open.Contains(what, StringComparer.Ordinal) != operation.TryGetProperty("security", out _), $"{what}: whether it needs a token.");
                 var parameters = operation.TryGetProperty("parameters", out var list)
                     ? list.EnumerateArray().Where(p => p.GetProperty("in").GetString() == "path").Select(p => $"{{{p.GetProperty("name")}}}")
@@ -113,13 +120,13 @@ public sealed partial class OpenApiTests
     }
 
     [Theory]
-    [InlineData("/v1/acquire", "post", "200", "RateLimit RateLimit-Policy")]
+    [InlineData("/v1/acquire", "post", "200", "Idempotent-Replayed RateLimit RateLimit-Policy")]
     [InlineData("/v1/acquire", "post", "429", "RateLimit RateLimit-Policy Retry-After")]
     [InlineData("/v1/queues/{rule}/{key}", "post", "429", "Retry-After")]
     [InlineData("/v1/rules", "get", "200", "ETag")]
-    [InlineData("/v1/rules", "put", "200", "ETag Rule-File-Kept")]
-    [InlineData("/v1/rules/{id}", "put", "201", "ETag Rule-File-Kept")]
-    [InlineData("/v1/rules/{id}", "delete", "200", "ETag Rule-File-Kept")]
+    [InlineData("/v1/rules", "put", "200", "ETag Idempotent-Replayed Rule-File-Kept")]
+    [InlineData("/v1/rules/{id}", "put", "201", "ETag Idempotent-Replayed Rule-File-Kept")]
+    [InlineData("/v1/rules/{id}", "delete", "200", "ETag Idempotent-Replayed Rule-File-Kept")]
     public async Task Description_HeadersOfAnswers_AreInIt(string path, string method, string status, string names)
     {
         await using var node = await TestNode.StartAsync();
@@ -139,7 +146,7 @@ public sealed partial class OpenApiTests
         using var document = JsonDocument.Parse(await node.Client.GetStringAsync("/openapi/v1.json"));
         var parameters = document.RootElement.GetProperty("paths").GetProperty("/v1/buckets/{rule}").GetProperty(method).GetProperty("parameters");
         Assert.Equal(
-            ["path rule", "query key", .. method switch { "get" => ["query limit", "query after"], "delete" => ["query reason"], _ => Array.Empty<string>() }], parameters.EnumerateArray().Select(p => $"{p.GetProperty("in")} {p.GetProperty("name")}"));
+            ["path rule", "query key", .. method switch { "get" => ["query limit", "query after"], "delete" => ["query reason", "header Idempotency-Key"], _ => (string[])["header Idempotency-Key"] }], parameters.EnumerateArray().Select(p => $"{p.GetProperty("in")} {p.GetProperty("name")}"));
     }
 
     [Fact]
@@ -245,12 +252,12 @@ public sealed partial class OpenApiTests
         Assert.Equal("The credit.", operation.GetProperty("requestBody").GetProperty("description").GetString());
         Assert.All(operation.GetProperty("parameters").EnumerateArray(), parameter => Assert.NotEmpty(parameter.GetProperty("description").GetString()!));
         Assert.Equal(
-            ["200", "400", "401", "403", "404", "409", "413", "415", "503"],
+            ["200", "400", "401", "403", "404", "409", "413", "415", "422", "503"],
             operation.GetProperty("responses").EnumerateObject().Select(response => response.Name).Order(StringComparer.Ordinal));
         Assert.Equal("token", Assert.Single(Assert.Single(operation.GetProperty("security").EnumerateArray()).EnumerateObject()).Name);
         Assert.Equal("permits", Assert.Single(request.GetProperty("required").EnumerateArray()).GetString());
         Assert.Equal(
-            ("The number of permits to add.", "integer", 1, 9007199254740992),
+            ("The number of permits to add or to take.", "integer", 1, 9007199254740992),
             (permits.GetProperty("description").GetString(), permits.GetProperty("type").GetString(), permits.GetProperty("minimum").GetInt64(), permits.GetProperty("maximum").GetInt64()));
     }
 

@@ -68,9 +68,10 @@ public sealed class QueueTests : IAsyncLifetime
         Assert.Equal(("POST", "/hook?a=b"), (call.Method, call.Target));
         Assert.Equal(payload, call.Body);
         Assert.Equal(
-            ("mail", "a%2Fb%20%C3%BC", "job-1", "1", "job-1", "text/plain; charset=latin1"),
+            ("mail", "a%2Fb%20%C3%BC", "job-1", "1", "text/plain; charset=latin1"),
             (call.Headers["Throttle-Rule"], call.Headers["Throttle-Key"], call.Headers["Throttle-Id"], call.Headers["Throttle-Attempt"],
-                call.Headers["Idempotency-Key"], call.Headers["Content-Type"]));
+                call.Headers["Content-Type"]));
+        Assert.Matches("^msg_[0-9a-f]{32}$", call.Headers["Idempotency-Key"]);
     }
 
     [Fact]

@@ -58,8 +58,7 @@ public sealed class TokenTests : IDisposable
         Assert.Equal((401, "token-wrong"), await SendAsync(node, method, path, body, AccessToken.Create()));
         for (var i = 0; i < all.Length; i++)
         {
-            // Giving back without a lease also passes the check for asking.
-            var isEnough = all[i].HasFlag(needed) && (path != "/v1/return" || all[i] == AccessScopes.Admin);
+            var isEnough = all[i].HasFlag(needed);
             Assert.Equal(isEnough ? (200, "") : (403, "scope-missing"), await SendAsync(node, method, path, body, tokens[i]));
         }
     }
@@ -86,7 +85,7 @@ public sealed class TokenTests : IDisposable
         Assert.Equal((200, ""), await SendAsync(node, "POST", "/v1/return", AskA, token));
         Assert.Equal((403, "rule-not-covered"), await SendAsync(node, "POST", "/v1/return", AskB, token));
         Assert.Equal((200, ""), await SendAsync(node, "GET", "/v1/rules/team-a-api", null, token));
-        foreach (var path in (string[])["/v1/rules/team-b-api", "/v1/rules", "/v1/audit", "/metrics", "/v1/usage?rule=team-b-api", "/v1/usage", "/v1/explain?rule=team-b-api&key=42", "/v1/tail", "/v1/cluster", "/v1/buckets/team-b-api"])
+        foreach (var path in (string[])["/v1/rules/team-b-api", "/v1/rules", "/v1/audit", "/metrics", "/v1/usage?rule=team-b-api", "/v1/usage", "/v1/explain?rule=team-b-api&key=42", "/v1/search?key=42", "/v1/tail", "/v1/cluster", "/v1/buckets/team-b-api"])
         {
             Assert.Equal((403, "rule-not-covered"), await SendAsync(node, "GET", path, null, token));
         }
@@ -201,6 +200,19 @@ public sealed class TokenTests : IDisposable
         await using var banner = new StringWriter();
         node.Node.Show(banner);
         Assert.Equal(askNeedsToken, banner.ToString().Contains("redis-cli -a TOKEN", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task LimitedToken_CannotTakeOverTheBucketsOfARemovedRule()
+    {
+        var tokens = await WriteAsync(("a", AccessScopes.Edit, ["team-a-*"]), ("all", AccessScopes.Edit, []));
+        await using var node = await StartAsync(askNeedsToken: false);
+        Assert.Equal((200, ""), await SendAsync(node, "DELETE", "/v1/rules/team-b-api", null, tokens[1]));
+        const string Taking = """{"match":{"team":"a"},"key":"user","buckets":"team-b-api","limit":{"algorithm":"credits","max":1}}""";
+
+        Assert.Equal((403, "rule-not-covered"), await SendAsync(node, "PUT", "/v1/rules/team-a-api", Taking, tokens[0]));
+        Assert.Equal((200, ""), await SendAsync(node, "PUT", "/v1/rules/team-a-api", Taking, tokens[1]));
+        Assert.Equal((200, ""), await SendAsync(node, "PUT", "/v1/rules/team-a-api", Taking, tokens[0]));
     }
 
     public void Dispose() => _folder.Dispose();

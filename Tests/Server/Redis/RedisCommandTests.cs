@@ -60,7 +60,7 @@ public sealed class RedisCommandTests
     [InlineData("COMMAND INFO del cluster", "del,-2,write,fast,1,-1,1,,,,,cluster,-2,readonly,fast,0,0,0,,,,")]
     [InlineData("INFO cluster", "# Cluster\r\ncluster_enabled:1\r\n")]
     [InlineData("DEL \"\\xff\"", "ERR invalid key: it is not UTF-8.")]
-    [InlineData("COMMAND COUNT", "36")]
+    [InlineData("COMMAND COUNT", "37")]
     [InlineData("COMMAND INFO cl.throttle nope", "cl.throttle,-5,write,fast,1,1,1,,,,,null")]
     [InlineData("COMMAND DOCS ping", "ping,summary,Answers.,group,connection")]
     [InlineData("COMMAND FOO", "ERR unknown subcommand 'FOO'. Try COMMAND HELP.")]
@@ -234,7 +234,7 @@ public sealed class RedisCommandTests
         using var client = node.Connect();
 
         var first = client.Ask(command.Split(' ')).Split(',');
-        Assert.Equal(first, client.Ask(command.Split(' ')).Split(','));
+        Assert.Equal([.. first, "repeated", "1"], client.Ask(command.Split(' ')).Split(','));
 
         var hold = first[Array.IndexOf(first, "hold") + 1];
         Assert.StartsWith("per-client,2", client.Ask("THROTTLE.SETTLE", hold, "2"), StringComparison.Ordinal);

@@ -32,7 +32,7 @@ public sealed class RedisTokenTests : IDisposable
     }
 
     [Fact]
-    public async Task TokenForSomeRules_NeedsTheNameOfOne()
+    public async Task TokenForSomeRules_IsRefusedForOthersAndForLimitsOfTheCommand()
     {
         var token = await WriteAsync(AccessScopes.Admin, "per-*");
         await using var node = await StartAsync(askNeedsToken: true);
@@ -40,7 +40,7 @@ public sealed class RedisTokenTests : IDisposable
         Assert.Equal("OK", client.Ask("AUTH", token));
         Assert.DoesNotContain("NOPERM", client.Ask("THROTTLE.ACQUIRE", "per-client", "42"), StringComparison.Ordinal);
         Assert.Equal("1", client.Ask("THROTTLE.RESET", "per-client", "42"));
-        foreach (var command in (string[][])[["CL.THROTTLE", "k", "1", "1", "1"], ["THROTTLE.ACQUIRE", "other", "42"], ["THROTTLE.ACQUIRE", "ATTR", "user", "42"], ["DEL", "k"]])
+        foreach (var command in (string[][])[["CL.THROTTLE", "k", "1", "1", "1"], ["THROTTLE.ACQUIRE", "other", "42"], ["DEL", "k"]])
         {
             Assert.StartsWith("NOPERM ", client.Ask(command), StringComparison.Ordinal);
         }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Throttle.AspNetCore.Regions;
 using Throttle.Core.Regions;
 using Throttle.Server.Hosting;
 using Throttle.Server.Regions;
@@ -17,7 +18,7 @@ public sealed class RegionTests
         await using var regions = await Regions.StartAsync(isAutomatic: false, Regions.Quick, "eu", "us", "ap");
         Assert.Equal(3, await regions.ExchangeAsync());
 
-        // Burst, as in cases 9 of seed 000 and 6 of seed 002: four of four, on three nodes; then nothing anywhere.
+        // Burst: four of four, on three nodes; then nothing anywhere.
         Assert.Equal(4, await regions.BurstAsync("eu", 1) + await regions.BurstAsync("ap", 1) + await regions.BurstAsync("us", 2));
         Assert.Equal(3, await regions.ExchangeAsync());
         Assert.Equal([1m, 1m, 1m], await regions.ResetAfterAsync());

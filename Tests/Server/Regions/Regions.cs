@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.AspNetCore.Regions;
 using Throttle.Core.Regions;
 using Throttle.Server.Regions;
 using Throttle.Tests.Server.Http;

@@ -1,5 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Throttle.Remote;
 
 namespace Throttle.Tests.Server.Remote;
 

@@ -117,6 +117,6 @@ public sealed class RemoteThrottleTests
         ApprovedMessages.Expect("large message", (await Assert.ThrowsAsync<ArgumentException>(
             async () => await throttle.AcquireAsync([("user", new string('x', 2_000_000))]))).Message);
         ApprovedMessages.Expect("other operation", (await Assert.ThrowsAsync<NotSupportedException>(
-            async () => await throttle.RunAsync("per-user", "1", new PeekOp(1)))).Message);
+            async () => await throttle.RunAsync("per-user", "1", new ChargeOp(1)))).Message);
     }
 }

@@ -1,4 +1,6 @@
 using System.IO.Compression;
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Throttle.Server.Replay;
@@ -30,6 +32,7 @@ public sealed class WhatIfTests
 
         Assert.InRange(steps.Count, 1, 100);
         var report = steps[^1].GetProperty("report");
+        Assert.Equal(0, report.GetProperty("warnings").GetArrayLength());
         Assert.Equal(5, report.GetProperty("lines").GetInt32());
         Assert.StartsWith("Line 5: ", report.GetProperty("firstUnread").GetString(), StringComparison.Ordinal);
         Assert.Equal("""{"allowed":3,"refused":1}""", report.GetProperty("before").GetRawText());
@@ -87,6 +90,36 @@ public sealed class WhatIfTests
         Assert.Equal("invalid-rules", (await TestNode.ProblemAsync(answer, 400)).GetProperty("code").GetString());
         using var text = await node.SendAsync(HttpMethod.Post, "/v1/what-if", "{}");
         Assert.Equal("not-a-form", (await TestNode.ProblemAsync(text, 415)).GetProperty("code").GetString());
+    }
+
+    [Fact]
+    public async Task Comparison_RuleWhoseAttributeNoLineHas_Warns()
+    {
+        await using var node = await TestNode.StartAsync();
+
+        // The log is long enough to be buffered in a file.
+        var steps = await CompareAsync(node, string.Join('\n', Enumerable.Repeat(Log, 300)), TestNode.PerClient.Replace("[user]", "[customer]", StringComparison.Ordinal));
+
+        Assert.Equal(
+            "Rule 'per-client' was not tested: no line has 'customer'.", steps[^1].GetProperty("report").GetProperty("warnings").EnumerateArray().Single().GetString());
+    }
+
+    [Theory]
+    [InlineData(300_000_000, 0, 413)]
+    [InlineData(200_000_000, (16 << 20) + 200_000, 413)]
+    [InlineData(100, 100, 400)]
+    public async Task Upload_TooLargeOrUnfinished_IsRefusedWithoutItsRest(int announced, int sent, int status)
+    {
+        await using var node = await TestNode.StartAsync();
+        using var connection = new TcpClient();
+        await connection.ConnectAsync(IPAddress.Loopback, node.Address.Port);
+        var body = "--b\r\nContent-Disposition: form-data; name=rules; filename=r\r\n\r\n".PadRight(sent, '#')[..sent];
+
+        await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
+            $"POST /v1/what-if HTTP/1.1\r\nHost: {node.Address.Authority}\r\nContent-Type: multipart/form-data; boundary=b\r\nContent-Length: {announced}\r\n\r\n{body}"));
+
+        using var answer = new StreamReader(connection.GetStream());
+        Assert.StartsWith($"HTTP/1.1 {status}", await answer.ReadLineAsync(), StringComparison.Ordinal);
     }
 
     private static MultipartFormDataContent FormOf(string log, string rules) =>

@@ -242,6 +242,7 @@ public sealed class WebhookTests
             Assert.InRange(timestamp, TestNode.Start.ToUnixTimeSeconds(), node.Node.VirtualClock!.GetUtcNow().ToUnixTimeSeconds());
             Assert.Equal(WebhookSecret.Parse(Secret).Sign(call.Headers["webhook-id"], timestamp, call.Body), call.Headers["webhook-signature"]);
             Assert.Matches("^msg_[0-9a-f]{32}$", call.Headers["webhook-id"]);
+            Assert.Equal(call.Headers["webhook-id"], call.Headers["Idempotency-Key"]);
             Assert.True(ids.Add(call.Headers["webhook-id"]), "Each item has an id of its own.");
         }
     }

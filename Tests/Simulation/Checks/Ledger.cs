@@ -1,11 +1,10 @@
 using Throttle.Core;
-using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
 
 namespace Throttle.Tests.Simulation.Checks;
 
 /// <summary>Knows every purchase, and compares the balances with them: nothing is charged twice, and nothing is forgotten.</summary>
-internal sealed class Ledger(Cluster cluster)
+internal sealed class Ledger
 {
     private readonly SortedDictionary<string, long> _spent = new(StringComparer.Ordinal);
     private readonly List<Buy> _open = [];
@@ -39,13 +38,9 @@ internal sealed class Ledger(Cluster cluster)
     public void Compare(string key, long remaining)
     {
         var expected = RuleChoice.Credits - _spent.GetValueOrDefault(key);
-
-        // Each loss of an activation can lose the credits that it had written ahead.
-        var activations = cluster.Activations.GetValueOrDefault(GrainId.Create(Wire.GrainTypeOf(typeof(Grains.Interfaces.ITokenBucketGrain)), $"{RuleChoice.Balance}/{key}"), 1);
-        var lost = (activations - 1) * Math.Min(cluster.BatchPermits, RuleChoice.Credits / 10);
-        if (remaining > expected || remaining < expected - lost)
+        if (remaining != expected)
         {
-            _violations.Add($"The balance of '{key}' is {remaining}, but {expected} are left after all purchases{(lost > 0 ? $", or up to {lost} fewer after losses" : "")}");
+            _violations.Add($"The balance of '{key}' is {remaining}, but {expected} are left after all purchases");
         }
     }
 

@@ -8,6 +8,9 @@ namespace Throttle.Tests.Simulation.Mutants;
 /// <param name="Description">What the faulty code does.</param>
 internal sealed record Mutant(string Name, string File, string Text, string Replacement, string Description)
 {
+    /// <summary>Whether the account book must find the fault, instead of the stories.</summary>
+    public bool IsForBook => Name.StartsWith("book: ", StringComparison.Ordinal);
+
     /// <summary>Reads a table with one mutant a line. Fields are separated by tabs, and \n stands for a new line.</summary>
     public static Mutant[] Read(string file) =>
     [

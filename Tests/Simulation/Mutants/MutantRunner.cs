@@ -13,7 +13,7 @@ internal sealed partial class MutantRunner(TextWriter output)
     private static readonly TimeSpan LongestRun = TimeSpan.FromMinutes(5);
 
     /// <summary>The folders that are copied.</summary>
-    internal static readonly string[] Sources = ["AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Remote", "Server", "samples", "Tests/Simulation", "Tests/Testing"];
+    internal static readonly string[] Sources = ["AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Remote", "RuleFiles", "Server", "samples", "Tests/Simulation", "Tests/Testing"];
 
     /// <summary>Runs all mutants, or those whose names contain a text, and prints a table in Markdown.</summary>
     /// <returns>0 if every mutant was found.</returns>
@@ -80,7 +80,7 @@ internal sealed partial class MutantRunner(TextWriter output)
         File.Copy(Path.Combine(copy, folder, "bin", "Release", "net10.0", assembly), Path.Combine(binaries, assembly), overwrite: true);
         var (_, report) = Run(SimulationCommand.Start(
             Path.Combine(binaries, "Throttle.Tests.Simulation.dll"),
-            ["--seeds", $"{seeds.First}-{seeds.Last}", "--no-shrink", "--no-progress", "--enough", $"{Enough}"]));
+            ["--seeds", seeds.ToString(), "--no-shrink", "--no-progress", "--enough", $"{Enough}", $"--book={mutant.IsForBook}"]));
         File.WriteAllBytes(Path.Combine(binaries, assembly), original);
         return [.. BrokenSeed().Matches(report).Select(match => match.Groups[1].Value)];
     }

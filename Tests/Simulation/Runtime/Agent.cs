@@ -1,21 +1,28 @@
 using Throttle.Client.Rules;
 using Throttle.Core.Local;
+using Throttle.Core.Rules;
 using Throttle.Core.Usage;
+using Throttle.Grains.Hosting;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+using Throttle.Grains.Reports;
+using Throttle.Grains.Routing;
 
 namespace Throttle.Tests.Simulation.Runtime;
 
 /// <summary>
 /// Answers the calls of other silos as <see cref="SiloAgent"/> does. That class can only be created by Orleans, and passes each call on like this.
 /// </summary>
-internal sealed class Agent(ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, SiloReports reports) : ISiloAgent
+internal sealed class Agent(ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, Rebalancer rebalancer, SiloReports reports) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
         losses.HearGoodbye(silo);
         return Task.CompletedTask;
     }
+
+    public Task<bool> ExcludeAsync(SiloAddress silo) => rebalancer.ExcludeAsync(silo);
 
     public Task<LossReport> GetLossesAsync() => Task.FromResult(losses.Report());
 
@@ -38,4 +45,12 @@ internal sealed class Agent(ClusterLosses losses, ClockWatch clock, ClusterRules
     public Task<RefusalsWire?> GetRefusalsAsync(string? ruleId, string? key, long second) => Task.FromResult(reports.ReadRefusals(ruleId, key, second));
 
     public Task<DecisionWire[]?> WatchAsync(string ruleId, string key) => Task.FromResult(reports.Watch(ruleId, key));
+
+    public Task<string[]> FindCustomerAsync(string value, string? attribute) => SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute));
+
+    public Task ForgetCustomerAsync(string value, string? attribute)
+    {
+        reports.Monitor?.Erase(new CustomerKeys(rules.Current, value, attribute).Has);
+        return Task.CompletedTask;
+    }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Orleans.Concurrency;
 using Orleans.Placement;
 using Throttle.Core.Rules;
+using Throttle.Grains.Ownership;
 
 namespace Throttle.Tests.Simulation.Runtime;
 
@@ -53,9 +54,6 @@ internal sealed class Cluster
 
     /// <summary>The servers of the other regions, also those that have ended.</summary>
     public List<RegionServer> Servers { get; } = [];
-
-    /// <summary>How often each grain was created.</summary>
-    public Dictionary<GrainId, int> Activations { get; } = [];
 
     /// <summary>The times in which a silo went on that the others had declared dead.</summary>
     public List<Split> Splits { get; } = [];
@@ -180,7 +178,7 @@ internal sealed class Cluster
         var active = asking.Members.Active;
         return Wire.GrainClasses[grain.Type].IsDefined(typeof(PreferLocalPlacementAttribute), inherit: false) && active.Contains(asking.Address) ? asking
             : active.Length == 0 ? null
-            : Find(active[(int)(grain.GetUniformHashCode() & int.MaxValue) % active.Length]);
+            : Find(BucketPlacement.HomeOf(grain, active) ?? active[(int)(grain.GetUniformHashCode() & int.MaxValue) % active.Length]);
     }
 
     /// <summary>Returns the silo through which a program beside the cluster sends a call; null if it reaches none.</summary>

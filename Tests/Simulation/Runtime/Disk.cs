@@ -21,6 +21,9 @@ internal sealed class Disk
         set => (_slowPerMille, WasSlow) = (value, WasSlow || value > 0);
     }
 
+    /// <summary>Whether reads never fail.</summary>
+    public bool SparesReads { get; set; }
+
     /// <summary>Whether operations have ever been slow.</summary>
     public bool WasSlow { get; private set; }
 }

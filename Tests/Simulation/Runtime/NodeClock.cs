@@ -18,7 +18,7 @@ internal sealed class NodeClock(Node node) : TimeProvider
 
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    public override long GetTimestamp() => (node.Cluster.Timeline.Now - StoppedTicks) * (1_000_000 + DriftPpm) / 1_000_000;
+    public override long GetTimestamp() => (long)((Int128)(node.Cluster.Timeline.Now - StoppedTicks) * (1_000_000 + DriftPpm) / 1_000_000);
 
     public override DateTimeOffset GetUtcNow() => Start.AddTicks(GetTimestamp() + OffsetTicks);
 
@@ -30,7 +30,7 @@ internal sealed class NodeClock(Node node) : TimeProvider
     }
 
     /// <summary>Converts a time of this clock to the time of the simulation, and rounds it up.</summary>
-    private long Real(TimeSpan time) => ((time.Ticks * 1_000_000) + 999_999 + DriftPpm) / (1_000_000 + DriftPpm);
+    private long Real(TimeSpan time) => (long)((((Int128)time.Ticks * 1_000_000) + 999_999 + DriftPpm) / (1_000_000 + DriftPpm));
 
     private sealed class Timer(NodeClock clock, TimerCallback callback, object? state) : ITimer
     {

@@ -10,7 +10,7 @@ internal sealed class NodeStorage(Silo silo) : IGrainStorage
 
     private Disk Disk => silo.Cluster.Disk;
 
-    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => DoAsync($"read {grainId.Key}", () =>
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => DoAsync($"read {grainId.Key}", mayFail: !Disk.SparesReads, () =>
     {
         var isThere = Disk.Records.TryGetValue((stateName, grainId), out var record);
         return () => (grainState.State, grainState.ETag, grainState.RecordExists) =
@@ -20,7 +20,7 @@ internal sealed class NodeStorage(Silo silo) : IGrainStorage
     public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         var (bytes, known) = (Wire.Write(grainState.State), grainState.ETag);
-        return DoAsync($"write {grainId.Key}", () =>
+        return DoAsync($"write {grainId.Key}", mayFail: true, () =>
         {
             Check((stateName, grainId), known);
             var etag = $"{silo.Cluster.NextNumber()}";
@@ -32,7 +32,7 @@ internal sealed class NodeStorage(Silo silo) : IGrainStorage
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         var known = grainState.ETag;
-        return DoAsync($"clear {grainId.Key}", () =>
+        return DoAsync($"clear {grainId.Key}", mayFail: true, () =>
         {
             Check((stateName, grainId), known);
             Disk.Records.Remove((stateName, grainId));
@@ -49,7 +49,7 @@ internal sealed class NodeStorage(Silo silo) : IGrainStorage
         }
     }
 
-    private Task DoAsync(string what, Func<Action> apply)
+    private Task DoAsync(string what, bool mayFail, Func<Action> apply)
     {
         var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var (timeline, fate, name) = (silo.Cluster.Timeline, silo.Cluster.Timeline.Fate, $"{silo}: {what}");
@@ -68,7 +68,7 @@ internal sealed class NodeStorage(Silo silo) : IGrainStorage
 
         timeline.Add(timeline.Now + (delay / 2), $"storage: {name}", () =>
         {
-            Exception? error = fate.Happens(name, Disk.FailPerMille) ? new IOException("The storage has failed.") : null;
+            Exception? error = mayFail && fate.Happens(name, Disk.FailPerMille) ? new IOException("The storage has failed.") : null;
             Action? done = null;
             try
             {
@@ -79,7 +79,7 @@ internal sealed class NodeStorage(Silo silo) : IGrainStorage
                 error = e;
             }
 
-            error = fate.Happens(name, Disk.SilentPerMille) ? new IOException("The connection to the storage was lost.") : error;
+            error = mayFail && fate.Happens(name, Disk.SilentPerMille) ? new IOException("The connection to the storage was lost.") : error;
             silo.After(delay - (delay / 2), $"storage {(error is null ? "has done" : $"fails with {error.GetType().Name}")}: {what}", () => End(answer, done, error));
         });
         return answer.Task;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.AspNetCore.Regions;
 using Throttle.Server.Http;
 using Throttle.Server.Regions;
 

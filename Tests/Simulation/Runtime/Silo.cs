@@ -135,7 +135,6 @@ internal sealed class Silo : Node, IGrainContextAccessor
         }
 
         _activations[grain] = activation;
-        Cluster.Activations[grain] = Cluster.Activations.GetValueOrDefault(grain) + 1;
         _ = Cluster.Timeline.WatchAsync(activation.StartAsync(moved));
         return activation;
     }

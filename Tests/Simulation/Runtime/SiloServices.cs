@@ -24,6 +24,7 @@ internal static class SiloServices
         services.AddSingleton<ILocalSiloDetails>(new SiloDetails(silo));
         services.AddSingleton<IClusterMembershipService>(_ => silo.Members);
         services.AddSingleton<IMembershipTable>(new MembershipTable(silo));
+        services.AddSingleton(new ContactClock(silo.Clock));
         services.AddKeyedSingleton<IGrainStorage>("throttle", new NodeStorage(silo));
         services.AddSingleton<Func<SiloAddress, ISiloAgent>>(address => silo.Grains.GetGrain<ISiloAgent>(AgentOf(address)));
         services.AddSingleton<ISiloAgent, Agent>();
@@ -39,6 +40,7 @@ internal static class SiloServices
             options.FlushInterval = TimeSpan.FromSeconds(1);
             options.JitterSeed = (int)(Fate.Mix(3, silo.Name) >> 33);
             options.BatchPermits = silo.Cluster.BatchPermits;
+            options.IsStoreSwept = true;
             options.AskDirectly = !silo.Cluster.IsByMessage;
         });
 
@@ -67,6 +69,7 @@ internal static class SiloServices
     private static void Configure(ThrottleClientOptions options, Node node)
     {
         options.JitterSeed = (int)(Fate.Mix(1, node.Name) >> 33);
+        options.IsSingleThreaded = true;
         options.MaxPrefetch = node.Cluster.IsByMessage ? 0 : options.MaxPrefetch;
     }
 

@@ -1,4 +1,6 @@
+using System.Diagnostics.Metrics;
 using System.Globalization;
+using Throttle.Core.Engine;
 
 namespace Throttle.Tests.Simulation.Runtime;
 
@@ -29,6 +31,9 @@ internal sealed class Timeline(ulong seed)
 
     /// <summary>Receives a line for each event; null for none.</summary>
     public Action<string>? Trace { get; init; }
+
+    /// <summary>The run ends after this number of events.</summary>
+    public long MostSteps { get; init; } = long.MaxValue;
 
     /// <summary>The first exception that no simulated code has handled.</summary>
     public Exception? Error { get; private set; }
@@ -64,13 +69,32 @@ internal sealed class Timeline(ulong seed)
         _isOver.Reset();
         ThreadPool.UnsafeQueueUserWorkItem(static timeline => timeline.RunEvents(), this, preferLocal: false);
         _isOver.Wait();
+        EndMeters();
+    }
+
+    /// <summary>Lets time pass at once, as if every process stood still. The events of this time then run late, in their order.</summary>
+    public void Jump(long duration) => Now += duration;
+
+    /// <summary>Ends the run after the events of this instant.</summary>
+    public void Stop() => _end = Now;
+
+    /// <summary>Simulated processes end without being disposed. .NET keeps every meter, and through its gauges the whole cluster, until then.</summary>
+    private static void EndMeters()
+    {
+        var meters = new HashSet<Meter>();
+        using var listener = new MeterListener { InstrumentPublished = (instrument, _) => meters.Add(instrument.Meter) };
+        listener.Start();
+        foreach (var meter in meters.Where(meter => meter.Name == ThrottleInstruments.MeterName))
+        {
+            meter.Dispose();
+        }
     }
 
     private void RunEvents()
     {
         while (ThreadPool.PendingWorkItemCount == 0)
         {
-            if (Error is not null || !_events.TryPeek(out var next, out var place) || place.At > _end)
+            if (Error is not null || Steps == MostSteps || !_events.TryPeek(out var next, out var place) || place.At > _end)
             {
                 Now = _end;
                 _isOver.Set();

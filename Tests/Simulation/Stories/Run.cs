@@ -17,7 +17,7 @@ internal sealed class Run
         _story = story;
         Cluster = new(new(story.Seed) { Trace = trace }, story.Rules) { BatchPermits = story.BatchPermits, MostClockOffset = story.MostClockOffset, Regions = story.Regions, IsByMessage = story.IsByMessage };
         Array.ForEach(story.CallLimits, limit => Cluster.Limits.Add(RuleChoice.InCalls, limit));
-        (Observer, Ledger, Slots) = (new([.. story.Rules.Rules, RuleChoice.OfCalls(story.CallLimits[0])], Cluster), new(Cluster), new(story.Rules, Cluster));
+        (Observer, Ledger, Slots) = (new([.. story.Rules.Rules, RuleChoice.OfCalls(story.CallLimits[0])], Cluster), new(), new(story.Rules, Cluster));
         Work = new(story.Rules.Rules.First(rule => rule.Id == RuleChoice.Queue), Cluster, mayLose: story.Steps.Any(step => step is Fault and not (StopSilo or BreakStorage)));
     }
 

@@ -2,10 +2,27 @@ using System.Globalization;
 
 namespace Throttle.Tests.Simulation.Stories;
 
-/// <summary>A range of seeds, such as 1-40. Without an end it is 17, or 17- for all that follow.</summary>
-internal readonly record struct Seeds(ulong First, ulong Last)
+/// <summary>Ranges of seeds with commas between them. A range is 1-40, 17, or 17- for all that follow.</summary>
+internal readonly struct Seeds(params (ulong First, ulong Last)[] ranges)
 {
-    public static Seeds Parse(string text)
+    public static Seeds Parse(string text) => new([.. text.Split(',').Select(ParseRange)]);
+
+    public IEnumerator<ulong> GetEnumerator()
+    {
+        foreach (var (first, last) in ranges)
+        {
+            for (var seed = first; seed < last; seed++)
+            {
+                yield return seed;
+            }
+
+            yield return last;
+        }
+    }
+
+    public override string ToString() => string.Join(',', ranges.Select(range => range.Last == ulong.MaxValue ? $"{range.First}-" : $"{range.First}-{range.Last}"));
+
+    private static (ulong First, ulong Last) ParseRange(string text)
     {
         var parts = text.Split('-');
         var isRange = parts.Length is 1 or 2 && ulong.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out _);
@@ -16,6 +33,6 @@ internal readonly record struct Seeds(ulong First, ulong Last)
         }
 
         var first = ulong.Parse(parts[0], CultureInfo.InvariantCulture);
-        return new(first, parts.Length == 1 ? first : last);
+        return first <= last ? (first, parts.Length == 1 ? first : last) : throw new FormatException($"The range '{text}' ends before it starts; use {last}-{first}.");
     }
 }

@@ -139,11 +139,11 @@ public abstract partial class EngineContract
     [Fact]
     public async Task Rules_ToAQueueAndBack_HaveNewBuckets()
     {
-        await using var engine = await StartAsync(LimitBy.TokenBucket("a", 10, "1/h", "user"));
+        await using var engine = await StartAsync(LimitBy.TokenBucket("a", 10, "10/m", "user"));
         await engine.Throttle.AcquireAsync([("user", "1")], 7);
 
         await engine.Rules.ReplaceAsync([LimitBy.Queue("a", 10, "1/h", "user")]);
-        await engine.Rules.ReplaceAsync([LimitBy.TokenBucket("a", 10, "1/h", "user")]);
+        await engine.Rules.ReplaceAsync([LimitBy.TokenBucket("a", 10, "10/m", "user")]);
 
         Assert.Equal(10, (await engine.Throttle.InspectAsync("a", "1"))!.Value.Limiter.Remaining);
     }

@@ -59,6 +59,19 @@ public abstract partial class EngineContract
         Assert.Equal(10, (await engine.Throttle.InspectAsync("prepaid", "1"))!.Value.Limiter.Remaining);
     }
 
+    [Fact]
+    public async Task Credits_WithDebt_AreOwedAfterASettlementAndPaidByTheNextCredit()
+    {
+        await using var engine = await StartAsync(Prepaid[0] with { Limit = new CreditsSpec(100, 10) { Debt = 20 } });
+        Assert.False((await engine.Throttle.AcquireAsync([("user", "1")], 11)).IsAllowed);
+        await using var hold = await engine.Throttle.HoldAsync(new ThrottleRequest([("user", "1")], 5));
+
+        await hold.SettleAsync(45);
+
+        Assert.False((await engine.Throttle.AcquireAsync([("user", "1")])).IsAllowed);
+        Assert.Equal((CreditOutcome.Added, 30), await CreditAsync(engine, "prepaid", "1", 50, "order"));
+    }
+
     private static async Task<(CreditOutcome Outcome, long Remaining)> CreditAsync(
         EngineHarness engine, string rule, string key, long permits, string id)
     {

@@ -91,7 +91,7 @@ public abstract partial class EngineContract
     [Fact]
     public async Task Rules_ThatBecomeExceptions_ApplyAtOnceAndBack()
     {
-        var limited = LimitBy.TokenBucket("user", 1, "1/h", "user");
+        var limited = LimitBy.TokenBucket("user", 1, "1/m", "user");
         await using var engine = await StartAsync(limited);
         await engine.Throttle.AcquireAsync([("user", "1")]);
 

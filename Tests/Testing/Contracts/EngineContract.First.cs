@@ -22,6 +22,7 @@ public abstract partial class EngineContract
         new FixedWindowSpec(4, TimeSpan.TicksPerSecond),
         new FixedWindowSpec(4, TimeSpan.TicksPerSecond) { Anchor = WindowAnchor.FirstUse },
         new FixedWindowSpec(4, 0, CalendarUnit.Week, "Europe/Berlin", DayOfWeek.Sunday),
+        new FixedWindowSpec(4, 0, CalendarUnit.Month) { BillingDayBy = "day", TimeZoneBy = "zone" },
         new SlidingLogSpec(4, TimeSpan.TicksPerSecond),
         new SlidingWindowSpec(4, TimeSpan.TicksPerSecond),
         new SpacingSpec(TimeSpan.TicksPerSecond, 4),
@@ -30,9 +31,16 @@ public abstract partial class EngineContract
         new QueueSpec(4, TwoASecond, TimeSpan.TicksPerSecond),
         new ConcurrencySpec(4, TimeSpan.TicksPerMinute),
         new CreditsSpec(5, 4),
+        new CreditsSpec(5, 4) { Debt = 40 },
         new FairShareSpec(TwoASecond, 4, "member") { Floor = 1 },
         new UnlimitedSpec(),
         new BlockSpec(Suspended, IsForbidden: true),
+        new TokenBucketSpec(4, TwoASecond) { Lockout = TimeSpan.FromSeconds(30) },
+        new GcraSpec(TwoASecond, 4) { Lockout = TimeSpan.FromSeconds(30) },
+        new LeakyBucketSpec(4, TwoASecond) { Lockout = TimeSpan.FromSeconds(30) },
+        new FixedWindowSpec(4, TimeSpan.TicksPerSecond) { Lockout = TimeSpan.FromSeconds(30) },
+        new SlidingLogSpec(4, TimeSpan.TicksPerSecond) { Lockout = TimeSpan.FromSeconds(30) },
+        new SlidingWindowSpec(4, TimeSpan.TicksPerSecond) { Lockout = TimeSpan.FromSeconds(30) },
     ];
 
     private static readonly (long Cost, TimeSpan MaxWait)[] FirstAsks =
@@ -56,7 +64,9 @@ public abstract partial class EngineContract
         {
             var specs = FirstSpecs.Where(spec => spec.GetType() == kind).ToArray();
             Assert.True(specs.Length > 0, $"No first question is asked of {kind.Name}.");
-            var missing = kind.GetProperties().Where(property => property.CanWrite && specs.All(spec =>
+
+            // Not every algorithm supports the options that all inherit.
+            var missing = kind.GetProperties().Where(property => property.CanWrite && (property.DeclaringType == kind ? specs : FirstSpecs).All(spec =>
                 property.GetValue(spec) is var value && (value is null || value.Equals(DefaultOf(property.PropertyType)))));
             Assert.Empty(missing.Select(property => $"{kind.Name}.{property.Name}"));
         }

@@ -185,7 +185,7 @@ public abstract partial class EngineContract
     [InlineData("fixed-window", 10)]
     [InlineData("fixed-window", 90)]
     [InlineData("sliding-log", 90)]
-    public async Task Hold_SettledAfterItsWindow_SaysThatItIsLateAndChangesNothing(string algorithm, long actual)
+    public async Task Hold_SettledAfterItsWindow_SaysThatItIsLateAndChargesOnlyTheExcess(string algorithm, long actual)
     {
         var rule = HeldRules[algorithm] with { Limit = algorithm == "fixed-window" ? LimitBy.FixedWindow("w", 100, "1m").Limit : LimitBy.SlidingLog("w", 100, "1m").Limit };
         await using var engine = await StartAsync(rule);
@@ -193,9 +193,9 @@ public abstract partial class EngineContract
         await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
         await engine.Throttle.AcquireAsync([("user", "1")], 30);
 
-        Assert.Equal(new Settlement(60, Math.Max(0, actual - 60), true), await SettleAsync(engine, hold, actual));
+        Assert.Equal(new Settlement(Math.Max(60, actual), 0, true), await SettleAsync(engine, hold, actual));
 
-        await HoldsAsync(engine, algorithm, 70);
+        await HoldsAsync(engine, algorithm, 70 - Math.Max(0, actual - 60));
     }
 
     [Theory]
@@ -209,7 +209,7 @@ public abstract partial class EngineContract
         await engine.AdvanceAsync(TimeSpan.FromMinutes(5));
 
         await HoldsAsync(engine, "per-user", remaining);
-        Assert.Null(await SettleAsync(engine, hold, 1));
+        Assert.Equal(onExpiry == OnExpiry.Return ? new Settlement(0, 0, true) : null, await SettleAsync(engine, hold, 0));
         await HoldsAsync(engine, "per-user", remaining);
     }
 

@@ -239,6 +239,49 @@ public abstract class InlineContract
     }
 
     [Theory]
+    [InlineData("redis", 900, true, 0, 0, 60)]
+    [InlineData("redis", 1000, false, 0, 6, 60)]
+    [InlineData("redis", 100, true, 8, 0, 12)]
+    [InlineData("gubernator", 900, true, 9, 0, 6)]
+    [InlineData("gubernator", 1000, true, 9, 0, 6)]
+    [InlineData("mine", 900, false, 0, 5346, 5400)]
+    public async Task Limit_Lowered_AnswersAsTheProtocolsOwnServer(string space, long used, bool isAllowed, long remaining, long retry, long reset)
+    {
+        await using var engine = await StartAsync();
+        await engine.Limits.AskAsync(new(space, "key", PerMinute(1000), used));
+
+        var answer = (await engine.Limits.AskAsync(new(space, "key", PerMinute(10)))).Value;
+
+        Assert.Equal((isAllowed, remaining, retry * Second, reset * Second), (answer.IsAllowed, answer.Remaining, answer.RetryAfterTicks, answer.ResetAfterTicks));
+
+        LimiterSpec PerMinute(long limit) => space == "redis" ? new GcraSpec(new(limit, 60 * Second), limit) : new TokenBucketSpec(limit, new(limit, 60 * Second));
+    }
+
+    [Fact]
+    public async Task Limit_AlternatedInTheRedisSpace_FollowsOneArrivalTime()
+    {
+        await using var engine = await StartAsync();
+        var random = new Random(5);
+        var (now, arrival) = (0L, 0L);
+        for (var i = 0; i < 100; i++)
+        {
+            var (interval, burst, cost) = (random.Next(1, 30) * Second / 10, random.Next(3, 40), random.Next(1, 4));
+            var next = Math.Max(now, arrival) + (cost * interval);
+            var retry = Math.Max(0, next - (burst * interval) - now);
+            arrival = retry == 0 ? next : arrival;
+
+            var answer = (await engine.Limits.AskAsync(new("redis", "key", new GcraSpec(new(1, interval), burst), cost))).Value;
+
+            Assert.Equal((i, retry == 0, retry, arrival - now), (i, answer.IsAllowed, answer.RetryAfterTicks, answer.ResetAfterTicks));
+            if (i % 20 == 0)
+            {
+                now += 7 * Second;
+                await engine.AdvanceAsync(TimeSpan.FromSeconds(7));
+            }
+        }
+    }
+
+    [Theory]
     [InlineData(1.4999999, 39)]
     [InlineData(1.5, 40)]
     public async Task Limit_ChangedOnceNothingIsOwed_BeginsFull(double seconds, long remaining)

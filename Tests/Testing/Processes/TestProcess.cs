@@ -17,6 +17,7 @@ public sealed class TestProcess : IAsyncDisposable
     private const int SigHup = 1;
     private const int SigInt = 2;
     private const int SigTerm = 15;
+    private const int SigContOnLinux = 18;
     private const int SigStopOnLinux = 19;
 
     private static readonly ConcurrentDictionary<Process, bool> Running = new();
@@ -127,6 +128,9 @@ public sealed class TestProcess : IAsyncDisposable
 
     /// <summary>Freezes it on Linux, as if its machine hung. It still ends with the test.</summary>
     public void Freeze() => Send(SigStopOnLinux);
+
+    /// <summary>Lets it run again after <see cref="Freeze"/>.</summary>
+    public void Thaw() => Send(SigContOnLinux);
 
     /// <summary>Ends it and its children as <c>kill -9</c> does.</summary>
     public async Task KillAsync()

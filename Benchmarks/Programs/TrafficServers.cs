@@ -1,0 +1,81 @@
+using System.Globalization;
+using Throttle.Testing;
+
+namespace Throttle.Benchmarks.Programs;
+
+/// <summary>Starts servers that keep their data on disk, with rules as users write them. The attribute <c>t</c> chooses the rules.</summary>
+internal sealed class TrafficServers : IDisposable
+{
+    private const string Rules = """
+        version: 1
+        rules:
+          - { id: one, match: { t: [one, two] }, key: [user], limit: { algorithm: token-bucket, capacity: 10000000, refill: 10000000/m } }
+          - { id: two, match: { t: two }, key: [user], limit: { algorithm: token-bucket, capacity: 20000000, refill: 20000000/m } }
+          - { id: burst, match: { t: api }, key: [user], limit: { algorithm: token-bucket, capacity: 2000, refill: 1000/s } }
+          - { id: daily, match: { t: api }, key: [user], limit: { algorithm: fixed-window, limit: 10000, calendar: day } }
+          - { id: budget, match: { t: hold }, key: [user], limit: { algorithm: fixed-window, limit: 1000000000, calendar: day } }
+          - { id: slow, match: { t: slow }, key: [user], limit: { algorithm: token-bucket, capacity: 1000, refill: 1/d }, durability: memory }
+        """;
+
+    private static readonly HttpClient Http = new();
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("throttle-traffic-");
+    private readonly List<ServerProcess> _processes = [];
+
+    /// <summary>Adds up the samples of a server's metrics whose names and labels contain all of some texts.</summary>
+    public static async Task<double> MetricAsync(RunningServer server, params string[] texts) =>
+        (await Http.GetStringAsync(new Uri($"http://127.0.0.1:{server.HttpPort}/metrics"))).Split('\n')
+        .Where(line => !line.StartsWith('#') && Array.TrueForAll(texts, text => line.Contains(text, StringComparison.Ordinal)))
+        .Sum(line => double.Parse(line.AsSpan(line.LastIndexOf('}') + 1).Trim().ToString().Split(' ')[0], CultureInfo.InvariantCulture));
+
+    /// <summary>Returns the number of answers by <c>on-error</c> so far.</summary>
+    public static Task<double> UndecidedAsync(RunningServer server) =>
+        server.HttpPort == 0 ? Task.FromResult(0d) : MetricAsync(server, "throttle_decisions_total{", "error");
+
+    /// <param name="isDurable">Whether each write reaches the disk before its answer.</param>
+    public async Task<RunningServer> StartRedisAsync(bool isDurable)
+    {
+        var port = FreePorts.Take();
+        _processes.Add(await ServerProcess.StartAsync(
+            port, "redis-server", "--port", $"{port}", "--bind", "127.0.0.1", "--dir", NewFolder(), "--save", "", "--appendonly", isDurable ? "yes" : "no", "--appendfsync", "always"));
+        return new(0, port, _processes[^1].Id);
+    }
+
+    /// <summary>Starts a silo.</summary>
+    /// <param name="redis">The store of its cluster; null for one server with a data folder.</param>
+    /// <param name="variables">Environment variables, as <c>NAME=value</c>.</param>
+    public async Task<RunningServer> StartAsync(RunningServer? redis, params string[] variables)
+    {
+        var (server, rules) = (RunningServer.OnFreePorts() with { GatewayPort = FreePorts.Take() }, Path.Combine(NewFolder(), "rules.yaml"));
+        await File.WriteAllTextAsync(rules, Rules);
+        string[] store = redis is null ? ["--data", NewFolder()] : ["--redis", $"127.0.0.1:{redis.RedisPort}", "--silo-port", $"{FreePorts.Take()}", "--advertised-address", "127.0.0.1"];
+        _processes.Add(await ServerProcess.StartAsync(
+            server.RedisPort,
+            ["env", .. variables, "dotnet", Path.Combine(AppContext.BaseDirectory, "throttle.dll"), "serve", "--gateway-port", $"{server.GatewayPort}", .. store, .. server.Arguments(rules)]));
+        return server with { Processes = [_processes[^1].Id] };
+    }
+
+    /// <summary>Starts three silos on a durable Redis, and returns the ports of the first.</summary>
+    public async Task<RunningServer> StartThreeAsync()
+    {
+        var redis = await StartRedisAsync(isDurable: true);
+        RunningServer[] all = [await StartAsync(redis), await StartAsync(redis), await StartAsync(redis), redis];
+        return all[0] with { Processes = [.. all.SelectMany(server => server.Processes)] };
+    }
+
+    /// <summary>Stops a silo with SIGTERM.</summary>
+    public Task StopAsync(RunningServer server)
+    {
+        var process = _processes.Single(each => each.Id == server.Processes[0]);
+        process.Send(signal: 15);
+        return process.WaitForExitAsync();
+    }
+
+    public void Dispose()
+    {
+        _processes.ForEach(process => process.Dispose());
+        _folder.Delete(recursive: true);
+    }
+
+    private string NewFolder() => _folder.CreateSubdirectory($"{Guid.NewGuid()}").FullName;
+}

@@ -1,0 +1,97 @@
+using System.Buffers.Text;
+using System.Diagnostics;
+using Throttle.Benchmarks.Measuring;
+using Throttle.Benchmarks.Programs;
+
+namespace Throttle.Benchmarks.Scenarios;
+
+/// <summary>More keys than memory holds, and silos that join and restart under many live keys. Each run checks the counts.</summary>
+internal static class Scaling
+{
+    public static async Task FillAsync(Session session)
+    {
+        var table = session.AddTable("API keys", "Memory of the machine", "New keys/s", "By `on-error`", "Wrong of 20,000 counts", "Most resident memory");
+        var keys = session.Effort.RoundTime < Effort.Full.RoundTime ? 200_000 : 2_000_000;
+        using var servers = new TrafficServers();
+
+        // In a container, .NET limits its heap to three quarters of the memory.
+        var server = await servers.StartAsync(redis: null, "DOTNET_GCTotalPhysicalMemory=0x40000000", "DOTNET_GCHeapHardLimit=0x30000000");
+        var (start, wrong) = (Stopwatch.GetTimestamp(), 0);
+        await ClosedLoop.Redis(server.RedisPort, Traffic.Acquire("api")).RunAsync(Each(keys));
+        var rate = keys / Stopwatch.GetElapsedTime(start).TotalSeconds;
+        var check = ClosedLoop.Redis(server.RedisPort, "THROTTLE.ACQUIRE", "daily", ClosedLoop.Key);
+        check.OnAnswer = (_, answer) => Interlocked.Add(ref wrong, RemainingOf(answer) == 9_998 ? 0 : 1);
+        await check.RunAsync(Each(keys, step: keys / 20_000));
+        using var process = Process.GetProcessById(server.Processes[0]);
+        table.Rows.Add([$"{keys:N0}", "1 GiB", $"{rate:N0}", $"{await TrafficServers.UndecidedAsync(server):N0}", $"{wrong:N0}", $"{process.PeakWorkingSet64 >> 20:N0} MiB"]);
+    }
+
+    public static async Task RollAsync(Session session)
+    {
+        var table = session.AddTable("Step", "Seconds", "Requests meanwhile", "Failed", "Live keys of each silo");
+        var taken = new int[session.Effort.RoundTime < Effort.Full.RoundTime ? 50_000 : 500_000];
+        using var servers = new TrafficServers();
+        var redis = await servers.StartRedisAsync(isDurable: true);
+        List<RunningServer> silos = [await servers.StartAsync(redis)];
+        var (failed, wrong, next) = (0, 0, 0L);
+        await Load(silos[0], 8).RunAsync(Each(taken.Length));
+        await StepAsync("two silos join, until each is within 20 % of its share", silos[0], async () =>
+        {
+            silos.AddRange(await servers.StartAsync(redis), await servers.StartAsync(redis));
+            for (var waited = 0; waited < 300 && Array.Exists(await CountAsync(), count => Math.Abs((3 * count / taken.Length) - 1) > 0.2); waited++)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System);
+            }
+        });
+        for (var i = 0; i < silos.Count; i++)
+        {
+            await StepAsync($"silo {i + 1} restarts", silos[(i + 1) % silos.Count], async () =>
+            {
+                await servers.StopAsync(silos[i]);
+                silos[i] = await servers.StartAsync(redis);
+            });
+        }
+
+        await Load(silos[0], 8).RunAsync(Each(taken.Length));
+        table.Notes.Add($"Afterwards, all {taken.Length:N0} keys were asked again. In the whole run, {failed:N0} requests failed and {wrong:N0} had a wrong count.");
+
+        Task<double[]> CountAsync() => Task.WhenAll(silos.Select(silo => TrafficServers.MetricAsync(silo, "throttle_buckets{")));
+
+        ClosedLoop Load(RunningServer silo, int connections)
+        {
+            var load = ClosedLoop.Redis(silo.RedisPort, Traffic.Acquire("slow"));
+            load.Connections = connections;
+            load.OnAnswer = (key, answer) => _ = answer.IndexOf("\r\nThe "u8) >= 0
+                ? Interlocked.Increment(ref failed)
+                : Interlocked.Add(ref wrong, RemainingOf(answer) == 1000 - ++taken[key] ? 0 : 1);
+            return load;
+        }
+
+        async Task StepAsync(string name, RunningServer asked, Func<Task> act)
+        {
+            var (start, before, requests) = (Stopwatch.GetTimestamp(), failed, 0L);
+            var acting = act();
+            for (; !acting.IsCompleted; await Task.Delay(TimeSpan.FromMilliseconds(30), TimeProvider.System))
+            {
+                var end = next + 16;
+                requests += await Load(asked, 1).RunAsync(() => next < end ? next++ * 7919 % taken.Length : null);
+            }
+
+            await acting;
+            table.Rows.Add([name, $"{Stopwatch.GetElapsedTime(start).TotalSeconds:N0}", $"{requests:N0}", $"{failed - before:N0}", string.Join("; ", (await CountAsync()).Select(count => $"{count:N0}"))]);
+            session.Progress(string.Join(" | ", table.Rows[^1]));
+        }
+    }
+
+    private static Func<long?> Each(long keys, long step = 1)
+    {
+        var last = -step;
+        return () => Interlocked.Add(ref last, step) is var key && key < keys ? key : null;
+    }
+
+    private static long RemainingOf(ReadOnlySpan<byte> answer)
+    {
+        var name = "remaining\r\n:"u8;
+        return answer.IndexOf(name) is >= 0 and var at && Utf8Parser.TryParse(answer[(at + name.Length)..], out long remaining, out _) ? remaining : -1;
+    }
+}

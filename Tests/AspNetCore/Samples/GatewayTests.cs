@@ -1,0 +1,123 @@
+using System.IO.Compression;
+using System.Net;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+
+namespace Throttle.Tests.AspNetCore.Samples;
+
+public sealed class GatewayTests(GatewayFixture gateway) : IClassFixture<GatewayFixture>
+{
+    private const string Chat = "chat/completions";
+    private const string UsageChunk = """data: {"choices":[],"usage":{"prompt_tokens":40,"completion_tokens":2500}}""" + "\n\n";
+    private const string TextChunk = """data: {"choices":[{"delta":{"content":"é"}}],"usage":null}""" + "\n\n";
+    private const long RealCost = 40 + (6 * 2500);
+
+    private readonly string _user = $"{Guid.NewGuid()}";
+
+    /// <summary>A bar stands for the end of a line.</summary>
+    [Theory]
+    [InlineData(Chat, """{"usage":{"completion_tokens":2500,"total_tokens":2540,"prompt_tokens":40},"choices":[{"usage":{"prompt_tokens":1}}]}""")]
+    [InlineData(Chat, """: ping||data:{"choices":[],|data: "usage":{"prompt_tokens":40,"completion_tokens":2500}}||data: [DONE]||""")]
+    [InlineData("responses", """{"usage":{"input_tokens":40,"input_tokens_details":{"cached_tokens":30},"output_tokens":2500}}""")]
+    [InlineData("responses", """data: {"response":{"usage":null}}||event: response.incomplete|data: {"response":{"usage":{"input_tokens":40,"output_tokens":2500}}}||""")]
+    [InlineData("messages", """{"usage":{"input_tokens":5,"cache_creation_input_tokens":15,"cache_read_input_tokens":20,"output_tokens":2500}}""")]
+    [InlineData("messages", """data: {"message":{"usage":{"input_tokens":10,"cache_read_input_tokens":30,"output_tokens":1}}}||data: {"usage":{"output_tokens":9}}||data: {"usage":{"input_tokens":null,"output_tokens":2500}}||""")]
+    public async Task Answer_OfEachApiAndCompression_IsPassedOnAndChargedExactly(string api, string text)
+    {
+        var calls = 0;
+        foreach (var (encoding, lineEnd) in new[] { (null, "\n"), ("gzip", "\r\n"), ("br", "\r") })
+        {
+            gateway.Answer = async context =>
+            {
+                var (headers, body) = (context.Request.Headers, context.Response.Body);
+                Assert.Equal(($"/base/v1/{api}", "key", false), (context.Request.Path.Value, $"{headers["X-Api-Key"]}", $"{headers.AcceptEncoding}".Contains("zstd", StringComparison.Ordinal)));
+                context.Response.ContentType = text[0] == '{' ? "application/json" : "text/event-stream; charset=utf-8";
+                context.Response.Headers.ContentEncoding = encoding;
+                await using var packed = encoding switch { "gzip" => new GZipStream(body, CompressionMode.Compress), "br" => new BrotliStream(body, CompressionMode.Compress), _ => body };
+                await packed.WriteAsync(Encoding.UTF8.GetBytes(text.Replace("|", lineEnd, StringComparison.Ordinal)));
+            };
+
+            using var answer = await gateway.PostAsync(_user, api, """{"max_tokens":4096}""");
+
+            Assert.Equal(text.Replace('|', '\n'), await answer.Content.ReadAsStringAsync());
+            Assert.Equal(++calls * RealCost, await gateway.ChargedAsync(_user));
+        }
+    }
+
+    [Theory]
+    [InlineData("null", TextChunk)]
+    [InlineData("""{"include_usage":false}""", TextChunk)]
+    [InlineData("""{"include_usage":true}""", TextChunk + UsageChunk)]
+    public async Task ChatStream_WhateverTheClientAsks_ReportsItsUsageToTheGateway(string options, string expected)
+    {
+        gateway.Answer = async context =>
+        {
+            using var body = new StreamReader(context.Request.Body);
+            context.Response.ContentType = "text/event-stream";
+            await context.Response.WriteAsync((await body.ReadToEndAsync()).Contains("\"include_usage\":true", StringComparison.Ordinal) ? TextChunk + UsageChunk : TextChunk);
+        };
+
+        using var answer = await gateway.PostAsync(_user, Chat, $$"""{"stream":true,"stream_options":{{options}}}""");
+
+        Assert.Equal((expected, RealCost), (await answer.Content.ReadAsStringAsync(), await gateway.ChargedAsync(_user)));
+    }
+
+    [Theory]
+    [InlineData("""{"max_tokens":null}""", 200, 4 + 6000)]
+    [InlineData("""{"max_tokens":1,"max_completion_tokens":3000}""", 200, 11 + 18_000)]
+    [InlineData("""{"max_output_tokens":10,"n":3}""", 200, 7 + 180)]
+    [InlineData("{}", 529, 0)]
+    public async Task Answer_WithoutUsage_CostsTheEstimateUnlessItIsAnError(string body, int status, long cost)
+    {
+        gateway.Answer = context =>
+        {
+            context.Response.StatusCode = status;
+            return context.Response.WriteAsync("{\"usage\":");
+        };
+
+        using var answer = await gateway.PostAsync(_user, Chat, body);
+
+        Assert.Equal((status, cost), ((int)answer.StatusCode, await gateway.ChargedAsync(_user)));
+    }
+
+    [Fact]
+    public async Task Client_ThatLeavesBeforeTheFirstByte_PaysTheRealCost()
+    {
+        using var leaving = new CancellationTokenSource();
+        var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        gateway.Answer = async context =>
+        {
+            await leaving.CancelAsync();
+            await left.Task;
+            context.Response.ContentType = "text/event-stream";
+            await context.Response.WriteAsync(string.Concat(Enumerable.Repeat(TextChunk, 2500)) + UsageChunk);
+        };
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gateway.PostAsync(_user, Chat, """{"stream":true}""", leaving.Token));
+        var held = await gateway.ChargedAsync(_user);
+        left.SetResult();
+
+        Assert.Equal(3 + 6000, held);
+        await Eventually.IsTrueAsync(async () => await gateway.ChargedAsync(_user) == RealCost, "the real cost is charged");
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("[]")]
+    [InlineData("""{"max_tokens":"5"}""")]
+    [InlineData("""{"max_tokens":0}""")]
+    [InlineData("""{"max_tokens":1.5}""")]
+    [InlineData("""{"max_tokens":100000001}""")]
+    [InlineData("""{"max_tokens":1,"max_tokens":9000}""")]
+    [InlineData("""{"stream":"true"}""")]
+    [InlineData("""{"stream":true,"stream_options":1}""")]
+    [InlineData("""{"background":true}""")]
+    [InlineData("""{"model":"\ud800"}""")]
+    [InlineData("{}", "")]
+    public async Task Request_ThatIsBad_Gets400AndCostsNothing(string body, string? user = null)
+    {
+        using var answer = await gateway.PostAsync(user ?? _user, Chat, body);
+
+        Assert.Equal((HttpStatusCode.BadRequest, 0), (answer.StatusCode, await gateway.ChargedAsync(_user)));
+    }
+}

@@ -1,0 +1,135 @@
+using System.Text;
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Cli.Data;
+using Throttle.Core;
+using Throttle.Core.Inline;
+using Throttle.Core.Queues;
+using Throttle.Core.Rules;
+
+namespace Throttle.Tests.Cli;
+
+public sealed class DataTests : IDisposable
+{
+    private const string Rules = """
+        version: 1
+        rules:
+          - { id: prepaid, key: account, limit: { algorithm: credits, max: 100, debt: 50 } }
+          - { id: daily, key: [user, path], limit: { algorithm: sliding-log, limit: 5, window: 1d } }
+          - { id: mail, key: box, limit: { algorithm: queue, capacity: 9, drain: 1/h }, deliver: { url: "http://127.0.0.1:1/" } }
+        """;
+
+    private readonly TempFolder _folder = new();
+
+    public DataTests() => File.Copy(Path.Combine(Repository.Root, "Tests/Cluster/Releases/Fixtures/0.1.0/DataFolder/throttle.db"), _folder.PathOf("throttle.db"));
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("acme", "\"acme\"")]
+    [InlineData("a,\"b\";=1\n", "\"a,\"\"b\"\";=1\n\"")]
+    [InlineData("=1+1", "\"'=1+1\"")]
+    [InlineData("\t@x", "\"'\t@x\"")]
+    [InlineData("007", "\"'007\"")]
+    [InlineData("'a", "\"''a\"")]
+    [InlineData("TRUE", "\"'TRUE\"")]
+    [InlineData("Mar-1", "\"'Mar-1\"")]
+    public void Csv_KeepsAKeyAsText(string key, string cell) => Assert.Equal($"{cell},\"r\",5,2,3,,1.5,", new BucketRow(key, "r", 5, 3, 1.5m).ToCsv());
+
+    [Fact]
+    public async Task Buckets_ListsEveryPageOfEveryRule()
+    {
+        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Rules));
+        Task<CommandRun> RunAsync(params string[] arguments) => CommandRun.RunAsync([.. arguments, "--server", node.Addresses[0]]);
+        Assert.Equal("[\n]\n", (await RunAsync("buckets", "--json")).Output);
+        await RunAsync("debit", "prepaid", "007", "20");
+        await Task.WhenAll(Enumerable.Range(0, 1500).Select(i => node.Throttle.AcquireAsync([("user", $"{i}"), ("path", "/")]).AsTask()));
+
+        var rows = JsonElement.Parse((await RunAsync("buckets", "--json")).Output).EnumerateArray().ToList();
+
+        Assert.Equal(1501, rows.DistinctBy(row => row.GetProperty("key").GetString()).Count());
+        Assert.Equal(1500, rows.Skip(1).Sum(row => row.GetProperty("used").GetInt64()));
+        Assert.Equal($"{BucketRow.CsvHead}\n\"'007\",\"prepaid\",100,,0,-20,,\n", (await RunAsync("buckets", "prepaid", "--csv")).Output);
+        Assert.Matches(@"(?s)007.*-20.*There are more", (await RunAsync("buckets", "-n", "1")).Output);
+        Assert.Contains("404", (await RunAsync("buckets", "none", "--csv")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Erase_OnANodeWithARuleFile_NeedsYesAndLeavesNoTrace()
+    {
+        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Rules));
+        Task<CommandRun> RunAsync(params string[] arguments) => CommandRun.RunAsync([.. arguments, "--server", node.Addresses[0]]);
+        foreach (var name in new[] { "quentin", "other" })
+        {
+            await RunAsync("credit", "prepaid", name, "7");
+            await node.Throttle.AcquireAsync([("user", name), ("path", "/")]);
+            await node.Rules.SetOverrideAsync(new("daily", $"{name}|*", LimitBy.Unlimited("any").Limit, EditNote.Program));
+            await node.Services.GetRequiredService<IWorkQueues>().EnqueueAsync("mail", name, new("1", default));
+            await node.Services.GetRequiredService<IInlineLimits>().AskAsync(new("redis", name, LimitBy.TokenBucket("any", 5, "1/d").Limit));
+        }
+
+        await node.Rules.ReplaceAsync(node.Rules.Current.Rules[1..]);
+
+        Assert.Equal((2, 1, 1), ((await RunAsync("erase", "quentin")).ExitCode, (await RunAsync("erase", "", "--yes")).ExitCode, (await RunAsync("erase", "quentin", "--attribute", "usr")).ExitCode));
+        Assert.EndsWith("Erased 4 buckets and 1 override.\n", (await RunAsync("erase", "quentin", "--yes")).Output, StringComparison.Ordinal);
+        Assert.StartsWith("Found 0 buckets and 0 overrides.", (await RunAsync("erase", "quentin")).Output, StringComparison.Ordinal);
+        Assert.Contains("Found 4 buckets and 1 override.", (await RunAsync("erase", "other")).Output, StringComparison.Ordinal);
+        Assert.All(Directory.GetFiles(_folder.Root, "rules.yaml.*"), file => Assert.DoesNotContain("quentin", File.ReadAllText(file), StringComparison.Ordinal));
+        Assert.All(["rules.yaml.audit", "rules.yaml.overrides"], file => Assert.Contains("other", File.ReadAllText(_folder.PathOf(file)), StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Import_CompressedOrSavedByWindows_GivesTheSameStore()
+    {
+        var text = await ExportAsync("a.jsonl");
+        await ExportAsync("b.gz");
+        await File.WriteAllTextAsync(_folder.PathOf("c"), text.ReplaceLineEndings("\r\n"), Encoding.Unicode);
+        await File.WriteAllTextAsync(_folder.PathOf("d"), text.ReplaceLineEndings("\n\n"), Encoding.UTF8);
+
+        Assert.Equal("Imported 37 records.\n", (await ImportAsync("a.jsonl")).Output);
+        foreach (var name in new[] { "b.gz", "c", "d" })
+        {
+            Assert.Equal("The store already holds these 37 records.\n", (await ImportAsync(name)).Output);
+        }
+
+        Assert.Equal(1, (await CommandRun.RunAsync(["export", _folder.PathOf("a.jsonl"), "--data", _folder.Root])).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("throttle-export", "other", "does not begin like")]
+    [InlineData("\"version\":1", "\"version\":2", "version 2")]
+    [InlineData("credits/a", "credits/b", "checksum")]
+    [InlineData("{\"records\":37}", "", "cut off after 37")]
+    [InlineData(":37}", ":", "is damaged or cut off")]
+    [InlineData(":37}", ":38}", "says 38")]
+    [InlineData(":37}", ":37}{}", "continues")]
+    public async Task Import_Damaged_ChangesNothing(string part, string replacement, string fault)
+    {
+        _folder.Write("bad", (await ExportAsync("a")).Replace(part, replacement, StringComparison.Ordinal));
+
+        Assert.Contains(fault, (await ImportAsync("bad")).Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(_folder.PathOf("target")));
+    }
+
+    [Fact]
+    public async Task Salvage_OfAFileWithoutItsHead_GivesTheSameExport()
+    {
+        var before = await ExportAsync("a");
+        Assert.Equal("38 readable records, 0 unreadable.\n", (await CommandRun.RunAsync(["salvage", "--data", _folder.Root])).Output);
+        await File.WriteAllBytesAsync(_folder.PathOf("throttle.db"), [.. new byte[100], .. (await File.ReadAllBytesAsync(_folder.PathOf("throttle.db")))[100..]]);
+        Assert.Contains("throttle salvage", (await CommandRun.RunAsync(["export", _folder.PathOf("b"), "--data", _folder.Root])).Error, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(_folder.Root, "b*"));
+
+        Assert.Contains("is kept as", (await CommandRun.RunAsync(["salvage", "--data", _folder.Root])).Output, StringComparison.Ordinal);
+
+        Assert.Equal(before, await ExportAsync("b"));
+    }
+
+    private async Task<string> ExportAsync(string name)
+    {
+        Assert.Equal("Exported 37 records.", (await CommandRun.RunAsync(["export", _folder.PathOf(name), "--data", _folder.Root])).Error.Split('\n')[^2]);
+        return await File.ReadAllTextAsync(_folder.PathOf(name));
+    }
+
+    private Task<CommandRun> ImportAsync(string name) => CommandRun.RunAsync(["import", _folder.PathOf(name), "--data", _folder.PathOf("target")]);
+}

@@ -1,0 +1,110 @@
+using Throttle.Core;
+
+namespace Throttle.Tests.Cluster.Applications;
+
+/// <summary>Every integration with every engine: with the server up, down at the start, and lost while permits are held.</summary>
+public sealed class IntegrationTests
+{
+    public static TheoryData<EngineKind> Engines => [.. Enum.GetValues<EngineKind>()];
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task Application_WithItsServerUp_IsLimitedAlike(EngineKind engine)
+    {
+        await using var deployment = new Deployment(engine, TimeSpan.FromMinutes(1));
+        await deployment.StartServerAsync(isFirst: true);
+        await using var app = new TestApplication(deployment, misspells: engine != EngineKind.Local);
+
+        var early = await app.StartAsync();
+
+        Assert.Equal(deployment.HasSilo ? 2 : 1, early.Length);
+        Assert.All(early, decisions => Assert.Equal([true, true, false], decisions.Select(decision => decision.IsAllowed)));
+        Assert.Equal("Healthy", await app.GetHealthAsync());
+        foreach (var isAllowed in new[] { true, true, false })
+        {
+            await ExpectAsync(app, "guest", isAllowed);
+        }
+
+        await HoldAllAsync(app, async () => Assert.All(await CountFreeAsync(app), free => Assert.Equal(0, free)));
+        await Eventually.IsTrueAsync(async () => (await CountFreeAsync(app)).All(free => free == 1), "every lease has ended");
+        await Eventually.IsTrueAsync(() => engine == EngineKind.Local || app.Log.Contains("There is no rule 'opne'"), "the misspelled rule is logged");
+    }
+
+    [Theory]
+    [InlineData(EngineKind.Remote)]
+    [InlineData(EngineKind.OrleansClient)]
+    [InlineData(EngineKind.SiloWithoutGrains)]
+    public async Task Application_WhoseServerComesLateAndIsLost_AnswersByOnError(EngineKind engine)
+    {
+        await using var deployment = new Deployment(engine, TimeSpan.FromSeconds(2));
+        await using var app = new TestApplication(deployment, misspells: true);
+
+        Assert.All((await app.StartAsync()).SelectMany(decisions => decisions), decision => Assert.True(decision is { IsAllowed: true, Error: not null }, $"{decision}"));
+        await ExpectOutageAsync(app);
+
+        await deployment.StartServerAsync(isFirst: false);
+        await RecoverAsync(app);
+        await Eventually.IsTrueAsync(() => app.Log.Contains("There is no rule 'opne'"), "the misspelled rule is logged");
+
+        await HoldAllAsync(app, deployment.StopServerAsync);
+        await ExpectOutageAsync(app);
+        await ExpectAsync(app, "card", isAllowed: false);
+
+        await deployment.StartServerAsync(isFirst: false);
+        await RecoverAsync(app);
+    }
+
+    [Fact]
+    public async Task OrleansClient_ThatNeverConnects_Stops()
+    {
+        await using var deployment = new Deployment(EngineKind.OrleansClient, TimeSpan.FromMilliseconds(10));
+        await using var app = new TestApplication(deployment, misspells: false);
+
+        await app.StartAsync();
+
+        await Eventually.IsTrueAsync(() => app.Log.Contains("The cluster cannot be reached"), "the outage is logged");
+    }
+
+    private static async Task ExpectAsync(TestApplication app, string attribute, bool isAllowed) => Assert.Equal(
+        app.Integrations.Select(name => (name, isAllowed)),
+        await Task.WhenAll(app.Integrations.Select(async name => (name, await app.TryAsync(name, attribute, name)))));
+
+    private static async Task ExpectOutageAsync(TestApplication app)
+    {
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                var asking = app.Throttle.AcquireAsync([("guest", "probe")]);
+                return (asking.IsCompleted, await asking) is (true, { Error: not null });
+            },
+            "on-error answers without any wait");
+        Assert.Equal("Degraded", await app.GetHealthAsync());
+        await ExpectAsync(app, "guest", isAllowed: true);
+    }
+
+    private static Task RecoverAsync(TestApplication app) => Eventually.IsTrueAsync(
+        async () => await app.Throttle.PeekAsync(new([("card", "probe")])) is { Error: null, Rule.Id: "closed" } && await app.GetHealthAsync() is "Healthy",
+        "the server decides again");
+
+    /// <summary>Acts while every integration is in the middle of work under a concurrency rule. All of them must then finish it.</summary>
+    private static async Task HoldAllAsync(TestApplication app, Func<Task> act)
+    {
+        var pause = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        app.Work.Pause = pause.Task;
+        var working = Task.WhenAll(app.Integrations.Select(name => app.TryAsync(name, "job", $"held-{name}")));
+        try
+        {
+            await Eventually.IsTrueAsync(() => app.Integrations.All(name => app.Work.HasStarted($"held-{name}")), "all work has started");
+            await act();
+        }
+        finally
+        {
+            pause.SetResult();
+        }
+
+        Assert.All(await working, Assert.True);
+    }
+
+    private static Task<long[]> CountFreeAsync(TestApplication app) =>
+        Task.WhenAll(app.Integrations.Select(async name => (await app.Throttle.PeekAsync(new([("job", $"held-{name}")], Cost: 0))).Remaining));
+}

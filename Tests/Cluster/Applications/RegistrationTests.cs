@@ -1,0 +1,121 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
+using Throttle.AspNetCore.Configuration;
+using Throttle.AspNetCore.Outgoing;
+using Throttle.AspNetCore.Requests;
+using Throttle.Client;
+using Throttle.Client.Rules;
+using Throttle.Core;
+using Throttle.Core.Rules;
+using Throttle.Grains;
+using Throttle.Remote;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Applications;
+
+/// <summary>Registrations in any order. This file imports both namespaces of each method, so it compiles only while no call is ambiguous.</summary>
+public sealed class RegistrationTests
+{
+    private static readonly TimeSpan Shortest = ThrottleClientOptions.MinTimeout;
+
+    [Theory]
+    [InlineData("configuration remote", nameof(RemoteThrottle), "AddThrottleRemote replaces AddThrottle")]
+    [InlineData("code remote", nameof(RemoteThrottle), "AddThrottleRemote replaces AddThrottle")]
+    [InlineData("remote configuration", nameof(RemoteThrottle), null)]
+    [InlineData("configuration client", nameof(ClusterThrottle), "AddThrottleClient replaces AddThrottle")]
+    [InlineData("code client", nameof(ClusterThrottle), "AddThrottleClient replaces AddThrottle")]
+    [InlineData("client code", nameof(ClusterThrottle), null)]
+    [InlineData("remote client", nameof(RemoteThrottle), "AddThrottleClient does not provide")]
+    [InlineData("client remote", nameof(ClusterThrottle), "AddThrottleRemote does not provide")]
+    [InlineData("remote remote", nameof(RemoteThrottle), "AddThrottleRemote does not provide")]
+    [InlineData("fake remote", nameof(FakeThrottle), "AddThrottleRemote does not provide")]
+    [InlineData("remote fake", nameof(FakeThrottle), null)]
+    public async Task Engines_InAnyOrder_NeverStayLocalSilently(string order, string expected, string? warning)
+    {
+        var (builder, log) = (Host.CreateEmptyApplicationBuilder(null), new LoggedWarnings());
+        builder.Logging.AddProvider(log);
+        Array.ForEach(order.Split(' '), name => Add(builder.Services, name));
+        using var host = builder.Build();
+
+        await host.StartAsync();
+        await host.StopAsync();
+
+        Assert.Equal(expected, host.Services.GetRequiredService<IThrottle>().GetType().Name);
+        Assert.Equal(order.Contains("client", StringComparison.Ordinal), host.Services.GetService<IRules>() is ClusterRules);
+        Assert.Equal(warning is not null, log.Contains(warning ?? "AddThrottle"));
+    }
+
+    [Fact]
+    public async Task Methods_WithBothNamespaces_KeepTheirBuilders()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore();
+        builder.Services.AddRouting().AddThrottle(LimitBy.Block("no")).AddThrottleMiddleware().AddHttpClient("api").AddThrottle();
+        new ServiceCollection().AddThrottleMiddleware().AddOrleans(silo => silo.AddThrottleGrains());
+        await using var app = builder.Build();
+
+        app.UseThrottle().UseThrottle();
+        app.MapGroup("/a").RequireThrottle("no").MapGet("/b", () => "").DisableThrottle().Produces<string>();
+
+        var endpoint = Assert.Single(((IEndpointRouteBuilder)app).DataSources.SelectMany(source => source.Endpoints));
+        Assert.Equal("no", endpoint.Metadata.GetMetadata<ThrottleAttribute>()?.Rule);
+        Assert.NotNull(endpoint.Metadata.GetMetadata<DisableThrottleAttribute>());
+    }
+
+    [Fact]
+    public void Misuse_OfARegistration_IsNamed()
+    {
+        using var services = new ServiceCollection().AddThrottleClient(options => (options.StartsWithoutCluster, options.OnError) = (true, (OnError)9)).BuildServiceProvider();
+
+        var thrown = Assert.Throws<OptionsValidationException>(() => services.GetRequiredService<IOptions<ThrottleClientOptions>>().Value);
+
+        Assert.Equal(["OnError", "StartsWithoutCluster"], thrown.Failures.Select(fault => fault.Split(' ')[0]));
+        Assert.Throws<ArgumentException>("rules", () => new ServiceCollection().AddThrottle());
+    }
+
+    [Fact]
+    public async Task Client_ThatFailsClosed_RefusesUntilItKnowsTheRules()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        Add(builder.Services, "client").AddThrottleClient(options => options.OnError = OnError.Deny);
+        using var host = builder.Build();
+
+        var decision = await host.Services.GetRequiredService<IThrottle>().AcquireAsync([("user", "1")]);
+
+        Assert.Equal((false, StartingThrottle.NotConnected), (decision.IsAllowed, decision.Error));
+    }
+
+    [Fact]
+    public async Task Start_WhileTheRulesCannotBeFetched_EndsWithTheCause()
+    {
+        var cause = new IOException("The storage is down.");
+        using var rules = Create(TimeSpan.FromTicks(1));
+
+        var thrown = await Assert.ThrowsAsync<TimeoutException>(() => rules.StartInTimeAsync(seed: null, CancellationToken.None));
+
+        Assert.Same(cause, thrown.InnerException);
+        Assert.Throws<ArgumentOutOfRangeException>(() => Create(TimeSpan.Zero));
+
+        ClusterRules Create(TimeSpan patience) =>
+            new(Fake.Of<IGrainFactory>(_ => throw cause), new() { StartTimeout = patience }, TimeProvider.System, NullLogger<ClusterRules>.Instance);
+    }
+
+    private static IServiceCollection Add(IServiceCollection services, string engine) => engine switch
+    {
+        "configuration" => services.AddThrottle(
+            new ConfigurationBuilder().AddInMemoryCollection([new("T:Rules:0:id", "no"), new("T:Rules:0:limit:algorithm", "block")]).Build().GetSection("T")),
+        "code" => services.AddThrottle(LimitBy.Block("no")),
+        "remote" => services.AddThrottleRemote($"http://127.0.0.1:{FreePorts.Take()}", options => options.Timeout = Shortest),
+        "client" => services.AddOrleansClient(client => client.UseLocalhostClustering(FreePorts.Take()))
+            .AddThrottleClient(options => (options.Timeout, options.StartsWithoutCluster) = (Shortest, true)),
+        _ => services.AddSingleton<IThrottle>(_ => new FakeThrottle(_ => Decision.Allowed())),
+    };
+}

@@ -1,0 +1,37 @@
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Client;
+using Throttle.Client.Filters;
+using Throttle.Core;
+
+namespace Throttle.Tests.Cluster.Guest;
+
+/// <inheritdoc cref="IShopGrain"/>
+public sealed class ShopGrain : Grain, IShopGrain
+{
+    private int _orders;
+
+    public Task<int> CountAsync() => Task.FromResult(_orders);
+
+    public async Task<Decision> DecideAsync(string rule, string? id = null) => await ServiceProvider.GetRequiredService<IThrottle>()
+        .AcquireAsync(new ThrottleRequest([("user", "shop")]) { Rule = rule, Id = id is null ? null : new(id) });
+
+    public Task<int> OrderAsync() => TaskScheduler.Current == TaskScheduler.Default
+        ? throw new InvalidOperationException("The call has left the grain's scheduler.")
+        : Task.FromResult(++_orders);
+
+    // snippet: throttled grain method
+    [Throttle("searches", KeyParameter = nameof(user))]
+    public Task SearchAsync(string text, string? user)
+    // end snippet
+    {
+        return Task.CompletedTask;
+    }
+
+    public Task<T> EchoAsync<T>(T value) => Task.FromResult(value);
+
+    public IAsyncEnumerable<int> ListAsync() => AsyncEnumerable.Range(0, 500);
+
+    /// <summary>Returns the places that are free while this call runs.</summary>
+    public async Task<long> ExportAsync(bool fails) =>
+        fails ? throw new InvalidOperationException("The export failed.") : (await GrainFactory.GetTokenBucket("exports").GetStateAsync()).Remaining;
+}

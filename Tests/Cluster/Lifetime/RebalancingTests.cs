@@ -1,0 +1,55 @@
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core;
+using Throttle.Core.Rules;
+using Throttle.Grains.Ownership;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Lifetime;
+
+/// <summary>Buckets that leave a silo, for another one or to make room.</summary>
+public sealed class RebalancingTests
+{
+    private const int Keys = 900;
+    private static readonly Rule Burst = LimitBy.TokenBucket("burst", 5, "5/m", "user") with { Durability = Durability.Memory };
+    private static readonly Rule Daily = LimitBy.FixedWindow("daily", 100, "1d", "user");
+
+    [Fact]
+    public async Task Join_OfTwoSilos_GivesEachItsShareOfTheLiveKeysWithTheirCounts()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(
+            new() { Silos = 1, Rules = [Burst, Daily], Buckets = options => options.RebalanceInterval = TimeSpan.FromMilliseconds(200) });
+        ThrottleRequest[] requests = [.. Enumerable.Range(0, Keys).Select(i => new ThrottleRequest([("user", $"{i}")]))];
+        await cluster.Throttle.ReserveEachAsync(requests);
+
+        await cluster.Host.StartSilosAsync(2);
+        await cluster.Throttle.ReserveEachAsync(requests);
+
+        SiloAddress[] silos = [.. cluster.Silos.Select(silo => silo.SiloAddress)];
+        var shares = Enumerable.Range(0, Keys).CountBy(i => BucketPlacement.HomeOf("", $"{i}", silos)).ToDictionary();
+        Assert.All(silos, silo => Assert.InRange(shares[silo], Keys / 4, Keys / 2));
+        await Eventually.IsTrueAsync(
+            () => cluster.Silos.All(silo => silo.ServiceProvider.GetRequiredService<OwnedBuckets>().Count == 2 * shares[silo.SiloAddress]), "each silo has its share");
+        Assert.All(await cluster.Throttle.ReserveEachAsync(requests), decision => Assert.Equal([2, 97], decision.Rules.Select(rule => rule.Limiter.Remaining)));
+    }
+
+    [Fact]
+    public async Task Acquire_MoreStoredKeysThanRoom_CountsEveryOneExactly()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [Burst, Daily], Buckets = options => options.MaxBuckets = 24 });
+        for (var round = 0; round < 3; round++)
+        {
+            for (var key = 0; key < 40; key++)
+            {
+                for (var call = 1; call <= 2; call++)
+                {
+                    var decision = await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync([("user", $"{key}")]);
+                    Assert.Equal([5 - call, 100 - (2 * round) - call], decision.Rules.Select(rule => rule.Limiter.Remaining));
+                }
+
+                await cluster.AdvanceAsync(TimeSpan.FromSeconds(8));
+            }
+        }
+
+        Assert.InRange(cluster.Silos[0].ServiceProvider.GetRequiredService<OwnedBuckets>().Count, 1, 24);
+    }
+}

@@ -1,0 +1,28 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Throttle.Core;
+
+namespace Throttle.Tests.Cluster.Silo;
+
+[Collection(SiloCollection.Name)]
+public sealed class StopTimeTests
+{
+    [Theory]
+    [InlineData(null, 30.5)]
+    [InlineData("30s", 30)]
+    public async Task Stop_WithManyBuckets_GetsMoreTimeUnlessItsTimeIsSet(string? timeout, double seconds)
+    {
+        using var folder = new TempFolder();
+        var rules = folder.Write("rules.yaml", "{ version: 1, rules: [{ id: a, key: [user], limit: { algorithm: gcra, rate: 1/s, burst: 5 } }] }");
+        (string, string)[] chosen = timeout is null ? [] : [("DrainTimeout", timeout)];
+        await using var server = await SiloServer.StartAsync([("Cluster:Data", folder.PathOf("data")), ("Rules", rules), .. chosen], DateTimeOffset.UnixEpoch.AddYears(56));
+        await server.Throttle.ReserveEachAsync([.. Enumerable.Range(0, 1000).Select(i => new ThrottleRequest([("user", $"{i}")]))]);
+        var stopped = server.WaitForShutdownAsync();
+
+        server.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await stopped;
+
+        Assert.Equal(seconds, server.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout.TotalSeconds);
+    }
+}

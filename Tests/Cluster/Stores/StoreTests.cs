@@ -1,0 +1,179 @@
+using Npgsql;
+using StackExchange.Redis;
+using Throttle.Silo;
+using Throttle.Silo.Data;
+using Throttle.Silo.Stores;
+
+namespace Throttle.Tests.Cluster.Stores;
+
+/// <summary>The server's stores, without a silo.</summary>
+public sealed class StoreTests
+{
+    /// <summary>Time-outs of the Redis client that a busy machine does not reach.</summary>
+    internal const string Patient = ",connectTimeout=60000,syncTimeout=60000";
+
+    [Fact]
+    public async Task Sqlite_KeepsTheContract()
+    {
+        using var folder = new TempFolder();
+        await RecordsContract.RunAsync(async (service, test) =>
+        {
+            using var file = RecordFile.Open(folder.PathOf(service));
+            await test(file);
+        });
+    }
+
+    [RedisFact]
+    public async Task Redis_KeepsTheContract()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await RunContractAsync(StoreAddress.OfRedis($"{redis.ConnectionString},defaultDatabase=3{Patient}"));
+    }
+
+    [RedisFact]
+    public async Task RedisCluster_KeepsTheContract()
+    {
+        var (firstBus, secondBus) = ($"{FreePorts.Take()}", $"{FreePorts.Take()}");
+        await using var first = await RedisServer.StartAsync("--cluster-enabled", "yes", "--cluster-node-timeout", "120000", "--cluster-port", firstBus);
+        await using var second = await RedisServer.StartAsync("--cluster-enabled", "yes", "--cluster-node-timeout", "120000", "--cluster-port", secondBus);
+        await first.TellAsync("CLUSTER ADDSLOTSRANGE 0 8000");
+        await second.TellAsync("CLUSTER ADDSLOTSRANGE 8001 16383");
+        await first.TellAsync($"CLUSTER MEET 127.0.0.1 {second.Port} {secondBus}");
+        await Task.WhenAll(first.WaitForAsync("CLUSTER INFO", "cluster_state:ok"), second.WaitForAsync("CLUSTER INFO", "cluster_state:ok"));
+
+        await RunContractAsync(StoreAddress.OfRedis(first.ConnectionString + Patient));
+
+        Assert.DoesNotContain(":0\r", await first.TellAsync("DBSIZE") + await second.TellAsync("DBSIZE"), StringComparison.Ordinal);
+    }
+
+    [RedisFact]
+    public async Task Sentinel_KeepsTheContractAndFollowsAFailover()
+    {
+        await using var primary = await RedisServer.StartAsync("--repl-diskless-sync-delay", "0");
+        await using var replica = await RedisServer.StartAsync("--replicaof", "127.0.0.1", $"{primary.Port}");
+        await replica.WaitForAsync("INFO replication", "master_link_status:up");
+        await using var sentinel = await RedisServer.StartAsync("--sentinel");
+        await sentinel.TellAsync($"SENTINEL MONITOR main 127.0.0.1 {primary.Port} 1");
+        var address = StoreAddress.OfRedis($"{sentinel.ConnectionString},serviceName=main{Patient}");
+        await RunContractAsync(address);
+        await using var store = await ConnectAsync(address);
+        var tag = await store.WriteAsync(RecordsContract.Name("1"), null, [1]);
+        await replica.WaitForAsync("EXISTS throttle/state/type/rule/1/bucket", ":1");
+
+        // The test does what Sentinel does, because Sentinel suspends failovers for 30 s whenever a busy machine delays it.
+        await primary.StopAsync();
+        await replica.TellAsync("REPLICAOF NO ONE");
+        await sentinel.TellAsync($"SENTINEL REMOVE main\r\nSENTINEL MONITOR main 127.0.0.1 {replica.Port} 1");
+
+        await Eventually.IsTrueAsync(
+            async () => await Record.ExceptionAsync(() => store.WriteAsync(RecordsContract.Name("1"), tag, [2])) is null, "the new primary takes writes");
+        Assert.Equal(2, Assert.Single((await store.ScanAsync(null, null, 10_000)).Records).Value[0]);
+    }
+
+    [RedisFact]
+    public async Task Redis_FullOrLocked_SaysWhy()
+    {
+        await using var redis = await RedisServer.StartAsync("--maxmemory", "1");
+        await using var store = await ConnectAsync(StoreAddress.OfRedis(redis.ConnectionString + Patient));
+        var full = await Assert.ThrowsAsync<IOException>(() => store.WriteAsync(RecordsContract.Name("ann"), null, [1]));
+        Assert.Contains("maxmemory", full.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("rule/ann", full.ToString(), StringComparison.Ordinal);
+
+        await redis.TellAsync("CONFIG SET requirepass right");
+        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(StoreAddress.OfRedis($"{redis.ConnectionString},password=wrong{Patient}")));
+        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(StoreAddress.OfRedis(redis.ConnectionString + Patient)));
+    }
+
+    [RedisFact]
+    public async Task Redis_RecordThatOrleansCleared_IsNoneAndKeepsOrleansLayout()
+    {
+        const string Key = "throttle/state/type/rule/1/bucket";
+        await using var redis = await RedisServer.StartAsync();
+        await using var store = await ConnectAsync(StoreAddress.OfRedis(redis.ConnectionString + Patient));
+        await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString + Patient);
+        await client.GetDatabase().HashSetAsync(Key, [new("etag", Guid.Empty.ToString("N")), new("data", "")]);
+
+        Assert.Null(await store.ReadAsync(RecordsContract.Name("1")));
+        var tag = await store.WriteAsync(RecordsContract.Name("1"), null, "x"u8.ToArray());
+
+        Assert.Equal([new HashEntry("etag", tag), new("data", "x")], await client.GetDatabase().HashGetAllAsync(Key));
+    }
+
+    [RedisFact]
+    public async Task Start_BeforeTheStore_WaitsForIt()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await redis.StopAsync();
+        var said = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var waiting = Members.WaitForStoreAsync(new() { Redis = redis.ConnectionString }, said.SetResult, CancellationToken.None);
+        Assert.Contains("Waiting for it", await said.Task.WaitAsync(TestProcess.Patience), StringComparison.Ordinal);
+
+        await redis.StartAgainAsync();
+
+        await using var store = await waiting;
+        Assert.Equal(":1\r\n", await redis.TellAsync("EXISTS throttle/members/throttle"));
+    }
+
+    [PostgresFact]
+    public async Task Postgres_KeepsTheContractAndGuardsItsSchema()
+    {
+        await using var postgres = await PostgresServer.StartAsync();
+        await RunSqlAsync(postgres, "CREATE ROLE app LOGIN; CREATE TABLE public.orleansquery (other integer)");
+        var address = StoreAddress.OfPostgres($"{postgres.ConnectionString};Username=app");
+        await RefusesAsync("permission denied", () => ConnectAsync(address));
+        await RefusesAsync("does not exist", () => ConnectAsync(StoreAddress.OfPostgres($"{postgres.ConnectionString};Database=none")));
+
+        await RunSqlAsync(postgres, "CREATE SCHEMA throttle AUTHORIZATION app");
+        await Task.WhenAll(Enumerable.Range(0, 5).Select(async _ => await (await ConnectAsync(address)).DisposeAsync()));
+        await RunContractAsync(address);
+
+        await using var first = await ConnectAsync(address, "first");
+        await using var second = await ConnectAsync(address, "second");
+        await first.CreateMembersAsync("shared");
+        await RefusesAsync("belongs to the service 'first'", () => second.CreateMembersAsync("shared"));
+        await RunSqlAsync(postgres, "UPDATE throttle.schema_version SET version = 2");
+        await RefusesAsync("newer version", () => ConnectAsync(address));
+    }
+
+    [Theory]
+    [InlineData("postgres://ann:p%40s%3Bs@db:6543/app?sslmode=verify-full&connect_timeout=7")]
+    [InlineData("postgresql://db:6543?user=ann&password=p%40s;s&dbname=app&sslmode=verify-full&connect_timeout=7&channel_binding=require")]
+    [InlineData("Host=db;Port=6543;Username=ann;Password='p@s;s';Database=app;SSL Mode=VerifyFull;Timeout=7")]
+    public void PostgresAddress_InEachForm_IsRead(string text)
+    {
+        var address = StoreAddress.OfPostgres(text);
+        var read = address.Postgres!;
+
+        Assert.Equal(("ann", "p@s;s", "app", SslMode.VerifyFull, 7), (read.Username, read.Password, read.Database, read.SslMode, read.Timeout));
+        Assert.Equal("PostgreSQL at db:6543", address.ToString());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("secret")]
+    [InlineData("Password=secret")]
+    [InlineData("Host=db;Password=my;secret=1")]
+    [InlineData("Host=db;Port=secret")]
+    [InlineData("host=db password=secret")]
+    [InlineData("postgres://ann:secret@db:port/app")]
+    public void PostgresAddress_Faulty_IsRefusedWithoutItsText(string text) =>
+        Assert.DoesNotContain("secret", Assert.Throws<FormatException>(() => StoreAddress.OfPostgres(text)).Message, StringComparison.Ordinal);
+
+    internal static async Task RunSqlAsync(PostgresServer postgres, string sql)
+    {
+        await using var source = NpgsqlDataSource.Create($"{postgres.ConnectionString};GSS Encryption Mode=Disable");
+        await using var command = source.CreateCommand(sql);
+        await command.ExecuteNonQueryAsync();
+    }
+
+    internal static Task<SharedStore> ConnectAsync(StoreAddress address, string service = "throttle") => SharedStore.ConnectAsync(address, service, CancellationToken.None);
+
+    private static async Task RefusesAsync(string reason, Func<Task> use) =>
+        Assert.Contains(reason, (await Assert.ThrowsAsync<StoreRefusedException>(use)).Message, StringComparison.Ordinal);
+
+    private static Task RunContractAsync(StoreAddress address) => RecordsContract.RunAsync(async (service, test) =>
+    {
+        await using var store = await ConnectAsync(address, service);
+        await test(store);
+    });
+}

@@ -1,0 +1,103 @@
+using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
+using Throttle.Silo.Backups;
+using Throttle.Silo.Data;
+using Throttle.Silo.Stores;
+using Throttle.Tests.Cluster.Releases;
+using Throttle.Tests.Cluster.Releases.Harness;
+using Throttle.Tests.Cluster.Silo;
+
+namespace Throttle.Tests.Cluster.Upkeep;
+
+[Collection(SiloCollection.Name)]
+public sealed class BackupTests
+{
+    [BothStoresFact]
+    public async Task DataFolder_OfEachRelease_MovedToRedisAndThenToPostgres_HasEveryValueAndAnswer()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var postgres = await PostgresServer.StartAsync();
+        foreach (var release in Fixtures.Releases)
+        {
+            using var folder = new TempFolder();
+            FixtureFiles.Copy(Fixtures.PathOf(release, $"{Store.DataFolder}"), folder.Root);
+            var (first, last) = (new OfflineStore(folder.Root), new OfflineStore(null, StoreAddress.OfPostgres(postgres.ConnectionString), release));
+            var second = new OfflineStore(null, StoreAddress.OfRedis($"{redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000"), $"between-{release}");
+
+            await ImportAsync(await ExportAsync(first), second);
+            await ImportAsync(await ExportAsync(second), last);
+
+            Assert.Equal(await ValuesAsync(first), await ValuesAsync(second));
+            Assert.Equal(await ValuesAsync(first), await ValuesAsync(last));
+            await using var server = await FixtureServer.OpenAsync(Fixtures.PathOf(release), Store.DataFolder, redis: null);
+            server.OtherStore = new() { ["Cluster:Postgres"] = postgres.ConnectionString, ["Cluster:ServiceId"] = release };
+            await StoredDataTests.CompareAsync(server, release, Store.DataFolder);
+            var refusal = await Assert.ThrowsAsync<IOException>(async () => await ImportAsync(await ExportAsync(first), last, replaces: true));
+            Assert.Contains("active silos", refusal.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Export_OfARunningServer_KeepsTheIdsOfItsCredits()
+    {
+        await using var server = new DataServer();
+        await server.StartAsync();
+        var credits = Enumerable.Range(0, 100).Select(i => $"POST /v1/buckets/prepaid/a/credit {{'permits':1,'id':'{i}'}}").ToArray();
+        await server.SendAllAsync(credits);
+        var export = await ExportAsync(new(server.Folder.Root));
+        await server.SendAllAsync("POST /v1/buckets/prepaid/a/debit {'permits':50}", "POST /v1/buckets/prepaid/later/credit {'permits':1}");
+        await server.StopAsync();
+
+        await ImportAsync(export, new(server.Folder.Root), replaces: true);
+
+        await server.StartAsync();
+        await server.SendAllAsync(credits);
+        Assert.Equal((100, 0), (await server.RemainingAsync("prepaid/a"), await server.RemainingAsync("prepaid/later")));
+    }
+
+    [Fact]
+    public async Task Import_Interrupted_ContinuesOnlyWithTheSameExport()
+    {
+        using var folder = new TempFolder();
+        var (source, target) = (new OfflineStore(folder.PathOf("source")), new OfflineStore(folder.PathOf("target")));
+        using var data = DataFolder.Open(source.Folder!);
+        await PutAsync("first");
+        var other = await ExportAsync(source);
+        await Task.WhenAll(Enumerable.Range(0, 1200).Select(i => PutAsync($"\0\n\"😀/{i}")));
+        var export = await ExportAsync(source);
+
+        await Assert.ThrowsAsync<TimeoutException>(() => ImportAsync(export, target, report: _ => throw new TimeoutException()));
+
+        await Assert.ThrowsAsync<IOException>(() => ExportAsync(target));
+        await Assert.ThrowsAsync<IOException>(() => ImportAsync(other, target));
+        Assert.Equal((true, false), (await ImportAsync(export, target), await ImportAsync(export, target)));
+        await Assert.ThrowsAsync<IOException>(() => ImportAsync(other, target));
+        Assert.Equal(await ValuesAsync(source), await ValuesAsync(target));
+
+        Task PutAsync(string key) => data.Records.PutAsync(new("later", "release", key), RecordChecksum.Seal(new("later", "release", key), [1]));
+    }
+
+    private static async Task<MemoryStream> ExportAsync(OfflineStore store)
+    {
+        var file = new MemoryStream();
+        await store.ReadAsync(records => new StoreExport(records, OfflineStore.Codec, name => Assert.Fail($"{name} is unreadable.")).WriteAsync(file, _ => { }, default), default);
+        return file;
+    }
+
+    private static async Task<bool> ImportAsync(Stream file, OfflineStore store, bool replaces = false, Action<long>? report = null)
+    {
+        var import = await StoreImport.CheckAsync(file, _ => { }, default);
+        return await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces, report ?? (_ => { }), default), default);
+    }
+
+    private static Task<string[]> ValuesAsync(OfflineStore store) => store.ReadAsync(
+        records => records.PagesAsync(null, default).SelectMany(page => page)
+            .Select(raw => $"{raw.Name} {(OfflineStore.Codec.Read(raw) is Grains.Queues.WorkIndexRecord index ? string.Join(' ', index.Queues) : Convert.ToHexString(StoreExport.Sealed(raw.Name, raw.Value)!))}")
+            .Order(StringComparer.Ordinal).ToArrayAsync().AsTask(),
+        default);
+
+    private sealed class BothStoresFactAttribute : FactAttribute
+    {
+        public BothStoresFactAttribute() => Skip = Signals.Missing ?? RedisServer.Missing ?? PostgresServer.Missing;
+    }
+}

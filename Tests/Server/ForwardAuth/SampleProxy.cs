@@ -1,0 +1,77 @@
+namespace Throttle.Tests.Server.ForwardAuth;
+
+/// <summary>A real proxy with its shipped sample, on a free port of the loopback address. It has no admin port and calls no other machine.</summary>
+internal sealed class SampleProxy(TestProcess process, int port) : IAsyncDisposable
+{
+    /// <summary>The name of the access log, which has the proxy's default format.</summary>
+    public const string AccessLog = "access.log";
+
+    public int Port => port;
+
+    public HttpClient Client { get; } = new() { BaseAddress = new($"http://127.0.0.1:{port}"), Timeout = TestProcess.Patience };
+
+    /// <summary>Starts the proxy, and waits until a request gets through it.</summary>
+    public static async Task<SampleProxy> StartAsync(string program, TempFolder folder, int throttle, int application, bool failsOpen)
+    {
+        var port = FreePorts.Take();
+        var name = program switch { "nginx" => "nginx.conf", "caddy" => "Caddyfile", _ => "traefik-dynamic.yaml" };
+        var sample = (await File.ReadAllTextAsync(Path.Combine(Repository.Root, "samples", "forward-auth", name)))
+            .Replace("127.0.0.1:5000", $"127.0.0.1:{application}", StringComparison.Ordinal)
+            .Replace("127.0.0.1:8080", $"127.0.0.1:{throttle}", StringComparison.Ordinal)
+            .Replace("timeout 3s", "timeout 120s", StringComparison.Ordinal)
+            .Replace("#open ", failsOpen ? "" : "# ", StringComparison.Ordinal);
+        var arguments = program switch { "nginx" => ForNginx(folder, sample, port), "caddy" => ForCaddy(folder, sample, port), _ => ForTraefik(folder, name, sample, port) };
+
+        // The proxy gets an empty environment, so that it reads and writes no settings outside its folder.
+        var proxy = new SampleProxy(TestProcess.StartIn(folder.Root, "env", ["-i", $"HOME={folder.Root}", Programs.Find(program)!, .. arguments]), port);
+        try
+        {
+            await Eventually.IsTrueAsync(proxy.IsReadyAsync, $"{program} passes a request on");
+            return proxy;
+        }
+        catch
+        {
+            await proxy.DisposeAsync();
+            throw;
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Client.Dispose();
+        return process.DisposeAsync();
+    }
+
+    private static string[] ForNginx(TempFolder folder, string sample, int port)
+    {
+        var paths = string.Concat(new[] { "client_body", "proxy", "fastcgi", "uwsgi", "scgi" }.Select(name => $"{name}_temp_path {name};\n"));
+        var server = sample.Replace("listen 80", $"listen 127.0.0.1:{port}", StringComparison.Ordinal);
+        return ["-p", folder.Root, "-c", folder.Write("nginx.conf", $"daemon off; master_process off; pid pid; error_log stderr; events {{ }}\nhttp {{ access_log {AccessLog};\n{paths}{server}}}\n")];
+    }
+
+    private static string[] ForCaddy(TempFolder folder, string sample, int port)
+    {
+        var site = sample.Replace("\n:80 {", $"\n:{port} {{\nbind 127.0.0.1\nlog {{\noutput file {AccessLog}\n}}", StringComparison.Ordinal);
+        return ["run", "--adapter", "caddyfile", "--config", folder.Write("Caddyfile", $"{{\nadmin off\nauto_https off\n}}\n{site}")];
+    }
+
+    private static string[] ForTraefik(TempFolder folder, string name, string sample, int port) =>
+    [
+        $"--entryPoints.web.address=127.0.0.1:{port}", $"--providers.file.filename={folder.Write(name, sample)}", "--providers.file.watch=false",
+        "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false", $"--accessLog.filePath={folder.PathOf(AccessLog)}",
+    ];
+
+    private async Task<bool> IsReadyAsync()
+    {
+        Assert.False(process.HasExited, process.Printed);
+        try
+        {
+            using var answer = await Client.GetAsync("/ready");
+            return answer.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+}

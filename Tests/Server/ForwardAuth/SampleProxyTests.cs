@@ -1,0 +1,119 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Throttle.Core.Rules;
+using Throttle.Server.Replay;
+using Throttle.Server.RuleFiles;
+using Throttle.Tests.Server.Http;
+
+namespace Throttle.Tests.Server.ForwardAuth;
+
+/// <summary>The same requests through each real proxy: while Throttle runs, in the replay of the proxy's log, and after Throttle has stopped.</summary>
+public sealed class SampleProxyTests
+{
+    private const string Rules = """
+        version: 1
+        rules:
+          - { id: login, match: { path: /login, method: POST }, key: [ip], limit: { algorithm: token-bucket, capacity: 1, refill: 1/d } }
+          - { id: wide, match: { path: /items }, key: [ip], limit: { algorithm: token-bucket, capacity: 100, refill: 1/s } }
+        """;
+
+    private static readonly (string Target, string Header)[] Logins =
+    [
+        ("/login?rule=wide", "Accept: */*"), ("/login?next=1", "X-Forwarded-For: 192.0.2.1"), ("/%6Cogin", "X-Forwarded-Uri: /items"),
+        ("//login", "X-Original-URI: /items"), ("/a/../login", "X-Original-Method: GET"), ("/login?", "Forwarded: for=192.0.2.1"),
+        ("/login", "Sec-Fetch-Site: cross-site"), ("/login", "Authorization: Bearer of-the-application"),
+    ];
+
+    [ProxyFact("nginx")]
+    public Task Nginx_AsShipped_LimitsAndFailsClosed() => RunAsync("nginx", HttpStatusCode.InternalServerError);
+
+    [ProxyFact("nginx")]
+    public Task Nginx_WithItsOpenLines_LimitsAndFailsOpen() => RunAsync("nginx", HttpStatusCode.OK);
+
+    [ProxyFact("caddy")]
+    public Task Caddy_AsShipped_LimitsAndFailsClosed() => RunAsync("caddy", HttpStatusCode.BadGateway);
+
+    [ProxyFact("caddy")]
+    public Task Caddy_WithItsOpenLines_LimitsAndFailsOpen() => RunAsync("caddy", HttpStatusCode.OK);
+
+    [ProxyFact("traefik")]
+    public Task Traefik_AsShipped_LimitsAndFailsClosed() => RunAsync("traefik", HttpStatusCode.InternalServerError);
+
+    private static async Task RunAsync(string program, HttpStatusCode whileDown)
+    {
+        using var folder = new TempFolder();
+        await using var application = await StartEchoAsync();
+
+        // The system gives a port of FreePorts to no other server after this one has stopped.
+        var port = FreePorts.Take();
+        SampleProxy? proxy = null;
+        try
+        {
+            await using (await TestNode.StartAsync(Rules, server => server.Options.Urls = [$"http://127.0.0.1:{port}"]))
+            {
+                proxy = await SampleProxy.StartAsync(program, folder, port, new Uri(application.Urls.Single()).Port, whileDown == HttpStatusCode.OK);
+                await ExpectLimitsAsync(proxy, copiesFields: program != "traefik");
+                await Eventually.IsTrueAsync(async () => await RefusalsOfAsync(folder.PathOf(SampleProxy.AccessLog)) == Logins.Length, "the replay refuses the same logins");
+                await ExpectBadRequestsClosedAsync(proxy);
+            }
+
+            using var answer = await proxy.Client.PostAsync("/login?next=1", new StringContent("secret"));
+            Assert.Equal(whileDown, answer.StatusCode);
+            Assert.Equal(whileDown == HttpStatusCode.OK, await answer.Content.ReadAsStringAsync() == "POST /login?next=1 secret");
+        }
+        finally
+        {
+            await (proxy?.DisposeAsync() ?? default);
+        }
+    }
+
+    private static async Task ExpectLimitsAsync(SampleProxy proxy, bool copiesFields)
+    {
+        Assert.Equal("GET /items?page=2 ", await proxy.Client.GetStringAsync("/items?page=2"));
+        using var free = await proxy.Client.GetAsync("/free");
+        Assert.Equal((HttpStatusCode.OK, false), (free.StatusCode, free.Headers.Contains("RateLimit")));
+        using var first = await proxy.Client.PostAsync("/login", new StringContent("secret"));
+        Assert.Equal("POST /login secret", await first.Content.ReadAsStringAsync());
+        Assert.Equal(copiesFields ? "\"login\";r=0;t=86400" : null, first.Headers.TryGetValues("RateLimit", out var values) ? values.Single() : null);
+        foreach (var (target, header) in Logins)
+        {
+            var (status, text) = await RawHttp.SendAsync(proxy.Port, $"POST {target}", "Host: shop.example", "Content-Length: 0", header);
+            Assert.True(status == 429, $"{target} with {header}: {text}");
+            Assert.Contains("Retry-After: 86400", text, StringComparison.OrdinalIgnoreCase);
+            Assert.Contains("RateLimit: \"login\";r=0;t=86400", text, StringComparison.OrdinalIgnoreCase);
+        }
+    }
+
+    /// <summary>Throttle answers these with 400 and 431. That is no outage, so they must not pass. The application would accept both.</summary>
+    private static async Task ExpectBadRequestsClosedAsync(SampleProxy proxy)
+    {
+        foreach (var (target, count) in new[] { ("/x%2F..%2Flogin", 0), ("/login", 150) })
+        {
+            var (status, _) = await RawHttp.SendAsync(proxy.Port, $"POST {target}", ["Host: shop.example", "Content-Length: 0", .. Enumerable.Range(0, count).Select(i => $"X-{i}: a")]);
+            Assert.InRange(status, 400, 502);
+        }
+    }
+
+    private static async Task<long> RefusalsOfAsync(string log)
+    {
+        using var input = ReplayInput.Open(log, () => Stream.Null);
+        using var lines = ReplayLines.Read(input, new(new RequestForm()), null);
+        return (await TrafficReplay.RunAsync(new RuleSet(RuleFileReader.Read(Rules)), lines)).Refused;
+    }
+
+    private static async Task<WebApplication> StartEchoAsync()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0)).ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestHeaderCount = 200);
+        var app = builder.Build();
+        app.Run(async context =>
+        {
+            using var body = new StreamReader(context.Request.Body);
+            await context.Response.WriteAsync($"{context.Request.Method} {context.Request.Path}{context.Request.QueryString} {await body.ReadToEndAsync()}");
+        });
+        await app.StartAsync();
+        return app;
+    }
+}

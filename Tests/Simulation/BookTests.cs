@@ -1,0 +1,18 @@
+using Throttle.Testing.Book;
+
+namespace Throttle.Tests.Simulation;
+
+public sealed class BookTests
+{
+    /// <summary>The seeds of the account book that every run of the tests uses, and that must find the book's mutants. The single ones found a fault.</summary>
+    private const string Seeds = "1-100,4698,5311,11186,13529,14762";
+
+    [Fact]
+    public async Task Cluster_WithEveryKindOfStepAndFault_AgreesWithTheBook()
+    {
+        var output = await SimulatedSeeds.RunAsync("--book", "--seeds", Seeds, "--no-progress", "--enough", "3");
+
+        Assert.True(output.Contains(", 0 violations", StringComparison.Ordinal), output);
+        Assert.All(BookSequence.Kinds.Concat(Enum.GetNames<Trouble>().Except([nameof(Trouble.None)])), kind => Assert.Matches($@"\b{kind} [1-9]", output));
+    }
+}

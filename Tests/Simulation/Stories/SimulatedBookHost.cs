@@ -1,0 +1,166 @@
+using Throttle.Core;
+using Throttle.Core.Rules;
+using Throttle.Testing.Book;
+using Throttle.Tests.Simulation.Runtime;
+
+namespace Throttle.Tests.Simulation.Stories;
+
+/// <summary>Runs a sequence of the account book on two or three simulated silos and a client.</summary>
+internal sealed class SimulatedBookHost : IBookHost
+{
+    private const long Millisecond = TimeSpan.TicksPerMillisecond;
+    private const long Second = TimeSpan.TicksPerSecond;
+
+    // Idle silos cause events, too. So only the start and the end of a long wait are simulated, and the clocks jump over the rest.
+    private const long LongestWait = 20 * Second;
+    private const long AroundJump = 2 * Second;
+
+    // A sequence needs a small part of this. A call that never ends would otherwise keep the run going.
+    private const long MostEvents = 1_000_000;
+
+    private readonly SortedDictionary<string, long> _happened = new(StringComparer.Ordinal);
+    private readonly Cluster _cluster;
+    private Silo[] _silos = [];
+    private ClientProgram _client = null!;
+    private Task _crash = Task.CompletedTask;
+    private string? _violation = "A call never gets an answer.";
+    private int _faults;
+
+    private SimulatedBookHost(Cluster cluster) => _cluster = cluster;
+
+    public DateTimeOffset Now => _client.Clock.GetUtcNow();
+
+    private Timeline Timeline => _cluster.Timeline;
+
+    /// <summary>Runs a sequence to its end, or to the first disagreement.</summary>
+    public static Outcome Run(ulong seed, BookSequence sequence, bool isByMessage, Action<string>? trace = null)
+    {
+        var timeline = new Timeline(seed) { Trace = trace, MostSteps = MostEvents };
+        var host = new SimulatedBookHost(new(timeline, RuleSet.Empty) { IsByMessage = isByMessage });
+        timeline.Add(0, "the cluster starts", () => _ = timeline.WatchAsync(host.RunAsync(sequence)));
+        timeline.Run(long.MaxValue);
+        var violation = timeline.Error is { } error ? $"The simulation failed: {error}" : host._violation;
+        return new(timeline.Steps, host._faults, host._happened, timeline.Hash, violation is null ? [] : [violation]);
+    }
+
+    public IThrottle ThrottleOf(int caller) => caller == 0 ? _client.Throttle : _silos[caller % _silos.Length].Throttle;
+
+    public async Task EditAsync(Func<IRules, Task> edit)
+    {
+        await edit(_client.Rules);
+        await UntilAsync(HaveSameRules);
+    }
+
+    public async Task PassAsync(TimeSpan time)
+    {
+        if (time.Ticks <= LongestWait)
+        {
+            await PauseAsync(time.Ticks);
+            return;
+        }
+
+        await PauseAsync(AroundJump);
+        Timeline.Jump(time.Ticks);
+        await PauseAsync(2 * AroundJump);
+    }
+
+    public async Task<bool> RestartAsync(int server, bool isCrash)
+    {
+        _faults++;
+        var silo = _silos[server % _silos.Length];
+        Timeline.Note($"book: {silo} {(isCrash ? "crashes" : "stops")}");
+        if (isCrash)
+        {
+            _cluster.Crash(silo);
+        }
+        else
+        {
+            await silo.StopAsync();
+        }
+
+        await UntilAsync(() => _cluster.Members.GetSiloStatus(silo.Address) == SiloStatus.Dead);
+        _silos[server % _silos.Length] = _cluster.Start(silo.Name);
+        await UntilAsync(() => IsReady() && HaveSameRules());
+        await PauseAsync(Second);
+        return isCrash;
+    }
+
+    public bool Begin(Trouble trouble)
+    {
+        if (trouble == Trouble.Crash)
+        {
+            _crash = CrashSoonAsync();
+        }
+        else
+        {
+            _faults++;
+            Set(trouble);
+        }
+
+        return true;
+    }
+
+    public Task MendAsync()
+    {
+        Set(Trouble.None);
+        return _crash;
+    }
+
+    private void Set(Trouble trouble)
+    {
+        var (disk, network) = (_cluster.Disk, _cluster.Network);
+        disk.SparesReads = trouble < Trouble.StorageFails;
+        disk.SlowPerMille = trouble == Trouble.StorageSlow ? 500 : 0;
+        (network.LostPerMille, network.LatePerMille) = trouble == Trouble.MessagesLost ? (200, 300) : (0, 0);
+        (disk.FailPerMille, disk.SilentPerMille) = trouble switch
+        {
+            Trouble.WritesFail => (1000, 0),
+            Trouble.WritesUnconfirmed => (0, 1000),
+            Trouble.WritesFlaky or Trouble.StorageFails => (300, 300),
+            _ => (0, 0),
+        };
+    }
+
+    private async Task CrashSoonAsync()
+    {
+        // A call with its write takes about this long.
+        await PauseAsync(Timeline.Fate.Between("the instant of a crash", 0, 4 * Millisecond));
+        await RestartAsync((int)Timeline.Fate.Between("the silo that crashes", 0, _silos.Length - 1), isCrash: true);
+    }
+
+    private async Task RunAsync(BookSequence sequence)
+    {
+        _silos = Array.ConvertAll(Story.Silos[..(Timeline.Fate.Happens("a third silo", 250) ? 3 : 2)], _cluster.Start);
+        _client = new(_cluster, Story.Programs[0]);
+        await UntilAsync(IsReady);
+        await _client.StartAsync();
+        _violation = await sequence.RunAsync(this, kind =>
+        {
+            Timeline.Note($"book: {kind} is done");
+            _happened[kind] = _happened.GetValueOrDefault(kind) + 1;
+        });
+        Timeline.Stop();
+    }
+
+    private bool IsReady() => Array.TrueForAll(_silos, silo => silo.IsReady && silo.Members.CurrentSnapshot.Version == _cluster.Members.Version);
+
+    private bool HaveSameRules() => Array.TrueForAll(
+        _silos, silo => silo.Rules.Current.Version == _client.Rules.Current.Version && OverridesOf(silo).SetEquals(OverridesOf(_client)));
+
+    private HashSet<KeyOverride> OverridesOf(Node node) => [.. node.Rules.Overrides.All().Where(each => each.IsInForce(Now.UtcTicks))];
+
+    private async Task UntilAsync(Func<bool> isTrue)
+    {
+        while (!isTrue())
+        {
+            await PauseAsync(100 * Millisecond);
+        }
+    }
+
+    private Task PauseAsync(long duration)
+    {
+        var pause = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Timeline.Add(Timeline.Now + duration, "the book goes on", pause.SetResult);
+        return pause.Task;
+    }
+}

@@ -1,0 +1,30 @@
+using Throttle.Core;
+using Throttle.Core.Rules;
+
+namespace Throttle.Testing.Book;
+
+/// <summary>An engine that the account book checks, with its clock and its faults. A host ignores the faults that it cannot have.</summary>
+public interface IBookHost
+{
+    DateTimeOffset Now { get; }
+
+    /// <summary>Returns the throttle of one of the processes. The process of caller 0 never crashes.</summary>
+    IThrottle ThrottleOf(int caller);
+
+    /// <summary>Changes rules or overrides, and completes when every process has the change.</summary>
+    Task EditAsync(Func<IRules, Task> edit);
+
+    /// <summary>Lets at least this time pass, in which the engine does its background work.</summary>
+    Task PassAsync(TimeSpan time);
+
+    /// <summary>Ends one of the servers, and completes when the engine serves all keys again.</summary>
+    /// <returns>Whether the server's memory was lost.</returns>
+    Task<bool> RestartAsync(int server, bool isCrash);
+
+    /// <summary>Starts a fault.</summary>
+    /// <returns>Whether this host can have the fault.</returns>
+    bool Begin(Trouble trouble);
+
+    /// <summary>Ends the fault. It may be called several times.</summary>
+    Task MendAsync();
+}

@@ -1,0 +1,40 @@
+namespace Throttle.Testing.Book.Steps;
+
+/// <summary>Returns permits by attributes, without a decision. A balance takes them above <c>max</c> only as far as it was ever funded.</summary>
+internal sealed record Refund(Customer Customer, long Amount, bool HasId) : BookStep
+{
+    protected override string Text => $"refund {Amount} to {Customer}{(HasId ? ", with an id" : "")}";
+
+    public override async Task<bool> RunAsync(BookRun run)
+    {
+        if (run.Book.LinesOf(Customer) is not [{ Limit.HasBuckets: true } line] || (line.Credits is { } credits && line.Balance + Amount > Math.Max(credits.Max, line.Account.Funded)))
+        {
+            return false;
+        }
+
+        var request = Customer.Request(Amount, HasId ? new(run.NewId()) { IsOfRefund = true } : null);
+        var answer = await run.CallAsync(
+            throttle => throttle.ReturnAsync(request), BookRun.ErrorOf, error => !HasId || (GivesUp && (run.IsUndoneOnFailure || !error.IsOutcomeUnknown)));
+        if (BookRun.ErrorOf(answer) is not null)
+        {
+            return true;
+        }
+
+        if (line.Credits is null)
+        {
+            line.Account.Quota.Return(Amount, isCertain: line.IsLong);
+            line.Account.IsQuotaRefunded = true;
+        }
+        else
+        {
+            line.Add(Amount);
+            if (request.Id is { } id)
+            {
+                line.Account.Refunds.Add(id.Text, (Amount, run.Book.Now));
+            }
+        }
+
+        line.Compare(answer.Remaining);
+        return true;
+    }
+}

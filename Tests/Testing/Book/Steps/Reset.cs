@@ -1,0 +1,27 @@
+using Throttle.Core.Buckets.Ops;
+
+namespace Throttle.Testing.Book.Steps;
+
+/// <summary>Resets a key, or repeats its last reset if that is recent. A repeated reset changes nothing.</summary>
+internal sealed record Reset(Customer Customer, bool IsAgain) : BookStep
+{
+    protected override string Text => $"reset {Customer}{(IsAgain ? ", with the last id if there is one" : "")}";
+
+    public override async Task<bool> RunAsync(BookRun run)
+    {
+        if (run.Book.LinesOf(Customer with { Plan = null }) is not [{ Limit.HasBuckets: true, IsShort: false, Account: var account }])
+        {
+            return false;
+        }
+
+        var earlier = IsAgain && run.Book.Now - account.LastReset?.At < TimeSpan.FromHours(23) ? account.LastReset?.Id : null;
+        var id = earlier ?? run.NewId();
+        if (await run.RunAsync(account, new ResetOnceOp(id), GivesUp) is not null && earlier is null)
+        {
+            account.Reset();
+            account.LastReset = (id, run.Book.Now);
+        }
+
+        return true;
+    }
+}

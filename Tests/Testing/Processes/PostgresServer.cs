@@ -1,0 +1,84 @@
+namespace Throttle.Testing;
+
+/// <summary>A PostgreSQL of the test's own, in a temporary folder, on a free port.</summary>
+public sealed class PostgresServer : IAsyncDisposable
+{
+    private const string DebianFolder = "/usr/lib/postgresql";
+    private readonly TempFolder _folder = new();
+    private TestProcess? _process;
+
+    private PostgresServer()
+    {
+    }
+
+    /// <summary>The folder of the installed programs; null where there are none. Debian keeps them out of the PATH.</summary>
+    public static string? ProgramFolder { get; } = Path.GetDirectoryName(
+        Programs.Find("initdb") ?? (Directory.Exists(DebianFolder) ? Directory.GetFiles(DebianFolder, "initdb", SearchOption.AllDirectories).Max(StringComparer.Ordinal) : null));
+
+    /// <summary>The reason why tests with PostgreSQL are skipped; null where it is installed.</summary>
+    public static string? Missing => ProgramFolder is null ? "PostgreSQL is not installed." : null;
+
+    /// <summary>The port on 127.0.0.1.</summary>
+    public int Port { get; } = FreePorts.Take();
+
+    /// <summary>The address, as Npgsql takes it.</summary>
+    public string ConnectionString => FormattableString.Invariant($"Host=127.0.0.1;Port={Port};Database=postgres;Username=postgres;Timeout=60;Command Timeout=60");
+
+    /// <summary>Starts it, and returns once it answers.</summary>
+    public static async Task<PostgresServer> StartAsync()
+    {
+        var server = new PostgresServer();
+        try
+        {
+            if (Environment.IsPrivilegedProcess)
+            {
+                await TestProcess.RunAsync("chown", "65534:65534", server._folder.Root);
+            }
+
+            await server.StartEmptyAsync();
+            return server;
+        }
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Starts it after <see cref="StopAsync"/>, on its port, but without its data.</summary>
+    public async Task StartEmptyAsync()
+    {
+        Directory.CreateDirectory(_folder.PathOf("data")).Delete(recursive: true);
+        await using var creation = Run("initdb", "--username=postgres", "--auth=trust", "--no-sync", "--no-locale", "--encoding=UTF8");
+        Assert.True(await creation.WaitForExitAsync() == 0, creation.Printed);
+        _process = Run("postgres", "-h", "127.0.0.1", "-p", FormattableString.Invariant($"{Port}"), "-k", "", "-c", "fsync=off", "-c", "shared_buffers=16MB");
+        await _process.WaitForErrorAsync("ready to accept connections");
+    }
+
+    /// <summary>Stops it, and ends all connections. A kill would leave its shared memory behind.</summary>
+    public async Task StopAsync()
+    {
+        await using var process = _process;
+        _process = null;
+        if (process is { HasExited: false })
+        {
+            process.Interrupt();
+            await process.WaitForExitAsync();
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        _folder.Dispose();
+    }
+
+    /// <summary>PostgreSQL does not run as root, so root starts it as the user nobody.</summary>
+    private TestProcess Run(string program, params string[] arguments)
+    {
+        string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : [];
+        string[] command = [.. user, Path.Combine(ProgramFolder!, program), "-D", _folder.PathOf("data"), .. arguments];
+        return TestProcess.StartIn(_folder.Root, command[0], command[1..]);
+    }
+}
