@@ -1,0 +1,51 @@
+# shellcheck shell=bash
+# The versions, and a build of the last release. ./pack and ./upgrade-test source this file.
+export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
+release_checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+
+# release_property NAME [CHECKOUT]: prints Version, LastReleaseVersion or LastReleaseCommit.
+release_property() {
+  sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" "${2:-$release_checkout}/Directory.Build.props"
+}
+
+# is_release_build FOLDER VERSION: whether the folder holds the sources of that version, with the product built in Release.
+is_release_build() {
+  [ -f "$1/Cli/bin/Release/net10.0/throttle.dll" ] && [ -f "$1/Remote/bin/Release/net10.0/Throttle.Remote.dll" ] &&
+    [ "$(release_property Version "$1")" = "$2" ]
+}
+
+# Prints the folder of the last release: its sources, with every product project built into PROJECT/bin/Release/net10.0.
+# Progress and errors go to standard error. THROTTLE_LAST_RELEASE names a folder to use instead.
+build_last_release() {
+  local version commit folder project
+  version=$(release_property LastReleaseVersion)
+  commit=$(release_property LastReleaseCommit)
+
+  if [ -n "${THROTTLE_LAST_RELEASE:-}" ]; then
+    if ! is_release_build "$THROTTLE_LAST_RELEASE" "$version"; then
+      echo "THROTTLE_LAST_RELEASE is '$THROTTLE_LAST_RELEASE'; use a checkout of $version in which Cli and Remote are built with '-c Release'." >&2
+      return 1
+    fi
+    (cd "$THROTTLE_LAST_RELEASE" && pwd)
+    return
+  fi
+
+  # Outside the checkout, so that the formatter and the tests do not find a second copy of every file.
+  folder=${XDG_CACHE_HOME:-$HOME/.cache}/throttle/$commit
+  if [ ! -f "$folder/.built" ] || ! is_release_build "$folder" "$version"; then
+    if ! git -C "$release_checkout" cat-file -e "$commit^{commit}" 2>/dev/null; then
+      echo "Release $version (commit ${commit:0:7}) is not in the git history of this checkout." \
+        "In a shallow clone, run 'git fetch --unshallow'. Or set THROTTLE_LAST_RELEASE to a built checkout of $version." >&2
+      return 1
+    fi
+
+    echo "Building release $version in $folder; later runs reuse it." >&2
+    mkdir -p "$folder" || return 1
+    git -C "$release_checkout" archive "$commit" | tar -x -C "$folder" || return 1
+    for project in Cli Remote; do
+      (cd "$folder" && dotnet build "$project" -c Release -p:RunAnalyzers=false -v:quiet) >&2 || return 1
+    done
+    touch "$folder/.built"
+  fi
+  echo "$folder"
+}
