@@ -7,6 +7,7 @@ namespace Throttle.Tests.Simulation.Runtime;
 internal sealed class GrainReferences(Node node) : IGrainFactory, IGrainReferenceRuntime
 {
     private readonly Dictionary<(Type, GrainType), Func<IdSpan, GrainReference>> _kinds = [];
+    private readonly Dictionary<(GrainInterfaceType, GrainType), Func<IdSpan, GrainReference>> _byInterfaceType = [];
 
     public T GetGrain<T>(string primaryKey, string? grainClassNamePrefix = null)
         where T : IGrainWithStringKey => Create<T>(GrainId.Create(Wire.GrainTypeOf(typeof(T)), primaryKey));
@@ -16,6 +17,9 @@ internal sealed class GrainReferences(Node node) : IGrainFactory, IGrainReferenc
 
     public T GetGrain<T>(GrainId grainId)
         where T : IAddressable => Create<T>(grainId);
+
+    /// <summary>Creates another reference of a kind that was created before.</summary>
+    public IAddressable GetGrain(GrainId grainId, GrainInterfaceType interfaceType) => _byInterfaceType[(interfaceType, grainId.Type)](grainId.Key);
 
     public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
@@ -64,8 +68,6 @@ internal sealed class GrainReferences(Node node) : IGrainFactory, IGrainReferenc
 
     public IAddressable GetGrain(GrainId grainId) => throw Unused();
 
-    public IAddressable GetGrain(GrainId grainId, GrainInterfaceType interfaceType) => throw Unused();
-
     private static NotSupportedException Unused() => new("Throttle did not use this method of Orleans. Add it to the simulation.");
 
     private T Create<T>(GrainId id)
@@ -73,6 +75,7 @@ internal sealed class GrainReferences(Node node) : IGrainFactory, IGrainReferenc
         if (!_kinds.TryGetValue((typeof(T), id.Type), out var create))
         {
             create = _kinds[(typeof(T), id.Type)] = Wire.ReferencesOf(typeof(T), id.Type, this);
+            _byInterfaceType[(create(id.Key).InterfaceType, id.Type)] = create;
         }
 
         return (T)(object)create(id.Key);
