@@ -79,7 +79,7 @@ public sealed class ServeTests : IDisposable
                   - id: one
                     limit: { algorithm: concurrency, limit: 1, lease: 1h }
                 """), "--urls", "http://127.0.0.1:0");
-        var (url, _) = CurlIn(await node.WaitForOutputAsync("curl -i "));
+        var (url, _) = CurlIn(await node.WaitForOutputAsync("}}'"));
         await AcquireAsync(url, """{"attributes":{}}""");
 
         var waiting = AcquireAsync(url, """{"attributes":{},"wait":"2s"}""");

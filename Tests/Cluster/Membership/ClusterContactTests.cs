@@ -137,6 +137,9 @@ public sealed class ClusterContactTests
         await using var cluster = await ThrottleCluster.StartAsync(new()
         {
             Silos = 1,
+
+            // Orleans stamps its heartbeat with the real time, and may declare itself dead if the clock of its membership is far ahead.
+            Start = TimeProvider.System.GetUtcNow(),
             Services = services => WatchOften(services.AddKeyedSingleton(
                 TimeProviderNames.Membership, (provider, _) => provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains))),
         });

@@ -1,4 +1,6 @@
 using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Server.Envoy;
@@ -211,12 +213,14 @@ public sealed class QuotaTests(ITestOutputHelper output) : IAsyncLifetime
     {
         await StartAsync(RuleOf(Daily));
         await Envoy.ExchangeAsync();
-        var stopping = _node!.Node.StopAsync();
+
+        // A stop begins with this. The rest of it closes the connection, and .NET's client then fails a call whose request is still open.
+        _node!.Node.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
 
         Assert.False(await Envoy.Call.ResponseStream.MoveNext(default));
         Assert.Equal(StatusCode.OK, Envoy.Call.GetStatus().StatusCode);
         Envoy.Call.Dispose();
-        await stopping;
+        await _node.Node.StopAsync();
     }
 
     [Fact]
