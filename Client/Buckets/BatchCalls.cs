@@ -11,7 +11,7 @@ internal sealed class BatchCalls(IGrainFactory grains, IOptions<ThrottleClientOp
     private readonly IBatchGrain?[] _grains = new IBatchGrain?[16];
 
     // The share of the time-out that silos get. The rest lets the other silos' answers arrive if one silo does not answer.
-    private readonly TimeSpan _patience = options.Value.Timeout * 0.75;
+    private readonly TimeSpan _patience = options.Value.Timeout * 0.9;
     private uint _next;
 
     /// <summary>Makes calls of one kind.</summary>

@@ -11,8 +11,8 @@ namespace Throttle.Grains.Routing;
 /// <summary>Answers a batch for the buckets of this silo, and asks each other silo once for all of its buckets.</summary>
 internal sealed class BatchRouter(OwnedBuckets owned, BatchAnswers answers, SiloAgents agents, ILocalSiloDetails self) : ILocalSilo
 {
-    // The share of the caller's time-out that other silos get. The rest is for the way back.
-    private const double PatienceElsewhere = 0.75;
+    // The share of this silo's patience that other silos get. The rest is for the way back.
+    private const double PatienceElsewhere = 0.95;
 
     private readonly int _owner = self.SiloAddress.GetConsistentHashCode();
 

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Calls;
@@ -54,5 +57,37 @@ public sealed class BatchTests(SharedCluster shared) : IClassFixture<SharedClust
         // What was lost with its silo has nothing left until it refills; the rest goes on.
         Assert.All(after, decision => Assert.Null(decision.Error));
         Assert.Equal(lost.Select(isLost => isLost ? 0L : 8L), after.Select(decision => decision.Remaining));
+    }
+
+    [Fact]
+    public async Task ReserveEach_BucketsOnAnotherSilo_GetMostOfTheTimeout()
+    {
+        var watch = new PatienceWatch();
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Rules = [LimitBy.TokenBucket("fast", 10, "10/m", "user")],
+            Services = services => services.AddSingleton<IOutgoingGrainCallFilter>(watch),
+        });
+
+        await cluster.Throttle.ReserveEachAsync([.. Enumerable.Range(0, Keys).Select(i => new ThrottleRequest([("user", $"{i}")]))]);
+
+        Assert.NotEmpty(watch.Seen);
+        Assert.All(watch.Seen, patience => Assert.InRange(patience / cluster.Setup.Timeout, 0.85, 0.95));
+    }
+
+    /// <summary>Notes how long a silo lets other silos work on a batch.</summary>
+    private sealed class PatienceWatch : IOutgoingGrainCallFilter
+    {
+        public ConcurrentBag<TimeSpan> Seen { get; } = [];
+
+        public Task Invoke(IOutgoingGrainCallContext context)
+        {
+            if (context.Request.GetArgumentCount() > 1 && context.Request.GetArgument(0) is BatchWire)
+            {
+                Seen.Add((TimeSpan)context.Request.GetArgument(1)!);
+            }
+
+            return context.Invoke();
+        }
     }
 }
