@@ -20,7 +20,7 @@ rounds.Validators.Add(result =>
     }
 });
 var processorTime = new Option<bool>("--processor-time") { Description = "Measure rates by the processor time of the contender, for a machine with other load." };
-var markdown = new Option<FileInfo?>("--markdown") { Description = "Print Markdown. With a file, replace the tables between the file's markers instead.", HelpName = "FILE", Arity = ArgumentArity.ZeroOrOne };
+var markdown = new Option<FileInfo?>("--markdown") { Description = "Print Markdown. With a file, replace the tables between the file's markers instead; 'all' then runs only those.", HelpName = "FILE", Arity = ArgumentArity.ZeroOrOne };
 
 var root = new RootCommand("Compare Throttle with other rate limiters. The contenders take turns within one run, and the figures are medians.");
 root.Add(scenarios);
@@ -35,7 +35,7 @@ root.SetAction(async (parsed, cancellationToken) =>
     var session = new Session(
         effort with { Rounds = parsed.GetValue(rounds) ?? effort.Rounds, IsByProcessorTime = parsed.GetValue(processorTime) }, cancellationToken);
     var output = new Output(parsed.GetResult(markdown) is not null, parsed.GetValue(markdown));
-    foreach (var scenario in Scenario.All.Where(s => (s.MeasuresSpeed && names.Contains("all", StringComparer.Ordinal)) || names.Contains(s.Name, StringComparer.Ordinal)))
+    foreach (var scenario in Scenario.All.Where(s => (s.MeasuresSpeed && output.HasPlaceFor(s) && names.Contains("all", StringComparer.Ordinal)) || names.Contains(s.Name, StringComparer.Ordinal)))
     {
         try
         {

@@ -8,7 +8,7 @@ using Throttle.Testing;
 
 namespace Throttle.Benchmarks.Grains;
 
-/// <summary>A silo on free ports, and two clients that reach it over TCP, all in this process.</summary>
+/// <summary>A silo on free ports, and a client that reaches it over TCP, all in this process.</summary>
 internal sealed class BenchmarkCluster : IAsyncDisposable
 {
     /// <summary>The rule that matches every request with a user.</summary>
@@ -19,9 +19,8 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
 
     private readonly IHost _silo;
     private readonly IHost _client;
-    private readonly IHost _plainClient;
 
-    private BenchmarkCluster(IHost silo, IHost client, IHost plainClient) => (_silo, _client, _plainClient) = (silo, client, plainClient);
+    private BenchmarkCluster(IHost silo, IHost client) => (_silo, _client) = (silo, client);
 
     /// <summary>The services of the silo, which include a hosted client.</summary>
     public IServiceProvider Silo => _silo.Services;
@@ -29,10 +28,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
     /// <summary>The services of the external client.</summary>
     public IServiceProvider External => _client.Services;
 
-    /// <summary>The services of an external client that takes no permits ahead.</summary>
-    public IServiceProvider ExternalWithoutPrefetch => _plainClient.Services;
-
-    /// <summary>Starts the silo and the clients.</summary>
+    /// <summary>Starts the silo and the client.</summary>
     /// <param name="storage">Adds the storage; null for one in memory.</param>
     public static async Task<BenchmarkCluster> StartAsync(Action<ISiloBuilder>? storage = null)
     {
@@ -47,30 +43,27 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         // No client can use the capacity up, not even one that takes permits ahead. The bucket refills within a second, so the silo keeps it in memory.
         await silo.Services.GetRequiredService<IRules>().ReplaceAsync(
             [LimitBy.TokenBucket(RuleId, 1_000_000_000, "1000000000/s", "user"), LimitBy.TokenBucket(PersistedRuleId, 1_000_000_000, "1000000000/d", "customer")]);
-        return new(silo, await StartClientAsync(_ => { }), await StartClientAsync(options => options.MaxPrefetch = 0));
-
-        Task<IHost> StartClientAsync(Action<ThrottleClientOptions> options) =>
-            StartAsync(builder => builder.UseOrleansClient(orleans => orleans.UseLocalhostClustering(gatewayPort)), options);
+        return new(silo, await StartAsync(builder => builder.UseOrleansClient(orleans => orleans.UseLocalhostClustering(gatewayPort))));
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var host in (IHost[])[_client, _plainClient, _silo])
+        foreach (var host in (IHost[])[_client, _silo])
         {
             await host.StopAsync();
             host.Dispose();
         }
     }
 
-    private static async Task<IHost> StartAsync(Action<HostApplicationBuilder> configure, Action<ThrottleClientOptions>? options = null)
+    private static async Task<IHost> StartAsync(Action<HostApplicationBuilder> configure)
     {
         var builder = Host.CreateApplicationBuilder();
 
         // The output is for figures only. An error ends the run with an exception.
         builder.Logging.ClearProviders();
         configure(builder);
-        builder.Services.AddThrottleClient(options);
+        builder.Services.AddThrottleClient();
         var host = builder.Build();
         await host.StartAsync();
         return host;

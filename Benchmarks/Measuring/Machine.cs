@@ -6,13 +6,17 @@ namespace Throttle.Benchmarks.Measuring;
 /// <summary>Describes the machine in one line.</summary>
 internal static class Machine
 {
-    /// <summary>Returns the processor, memory, system and runtime, and the load of the machine before the measurement.</summary>
-    public static string Describe()
+    /// <summary>Returns the processor, memory, system and runtime, and how busy the machine is during the next second.</summary>
+    public static async Task<string> DescribeAsync()
     {
+        var before = ReadTicks();
+        await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System);
+        var after = ReadTicks();
+        var load = after.All == before.All ? "load unknown" : $"{100 - (100 * (after.Idle - before.Idle) / (after.All - before.All))} % busy before the run";
         var gigabytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (1 << 30);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Environment.ProcessorCount} processors ({Processor()}), {gigabytes:N0} GiB, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}; load average {Load()}");
+            $"{Environment.ProcessorCount} processors ({Processor()}), {gigabytes:N0} GiB, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}; {load}");
     }
 
     private static string Processor() => ReadLines("/proc/cpuinfo")
@@ -20,7 +24,11 @@ internal static class Machine
         .Select(line => line[(line.IndexOf(':', StringComparison.Ordinal) + 1)..].Trim())
         .FirstOrDefault(RuntimeInformation.ProcessArchitecture.ToString());
 
-    private static string Load() => ReadLines("/proc/loadavg").Select(line => line.Split(' ')[0]).FirstOrDefault("unknown");
+    // The load average would still show the scenario before this one.
+    private static (long Idle, long All) ReadTicks() => ReadLines("/proc/stat")
+        .Select(line => Array.ConvertAll(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..9], ticks => long.Parse(ticks, CultureInfo.InvariantCulture)))
+        .Select(ticks => (ticks[3], ticks.Sum()))
+        .FirstOrDefault();
 
     private static IEnumerable<string> ReadLines(string file) => File.Exists(file) ? File.ReadLines(file) : [];
 }

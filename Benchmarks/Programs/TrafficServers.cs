@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Throttle.Testing;
 
 namespace Throttle.Benchmarks.Programs;
@@ -31,6 +32,11 @@ internal sealed class TrafficServers : IDisposable
     /// <summary>Returns the number of answers by <c>on-error</c> so far.</summary>
     public static Task<double> UndecidedAsync(RunningServer server) =>
         server.HttpPort == 0 ? Task.FromResult(0d) : MetricAsync(server, "throttle_decisions_total{", "error");
+
+    /// <summary>Returns the number of writes to storage so far, of all silos.</summary>
+    public static async Task<long> WritesAsync(RunningServer server) =>
+        JsonNode.Parse(await Http.GetStringAsync(new Uri($"http://127.0.0.1:{server.HttpPort}/v1/cluster")))!["nodes"]!.AsArray()
+        .Sum(node => (long?)node!["storage"]?["writes"] ?? 0);
 
     /// <param name="isDurable">Whether each write reaches the disk before its answer.</param>
     public async Task<RunningServer> StartRedisAsync(bool isDurable)

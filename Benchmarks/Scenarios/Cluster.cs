@@ -3,14 +3,13 @@ using Throttle.Benchmarks.Grains;
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
 using Throttle.Core;
-using Throttle.Core.Local;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Benchmarks.Scenarios;
 
 /// <summary>
 /// Measures decisions of one silo, for its hosted client and for an external one. For comparison: calls that do nothing to the same number
-/// of grains, the same throttle without a cluster, and RedisRateLimiting with a Redis server on this machine.
+/// of grains, and RedisRateLimiting with a Redis server on this machine.
 /// </summary>
 internal static class Cluster
 {
@@ -29,19 +28,13 @@ internal static class Cluster
             table.Skip(RedisLimiter.Name, reason);
         }
 
-        await using var local = Local.Ours();
-        foreach (var callers in (int[])[1, 100])
-        {
-            await CompareAsync("hosted", cluster.Silo, KeyCount, Beside(local, KeyCount, callers));
-            await CompareAsync("hosted, one hot key", cluster.Silo, 1, Beside(local, 1, callers));
-            await CompareAsync("external", cluster.External, KeyCount, WithoutPrefetch(cluster, KeyCount, callers));
-            await CompareAsync("external, one hot key", cluster.External, 1, WithoutPrefetch(cluster, 1, callers));
+        await CompareAsync("hosted", cluster.Silo, KeyCount, callers: 100);
+        await CompareAsync("external", cluster.External, KeyCount, callers: 1);
+        await CompareAsync("external", cluster.External, KeyCount, callers: 100);
+        await CompareAsync("external, one hot key", cluster.External, 1, callers: 100);
 
-            async Task CompareAsync(string client, IServiceProvider services, int keys, Contender beside) =>
-                await table.AddAsync(
-                    FormattableString.Invariant($"{client}, {callers}"),
-                    [beside, .. await ContendersAsync(services, keys, callers), .. Beside(redis, keys, callers)]);
-        }
+        async Task CompareAsync(string client, IServiceProvider services, int keys, int callers) => await table.AddAsync(
+            FormattableString.Invariant($"{client}, {callers}"), [.. await ContendersAsync(services, keys, callers), .. Beside(redis, keys, callers)]);
     }
 
     private static async Task<Contender[]> ContendersAsync(IServiceProvider services, int keyCount, int callers)
@@ -67,18 +60,6 @@ internal static class Cluster
                 $"`IThrottle`, {BatchSize} at once", callers, async i => (await throttle.ReserveEachAsync(batches[i % batches.Length])).Sum(d => Loops.Must(d.IsAllowed))),
             Loops.ByCallers(BareCall, callers, async i => Loops.Must(await empty[i % keyCount].DoAsync())),
         ];
-    }
-
-    private static Contender Beside(LocalThrottle local, int keyCount, int callers) =>
-        Ask("`LocalThrottle`, no cluster", local, keyCount, callers);
-
-    private static Contender WithoutPrefetch(BenchmarkCluster cluster, int keyCount, int callers) =>
-        Ask("`IThrottle`, no prefetch", cluster.ExternalWithoutPrefetch.GetRequiredService<IThrottle>(), keyCount, callers);
-
-    private static Contender Ask(string name, IThrottle throttle, int keyCount, int callers)
-    {
-        var requests = Array.ConvertAll(Loops.ShuffledKeys(keyCount), Request);
-        return Loops.ByCallers(name, callers, async i => Loops.Must((await throttle.AcquireAsync(requests[i % keyCount])).IsAllowed));
     }
 
     private static IEnumerable<Contender> Beside(RedisLimiter? redis, int keyCount, int callers)

@@ -22,12 +22,9 @@ internal static class Local
     public static async Task RunAsync(Session session)
     {
         var table = new Comparison(session, "Keys, threads", Theirs);
-        foreach (var keys in (int[])[1, 10_000, 1_000_000])
+        foreach (var (keys, threads) in ((int, int)[])[(1, 1), (10_000, 1), (10_000, 2), (1_000_000, 2)])
         {
-            foreach (var threads in (int[])[1, 2])
-            {
-                await CompareAsync(table, keys, threads);
-            }
+            await CompareAsync(table, keys, threads);
         }
 
         await CompareRulesAsync(new(session, "Keys, threads", PlainRule));
@@ -63,8 +60,6 @@ internal static class Local
         await using var many = TheirMany();
         var rule = ours.For("per-user");
 
-        var batches = keys.Select(key => new ThrottleRequest(new Attributes("user", key))).Chunk(100).ToArray();
-
         // Create every key's bucket before the clock starts.
         Array.ForEach(keys, key => Loops.Must(Take(ours, key) && Take(many, key)));
         await table.AddAsync(
@@ -72,7 +67,6 @@ internal static class Local
             [
                 Loops.OnThreads("`LocalThrottle`, a request", keys, threads, key => Take(ours, key)),
                 Loops.OnThreads("`LocalThrottle`, a rule and a key", keys, threads, key => rule.Acquire(key).IsAllowed),
-                Loops.ByCallers("`LocalThrottle`, 100 requests at once", threads, async i => (await ours.ReserveEachAsync(batches[i % batches.Length])).Sum(d => Loops.Must(d.IsAllowed))),
                 Loops.OnThreads(Theirs, keys, threads, keyCount == 1 ? _ => Take(single) : key => Take(many, key)),
             ]);
     }

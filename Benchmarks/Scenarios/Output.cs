@@ -10,11 +10,14 @@ internal sealed class Output(bool isMarkdown, FileInfo? document)
 {
     private const int WidthOfFiles = 200;
 
+    /// <summary>Whether the tables of a scenario can be written. A document has markers only for the scenarios that it shows.</summary>
+    public bool HasPlaceFor(Scenario scenario) => document is null || MarkdownFile.HasPlace(document, scenario.Name);
+
     /// <summary>Runs a scenario and writes its tables.</summary>
     public async Task RunAsync(Scenario scenario, Session session)
     {
-        // Describe the machine before the run, so that the load average does not include the benchmark itself.
-        var machine = $"{Machine.Describe()}; {session.Effort.Rounds} rounds.";
+        // Describe the machine before the run, so that its load does not include the benchmark itself.
+        var machine = $"{await Machine.DescribeAsync()}; {session.Effort.Rounds} rounds.";
         Console.Error.WriteLine($"{scenario.Name}: {scenario.Description}");
         session.Tables.Clear();
         await scenario.RunAsync(session);

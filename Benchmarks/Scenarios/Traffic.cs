@@ -31,8 +31,8 @@ internal static class Traffic
 
     public static async Task RunAsync(Session session)
     {
-        var rates = session.AddTable("Server", "Traffic", "Redis protocol", "Against Lua", "Lua on Redis", "HTTP", "`IThrottle`");
-        var others = session.AddTable("Server", "API at 2,000 requests/s: p50, ms", "p99, ms", "Holds/s on one key, each settled");
+        var rates = session.AddTable("Server", "Traffic", "Redis protocol", "Against Lua", "Lua on Redis", "HTTP", "`IThrottle`", "Writes for 1,000");
+        var others = session.AddTable("Server", "API at 2,000 requests/s: p50, ms", "p99, ms", "Lua on Redis: p50, ms", "p99, ms", "Holds/s on one key, each settled");
         if (Servers.IsMissing("redis-server", out var reason))
         {
             rates.Notes.Add($"Not measured: {reason}.");
@@ -52,8 +52,12 @@ internal static class Traffic
                 rates.Rows.Add([name, traffic, .. await MeasureAsync(session, server, throttle, kind == "api" ? durable : memory, kind, keyOf)]);
                 if (traffic == "API, warm")
                 {
-                    others.Rows.Add([name, .. await TimeAsync(session, server.RedisPort, Acquire("api")), await HoldAsync(session, server, throttle)]);
-                    others.Rows.Add(["Lua on Redis, next", .. await TimeAsync(session, durable.RedisPort, await LuaAsync(durable, "api")), ""]);
+                    others.Rows.Add([
+                        name,
+                        .. await TimeAsync(session, server.RedisPort, Acquire("api")),
+                        .. await TimeAsync(session, durable.RedisPort, await LuaAsync(durable, "api")),
+                        await HoldAsync(session, server, throttle),
+                    ]);
                 }
             }
 
@@ -91,7 +95,7 @@ internal static class Traffic
 
     private static async Task<string[]> MeasureAsync(Session session, RunningServer server, IThrottle throttle, RunningServer redis, string kind, Func<long, long> keyOf)
     {
-        var (ours, theirs) = (0L, 0L);
+        var (ours, theirs, writes) = (0L, 0L, await TrafficServers.WritesAsync(server));
         var figures = await session.MeasureAsync([
             Ask(server, ClosedLoop.Redis(server.RedisPort, Acquire(kind)), Next),
             Ask(redis, ClosedLoop.Redis(redis.RedisPort, await LuaAsync(redis, kind)), () => keyOf(Interlocked.Increment(ref theirs))),
@@ -99,7 +103,8 @@ internal static class Traffic
             Loops.ByCallers("", 100, async _ => (await throttle.AcquireAsync([("t", kind), ("user", $"{Next():D12}")])).Rules.All(rule => rule.Error is null) ? 1 : 0, [.. server.Processes]),
         ]);
         var medians = Array.ConvertAll(figures, rounds => $"{Spread.Of(rounds).Median:N0}");
-        return [medians[0], Spread.Of(figures[0].Zip(figures[1], (a, b) => a / b)).AsRatio(), .. medians[1..]];
+        var written = kind == "api" ? $"{1000.0 * (await TrafficServers.WritesAsync(server) - writes) / ours:N0}" : "";
+        return [medians[0], Spread.Of(figures[0].Zip(figures[1], (a, b) => a / b)).AsRatio(), .. medians[1..], written];
 
         long Next() => keyOf(Interlocked.Increment(ref ours));
     }
