@@ -46,7 +46,7 @@ internal static class KeyLimit
     /// </summary>
     /// <returns>The bucket to use from now on.</returns>
     public static Bucket Follow(Bucket bucket, LimiterSpec limit, OnChange onChange, long now) =>
-        ReferenceEquals(bucket.Spec, limit) ? bucket : Change(bucket, limit, onChange, now, startsAnew: bucket.IsUnused(now));
+        ReferenceEquals(bucket.Spec, limit) ? bucket : Change(bucket, limit, onChange, now, isStay: true);
 
     /// <summary>Tells a bucket the billing cycle of its caller, if there is one. The state does not change.</summary>
     /// <returns>The same bucket.</returns>
@@ -58,15 +58,16 @@ internal static class KeyLimit
     /// <param name="limit">The new limit.</param>
     /// <param name="onChange">How to convert the state, unless it is a balance.</param>
     /// <param name="now">The current time in ticks.</param>
-    /// <param name="startsAnew">Whether to leave the present state behind instead of converting it.</param>
+    /// <param name="isStay">Whether a plan or an override brings the limit, not an edit.</param>
     /// <returns>The bucket to use from now on.</returns>
-    public static Bucket Change(Bucket bucket, LimiterSpec limit, OnChange onChange, long now, bool startsAnew = false)
+    public static Bucket Change(Bucket bucket, LimiterSpec limit, OnChange onChange, long now, bool isStay = false)
     {
         if (bucket.Spec == limit)
         {
             return bucket.ChangeTo(limit, onChange, now);
         }
 
+        var startsAnew = isStay && bucket.IsUnused(now);
         if (onChange == OnChange.Reset)
         {
             ForgetUse(bucket, now);
@@ -78,10 +79,10 @@ internal static class KeyLimit
 
         // A bucket that only exists for its ids or resting limits would have been forgotten without them.
         startsAnew |= isUnused && (bucket.IsBalance || noted is not null || resting is not null);
-        bucket = Convert(bucket, limit, startsAnew ? null : onChange, ref resting, now);
+        bucket = Convert(bucket, limit, startsAnew ? null : onChange, isStay, ref resting, now);
         if (resumed is not null)
         {
-            bucket.ContinueFrom(resumed.Spec == limit ? resumed : Convert(resumed, limit, onChange, ref resting, now));
+            bucket.ContinueFrom(resumed.Spec == limit ? resumed : Convert(resumed, limit, onChange, isStay, ref resting, now));
         }
 
         // The ids of a short limit end with its buckets.
@@ -147,7 +148,7 @@ internal static class KeyLimit
     private static bool IsConvertible(LimiterSpec limit) => limit.HasBuckets && limit is not (CreditsSpec or QueueSpec);
 
     /// <summary>Converts a state, or starts a new one if there is no way to convert. The old state rests if the new one would lose it.</summary>
-    private static Bucket Convert(Bucket bucket, LimiterSpec limit, OnChange? onChange, ref RestingLimits? resting, long now)
+    private static Bucket Convert(Bucket bucket, LimiterSpec limit, OnChange? onChange, bool isStay, ref RestingLimits? resting, long now)
     {
         var from = bucket.Spec;
         if (bucket.IsBalance && limit is CreditsSpec)
@@ -159,15 +160,32 @@ internal static class KeyLimit
         var mayRest = bucket.IsBalance || IsQuota(from) || (limit is CreditsSpec && CountsUse(from));
         var left = mayRest && !bucket.IsUnused(now) ? bucket.CopyState() : null;
         var isConverted = onChange is not null && (from.Kind == limit.Kind || (IsConvertible(from) && IsConvertible(limit)));
+        var used = isConverted && CountsOnlyUse(from, limit, onChange, isStay) ? bucket.Run(new MissingOp(), now) : (long?)null;
         bucket = bucket.ChangeTo(limit, isConverted ? onChange!.Value : OnChange.Reset, now);
+        if (used is { } most && bucket.Run(new MissingOp(), now) > most)
+        {
+            var counted = Bucket.Create(limit, now);
+            counted.TakeUpTo(most, now);
+            bucket.ContinueFrom(counted);
+        }
+
         if (left?.FreshAfter(now) is { } lasts
-            && (!isConverted || limit.RefillTicks < from.RefillTicks || (onChange == OnChange.CarryOver && bucket.Peek(0, now).ResetAfterTicks < lasts)))
+            && (!isConverted || limit.RefillTicks < from.RefillTicks || used is not null
+                || (onChange == OnChange.CarryOver && bucket.Peek(0, now).ResetAfterTicks < lasts)))
         {
             (resting ??= new()).Add(new(left, now, Ticks.Add(now, lasts)));
         }
 
         return bucket;
     }
+
+    /// <summary>
+    /// Whether a quota counts only what a smaller limit of a shorter period has granted. If it got just the remainder of that limit, one request
+    /// without its plan would cost a customer the month. An edit of the numbers converts as the rule says.
+    /// </summary>
+    private static bool CountsOnlyUse(LimiterSpec from, LimiterSpec to, OnChange? onChange, bool isStay) =>
+        onChange != OnChange.Reset && IsQuota(to) && CountsUse(from) && to.Quota.Permits > from.Quota.Permits
+        && from.RefillTicks <= to.RefillTicks / 2 && (isStay || from.Kind != to.Kind);
 
     /// <summary>Finds the resting limit that knows more about the new limit's period than the present one.</summary>
     private static RestingLimit? FindResumable(RestingLimits resting, LimiterSpec from, LimiterSpec limit)

@@ -66,7 +66,7 @@ public sealed partial class ThrottleEngine
         var validAt = at?.UtcTicks ?? _clock.Now;
         var calls = Array.FindAll(Match(request), c => c.Rule.Limit is not ConcurrencySpec);
         var (asked, answers, isRepeated) = (new List<BucketCall>(), new List<Answer<LimiterDecision>>(), (bool?)null);
-        foreach (var call in calls)
+        foreach (var call in calls.Select(matched => CallToRefund(matched, request, at)))
         {
             var refund = await RefundAsync(request, call, new(call.Permits, validAt), cancellationToken).ConfigureAwait(false);
             isRepeated = call.Rule.Limit.HasBuckets ? refund.Value && isRepeated != false : isRepeated;
@@ -80,6 +80,21 @@ public sealed partial class ThrottleEngine
         }
 
         return Combine([.. asked], [.. answers]).WithAnswerOfId(null, isRepeated == true);
+    }
+
+    /// <summary>Leads a refund past an override without buckets, if the permits were taken before it. A blocked key cannot have taken others.</summary>
+    private static BucketCall CallToRefund(in BucketCall call, in ThrottleRequest request, DateTimeOffset? at)
+    {
+        if (call.Override is not { Limit.HasBuckets: false } own)
+        {
+            return call;
+        }
+
+        var resting = new BucketCall(call.Set, call.Index, call.Key, call.Permits).By(call.Caller);
+        return own.Limit is BlockSpec ? resting
+            : request.Key is not null && at is null && resting.Rule.Limit is CreditsSpec ? throw new ArgumentException(
+                $"The key has no limit under rule '{call.Rule.Id}' at the moment, so its requests cost nothing. Use a credit to add to its balance.", nameof(request))
+            : call;
     }
 
     /// <summary>Gives the permits of a request back to one bucket.</summary>

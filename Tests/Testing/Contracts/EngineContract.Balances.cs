@@ -113,6 +113,54 @@ public abstract partial class EngineContract
     }
 
     [Theory]
+    [MemberData(nameof(LongLimits))]
+    public async Task Quota_AfterRequestsWithoutItsPlan_LacksOnlyThoseAndIsNotRefilled(string algorithm)
+    {
+        var quota = algorithm.EndsWith("bandwidths", StringComparison.Ordinal) ? Periods["token-bucket"].Long : Periods[algorithm].Long;
+        foreach (var small in (LimiterSpec[])[Periods["token-bucket"].Short, Periods["fixed-window"].Short, Periods["sliding-log"].Short, LimitBy.Gcra("a", "10/d", 10).Limit])
+        {
+            await using var engine = await StartAsync(Paid with { Limit = small, Plans = new("plan", [new("pro", quota)]) });
+            await engine.Throttle.AcquireAsync(CallerOf(null), 2);
+            Assert.Equal((small, 997), (small, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining));
+
+            await engine.Throttle.AcquireAsync(CallerOf("pro"), 990);
+            var granted = (await engine.Throttle.AcquireAsync(CallerOf(null))).IsAllowed ? 1 : 0;
+
+            Assert.Equal((small, 6 - granted), (small, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining));
+        }
+    }
+
+    [Fact]
+    public async Task Quota_UnusedBeforeAnEditToAnotherAlgorithm_IsWholeAfterTheRollback()
+    {
+        var daily = PaidOrFree with { Plans = null };
+        await using var engine = await StartAsync(daily);
+        await engine.Rules.ReplaceAsync(Mistakes["token bucket"]);
+        await engine.Throttle.AcquireAsync([("user", "1")], 2);
+
+        await engine.Rules.ReplaceAsync([daily]);
+
+        await HoldsAsync(engine, "api", 998);
+    }
+
+    [Theory]
+    [InlineData(true, 5_000)]
+    [InlineData(false, 2_000)]
+    public async Task Refund_UnderAnOverrideWithoutBuckets_ReachesTheBalanceOrIsAnError(bool isBlocked, long balance)
+    {
+        await using var engine = await StartAsync(Paid);
+        await CreditAsync(engine, "api", "1", 5_000, "order");
+        await engine.Throttle.AcquireAsync([("user", "1")], 3_000);
+        await OverrideAsync(engine, "1", isBlocked ? new BlockSpec("Closed.") : new UnlimitedSpec());
+
+        var error = await Record.ExceptionAsync(async () => await engine.Throttle.ReturnAsync(new ThrottleRequest(default, 3_000) { Rule = "api", Key = "1" }));
+
+        Assert.Equal(isBlocked ? null : typeof(ArgumentException), error?.GetType());
+        await EndOverrideAsync(engine, "1");
+        await HoldsAsync(engine, "api", balance);
+    }
+
+    [Theory]
     [InlineData(OnChange.CarryOver)]
     [InlineData(OnChange.Proportional)]
     [InlineData(OnChange.Additive)]
