@@ -171,7 +171,7 @@ internal sealed partial class Dispatcher(
         }
     }
 
-    /// <summary>Whether a bucket in the memory of its silo has too few permits for a call. Looking needs neither an activation nor storage.</summary>
+    /// <summary>Whether a bucket in the memory of its silo may have too few permits for a call. Looking needs neither an activation nor storage.</summary>
     private async ValueTask<bool> IsSpentAsync(BucketAsk ask, CancellationToken deadline)
     {
         var look = new BucketAsk(ask.Bucket, ask.Call with { Permits = 0 })
@@ -179,7 +179,8 @@ internal sealed partial class Dispatcher(
             Inline = ask.Inline is { } inline ? (inline.Space, inline.Wire with { Permits = 0, Action = null }) : null,
         };
         return format.Has(ClusterFormat.Ledger)
-            && (await LaneTo(ask.Bucket.Owner, look).AskAsync([look], deadline).ConfigureAwait(false))[0] is { Status: BucketStatus.Answered } reply
+            && (await LaneTo(ask.Bucket.Owner, look).AskAsync([look], deadline).ConfigureAwait(false))[0] is var reply
+            && reply is { Status: BucketStatus.Answered } or { Status: BucketStatus.Unasked, Owner: not 0 }
             && reply.Remaining < ask.Call.Permits;
     }
 

@@ -80,7 +80,9 @@ internal readonly struct BucketAnswers(BucketGrain grain)
             return reply.Status is BucketStatus.Failed or BucketStatus.Stale ? reply : WasUsed(op);
         }
 
-        if (reply.Status != BucketStatus.Failed || grain.Bucket is not null || grain.Persistence.Storage is not { } storage)
+        // The record may hold the id of this very reset, and purchases that came after it.
+        if (reply.Status != BucketStatus.Failed || grain.Bucket is not null || grain.Persistence.Storage is not { } storage
+            || (op.Op is ResetOnceOp && !grain.Persistence.IsDamaged))
         {
             return reply;
         }

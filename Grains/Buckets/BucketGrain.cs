@@ -226,6 +226,7 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
     /// </summary>
     public void Lend()
     {
+        Persistence.LastRemaining = Bucket?.Peek(0, Now).Remaining ?? 0;
         if (Binding.IsPrepared && !_isEnding && Room is null && Persistence.IsIdle
             && Rule is { AcrossRegions: false, Limit: not QueueSpec } && Context.Silo.Options.AskDirectly)
         {

@@ -36,6 +36,8 @@ internal sealed partial class DurableBucket : IOwnedBucket
         }
     }
 
+    public long LastRemaining { get; set; }
+
     /// <summary>Whether no operation of storage runs, which may read the bucket at any time. An earlier record may still be being cleared.</summary>
     public bool IsIdle => (Storage ?? _dropped) is not { IsBusy: true };
 
@@ -121,7 +123,7 @@ internal sealed partial class DurableBucket : IOwnedBucket
         // The activation may now have to stay for longer, and the grain must set its timer to write the exact state later.
         var mustRenew = Ticks.Add(now, Math.Min(decision.ResetAfterTicks, Storage is null ? ActivationHold.Longest : ActivationHold.OfStored)) > _lentUntil
             || (Storage is not null && (!Storage.IsDirty || decision.Remaining == 0));
-        _isUsed = true;
+        (_isUsed, LastRemaining) = (true, decision.Remaining);
         Storage?.Touch(now, decision.Grant.Permits);
         if (mustRenew && !_isRenewing)
         {

@@ -31,6 +31,9 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
     /// <summary>Whether the bucket was restored or moved, not created.</summary>
     public bool IsRestored { get; private set; }
 
+    /// <summary>Whether the last preparation that failed has found a record that cannot be read, unlike a store that does not answer.</summary>
+    public bool IsDamaged { get; private set; }
+
     GrainId IStoredBucket.GrainId => grain.GrainId;
 
     bool IStoredBucket.IsInCluster => grain.Context.Owned.IsOpen;
@@ -296,6 +299,7 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         }
         catch (Exception e)
         {
+            IsDamaged = e is DamagedRecordException or FormatException or ArgumentOutOfRangeException;
             return grain.Context.Silo.Failures.Tell(FailureReason.Storage, grain.GrainId.ToString(), e);
         }
         finally

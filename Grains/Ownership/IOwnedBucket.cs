@@ -5,6 +5,9 @@ namespace Throttle.Grains.Ownership;
 /// <summary>A bucket of this silo, for callers that do not go through its grain.</summary>
 internal interface IOwnedBucket
 {
+    /// <summary>The permits that were left after the last call; 0 before the first one. Any thread may read it, so it can be out of date.</summary>
+    long LastRemaining { get; }
+
     /// <summary>Takes permits directly, if the grain currently allows callers with these terms to do so. Safe for concurrent use.</summary>
     /// <param name="terms">The caller's <see cref="Core.Rules.Rule"/>, or the <see cref="LimiterSpec"/> of the call.</param>
     /// <param name="permits">0 or more.</param>

@@ -114,6 +114,9 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
         return false;
     }
 
+    /// <summary>Returns the <see cref="IOwnedBucket.LastRemaining"/> of a bucket; null if it is not in the memory of this silo.</summary>
+    public long? LastRemainingOf(string grainKey) => Find(grainKey) is var (table, name) && table.Buckets.TryGetValue(name, out var bucket) ? bucket.LastRemaining : null;
+
     /// <summary>Returns the first keys of a rule, in the order of their UTF-16 units. It scans every bucket of the rule.</summary>
     /// <param name="ruleId">The rule's id.</param>
     /// <param name="after">Only keys after this one are returned; null starts at the first key.</param>

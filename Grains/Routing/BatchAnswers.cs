@@ -34,7 +34,7 @@ internal sealed partial class BatchAnswers(
         var rest = AskOwned(batch, replies);
         if (batch.IsImmediate)
         {
-            rest.ForEach(i => replies[i] = new() { Status = BucketStatus.Unasked });
+            rest.ForEach(i => replies[i] = Unasked(batch, i));
         }
         else if (rest.Count > 0)
         {
@@ -75,6 +75,12 @@ internal sealed partial class BatchAnswers(
 
         return rest;
     }
+
+    /// <summary>Leaves a call to the bucket's grain. A look learns the last remainder of a bucket in memory, so that a spent one is not shed.</summary>
+    private BucketReply Unasked(BatchWire batch, int i) =>
+        (batch.InlineCalls.Length > 0 ? batch.InlineCalls[i].Permits : batch.Permits[i]) == 0 && owned.LastRemainingOf(batch.GrainKey(i)) is { } remaining
+            ? new() { Status = BucketStatus.Unasked, Owner = _owner, Remaining = remaining }
+            : new() { Status = BucketStatus.Unasked };
 
     /// <summary>Asks the grains of the buckets at these indexes. Each grain receives all calls for its bucket in one message.</summary>
     private Task AskGrainsAsync(BatchWire batch, IEnumerable<int> places, BucketReply[] replies, TimeSpan patience) => Task.WhenAll(

@@ -48,7 +48,7 @@ internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan 
         // Running silos bring lost rules back.
         return needed[0] is null && !hasRuleFile && (store is not SharedStore shared || await shared.CountActiveSilosAsync().ConfigureAwait(false) == 0)
             && await store.HasAnyAsync(new(RecordNames.Bucket, RecordNames.TokenGrain, ""), cancellationToken).ConfigureAwait(false)
-            ? "The store holds buckets, but has lost its rules. Name your rule file with --rules, or restore a backup with 'throttle import'."
+            ? "The store holds buckets, but has lost its rules. Run 'throttle salvage' and then name your rule file with --rules, or restore a backup with 'throttle import'."
             : null;
     }
 }

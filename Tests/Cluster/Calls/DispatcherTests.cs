@@ -5,6 +5,7 @@ using Throttle.Core.Failures;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
+using Throttle.Server.RuleFiles;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Calls;
@@ -134,12 +135,16 @@ public sealed class DispatcherTests(SharedCluster shared) : IClassFixture<Shared
     }
 
     [Theory]
-    [InlineData(null)]
-    [InlineData("id")]
-    public async Task Acquire_Overloaded_ShedsNewKeysAndRefusesSpentOnes(string? id)
+    [InlineData(null, "sliding-log, limit: 2, window: 1h }")]
+    [InlineData("id", "sliding-log, limit: 2, window: 1h }")]
+    [InlineData(null, "fixed-window, limit: 2, calendar: month, billing-day-by: day }")]
+    [InlineData("id", "fixed-window, limit: 2, calendar: month, billing-day-by: day }")]
+    [InlineData(null, "token-bucket, capacity: 2, refill: 1/h }, across-regions: true")]
+    public async Task Acquire_Overloaded_ShedsNewKeysAndRefusesSpentOnes(string? id, string limit)
     {
-        await using var cluster = await ThrottleCluster.StartAsync(new() { Rules = [LimitBy.SlidingLog("log", 2, "1h", "user")] });
-        await cluster.Bucket("log", "1").AcquireAsync(2);
+        var rules = RuleFileReader.Read($"{{ version: 1, rules: [{{ id: log, key: [user], limit: {{ algorithm: {limit} }}] }}");
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Rules = [.. rules] });
+        await cluster.Throttle.AcquireAsync(Of(1) with { Cost = 2 });
         foreach (var services in cluster.Silos.Select(silo => silo.ServiceProvider).Append(cluster.Client.ServiceProvider))
         {
             var (calls, throttle) = (services.GetRequiredService<GrainCalls>(), services.GetRequiredService<IThrottle>());
@@ -155,7 +160,7 @@ public sealed class DispatcherTests(SharedCluster shared) : IClassFixture<Shared
         }
     }
 
-    private static ThrottleRequest Of(int user) => new([("user", $"{user}")]);
+    private static ThrottleRequest Of(int user) => new([("user", $"{user}"), ("day", "31")]);
 
     /// <summary>Holds up the calls to buckets.</summary>
     private sealed class Gate : IIncomingGrainCallFilter

@@ -52,6 +52,20 @@ public sealed class StoredBalanceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Reset_RepeatedWhileReadsFail_KeepsLaterPurchases()
+    {
+        await Throttle.RunAsync("paid", "1", new ResetOnceOp("once"));
+        await Throttle.RunAsync("paid", "1", new CreditOp(700, "later"));
+        await _cluster.EndBucketsAsync();
+        var reads = 0;
+        _cluster.Storage.Break((operation, _) => operation == StorageOperation.Read && Interlocked.Increment(ref reads) == 1 ? StorageFault.FailsBefore : StorageFault.None);
+
+        await Throttle.RunAsync("paid", "1", new ResetOnceOp("once"));
+
+        Assert.Equal(700, await LeftAsync());
+    }
+
+    [Fact]
     public async Task Request_WhoseRepetitionFails_StaysCharged()
     {
         ThrottleRequest request = new([("user", "1"), ("team", "1")], 400) { Id = new("a") };
