@@ -51,12 +51,12 @@ internal sealed class EnvoyConditions
     {
         if (!node.IsWildcard)
         {
-            return Condition.Exactly(node.Value);
+            return Condition.Exactly(node.Pattern);
         }
 
         // Several stars in a row match the same texts as one.
-        var parts = node.Value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace(",", "\\,", StringComparison.Ordinal).Replace("*/", "*\\/", StringComparison.Ordinal).Split('*');
-        var pattern = string.Join(node.Value.Contains('/', StringComparison.Ordinal) ? "**" : "*", parts.Where((part, i) => part.Length > 0 || i == 0 || i == parts.Length - 1));
+        var parts = node.Pattern.Replace("\\", "\\\\", StringComparison.Ordinal).Replace(",", "\\,", StringComparison.Ordinal).Replace("*/", "*\\/", StringComparison.Ordinal).Split('*');
+        var pattern = string.Join(node.Pattern.Contains('/', StringComparison.Ordinal) ? "**" : "*", parts.Where((part, i) => part.Length > 0 || i == 0 || i == parts.Length - 1));
         return pattern[0] is '*' or '\\' || MistakenPattern.FaultOf(pattern) is null ? pattern : $"\\{pattern}";
     }
 

@@ -85,11 +85,12 @@ public sealed class EnvoyConfig
         }
 
         EnvoyNode? node = null;
+        var whole = entries.AsSpan().SequenceEqual(descriptor.Entries) ? entries : descriptor.NormalizeWhole();
         for (var i = 0; i < entries.Length; i++)
         {
-            if (entries[i] != descriptor.Entries[i] && nodes.Find(descriptor.Entries[i], out _) is { NamesSpelling: true })
+            if (entries[i] != whole[i] && nodes.Find(whole[i], out _) is { NamesSpelling: true })
             {
-                entries[i] = descriptor.Entries[i];
+                entries[i] = whole[i];
             }
 
             // A limit applies only to descriptors with as many entries as its depth.

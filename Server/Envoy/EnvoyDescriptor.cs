@@ -39,4 +39,7 @@ internal sealed record EnvoyDescriptor(EnvoyEntry[] Entries, EnvoyLimit? Limit =
 
     /// <summary>Returns the entries in their normal form.</summary>
     public EnvoyEntry[] Normalize() => Array.ConvertAll(Entries, entry => entry with { Value = RequestReader.ValueOf(entry.Key, entry.Value, Reading) });
+
+    /// <summary>Returns the entries in their normal form, but with their queries and ports.</summary>
+    public EnvoyEntry[] NormalizeWhole() => Array.ConvertAll(Entries, entry => entry with { Value = RequestReader.WholeValueOf(entry.Key, entry.Value, Reading) });
 }

@@ -12,10 +12,13 @@ internal sealed class EnvoyNode
     {
         (Key, Value) = (key, value);
         Part = value.Length == 0 ? key : $"{key}_{value}";
-        NamesSpelling = !RequestReader.IsNormal(key, value);
+
+        // The normal form must neither make a star of an escape, nor drop one.
+        Pattern = RequestReader.WholeValueOf(key, value) is { Length: > 0 } normal && normal.AsSpan().Count('*') == value.AsSpan().Count('*') ? normal : value;
+        NamesSpelling = Pattern.Length > 0 && !RequestReader.IsNormal(key, Pattern);
         SpansKey = key.Contains('*', StringComparison.Ordinal);
         IsWildcard = Part.Contains('*', StringComparison.Ordinal);
-        Wildcard = SpansKey ? new EnvoyWildcard(Part) : IsWildcard ? new EnvoyWildcard(value) : null;
+        Wildcard = SpansKey ? new EnvoyWildcard(Part) : IsWildcard ? new EnvoyWildcard(Pattern) : null;
     }
 
     public string Key { get; }
@@ -25,7 +28,10 @@ internal sealed class EnvoyNode
     /// <summary>The key and the value, joined in the same way as in Envoy's names.</summary>
     public string Part { get; }
 
-    /// <summary>Whether the value is not in normal form, like <c>/search?*</c>. It then matches entries as they are written.</summary>
+    /// <summary>The value as entries are compared with it: in normal form, but with its query or port.</summary>
+    public string Pattern { get; }
+
+    /// <summary>Whether the value has a query or a port, like <c>/search?*</c>. Entries then keep theirs.</summary>
     public bool NamesSpelling { get; }
 
     public bool IsWildcard { get; }

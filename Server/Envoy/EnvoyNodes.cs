@@ -4,6 +4,7 @@ namespace Throttle.Server.Envoy;
 internal sealed class EnvoyNodes
 {
     private readonly Dictionary<(string Key, string Value), EnvoyNode> _byText = [];
+    private readonly Dictionary<(string Key, string Value), EnvoyNode> _byPattern = [];
     private readonly List<EnvoyNode> _wildcards = [];
 
     /// <summary>All descriptors, in the order of the file.</summary>
@@ -15,6 +16,12 @@ internal sealed class EnvoyNodes
         if (!_byText.TryAdd((node.Key, node.Value), node))
         {
             return false;
+        }
+
+        // Of several spellings of one value, the normal one counts, or else the first.
+        if (!_byPattern.TryAdd((node.Key, node.Pattern), node) && node.Pattern == node.Value)
+        {
+            _byPattern[(node.Key, node.Pattern)] = node;
         }
 
         All.Add(node);
@@ -36,7 +43,7 @@ internal sealed class EnvoyNodes
     public EnvoyNode? Find(in EnvoyEntry entry, out bool isWildcard)
     {
         isWildcard = false;
-        if (entry.Value.Length > 0 && _byText.TryGetValue((entry.Key, entry.Value), out var exact))
+        if (entry.Value.Length > 0 && _byPattern.TryGetValue((entry.Key, entry.Value), out var exact))
         {
             return exact;
         }
@@ -61,9 +68,9 @@ internal sealed class EnvoyNodes
             return [];
         }
 
-        var values = node.IsWildcard ? node.Value : "*";
+        var values = node.IsWildcard ? node.Pattern : "*";
         return All.Where(other => other is { Value.Length: > 0, IsWildcard: false }).Concat(_wildcards.TakeWhile(other => other != node)).Where(
-            other => other.SpansKey ? EnvoyWildcard.Intersect(other.Part, $"{node.Key}_{values}") : other.Key == node.Key && EnvoyWildcard.Intersect(other.Value, values));
+            other => other.SpansKey ? EnvoyWildcard.Intersect(other.Part, $"{node.Key}_{values}") : other.Key == node.Key && EnvoyWildcard.Intersect(other.Pattern, values));
     }
 
     private static bool IsMatch(EnvoyNode node, in EnvoyEntry entry) => node.SpansKey

@@ -30,9 +30,9 @@ internal sealed class MatchedRules
             Add(set, AttributesOf((descriptor with { Reading = reading }).Normalize()), _ => true);
         }
 
-        if (!normal.AsSpan().SequenceEqual(descriptor.Entries))
+        foreach (var spelled in normal.AsSpan().SequenceEqual(descriptor.Entries) ? [] : new[] { descriptor.NormalizeWhole(), descriptor.Entries })
         {
-            Add(set, AttributesOf(descriptor.Entries), rule => !_buckets.Exists(bucket => bucket.Rule == rule.Id) && NamesSpelling(rule));
+            Add(set, AttributesOf(spelled), rule => !_buckets.Exists(bucket => bucket.Rule == rule.Id) && NamesSpelling(rule));
         }
 
         _asksByName |= _buckets.Count > ordinary;
@@ -58,7 +58,7 @@ internal sealed class MatchedRules
             : [new(_attributes, units)];
     }
 
-    /// <summary>Whether a rule has a pattern such as <c>/search?*</c>, which can only match a value as it is written.</summary>
+    /// <summary>Whether a rule has a pattern such as <c>/search?*</c>, which cannot match the normal form.</summary>
     private static bool NamesSpelling(Rule rule) => rule.Match.Any(
         condition => condition.Kind == ConditionKind.Matches && condition.Patterns.Any(pattern => !RequestReader.IsNormal(condition.Attribute, pattern)));
 

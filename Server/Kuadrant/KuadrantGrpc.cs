@@ -59,12 +59,14 @@ internal sealed class KuadrantGrpc(IThrottle throttle, EnvoyRules rules, IRules 
         }
 
         var holds = new List<string>();
-        foreach (var one in matched.SelectMany(descriptor => descriptor.RequestsFor((long)Math.Min(request.Amount, Limits.MaxPermits), takesLeases: true)))
+        var amount = (long)Math.Min(request.Amount, Limits.MaxPermits);
+        foreach (var (descriptor, one) in matched.SelectMany(descriptor => descriptor.RequestsFor(amount, takesLeases: true), (descriptor, one) => (descriptor, one)))
         {
             var decision = await HoldAsync(one with { Id = NewId(lifetime) }, context.CancellationToken).ConfigureAwait(false);
-            if (decision is { NeverFits: true, Limit: > 0 })
+            if (decision is { NeverFits: true, Limit: > 0, Rule: { } rule })
             {
-                decision = await HoldAsync(one with { Cost = Math.Max(1, decision.Limit / 2), Id = NewId(lifetime) }, context.CancellationToken).ConfigureAwait(false);
+                var half = decision.Limit / 2 / Math.Max(1, descriptor.PriceOf(rule));
+                decision = await HoldAsync(one with { Cost = Math.Max(1, half), Id = NewId(lifetime) }, context.CancellationToken).ConfigureAwait(false);
             }
 
             if (!decision.IsAllowed)

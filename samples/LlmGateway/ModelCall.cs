@@ -13,6 +13,9 @@ internal sealed record ModelCall(string Path, string Body, TokenUsage Estimate, 
     public const string Chat = "/v1/chat/completions";
 
     private const int BytesPerToken = 4;
+
+    // An image or a PDF has far fewer tokens than its bytes suggest. Its estimate must still fit into the bucket.
+    private const int MaxInput = 200_000;
     private const int DefaultOutput = 1000;
     private const int MaxOutput = 100_000_000;
     private const int MaxChoices = 128;
@@ -55,7 +58,7 @@ internal sealed record ModelCall(string Path, string Body, TokenUsage Estimate, 
             options["include_usage"] = true;
         }
 
-        return new(path, body.ToJsonString(), new(length / BytesPerToken, output), hidesUsage);
+        return new(path, body.ToJsonString(), new(Math.Min(length / BytesPerToken, MaxInput), output), hidesUsage);
     }
 
     private static long? NumberOf(JsonObject body, string name, int most) => body[name] switch

@@ -9,10 +9,13 @@ namespace Throttle.Core.Rules.Matching;
 /// </summary>
 internal static class Spelling
 {
+    /// <summary>Whether an attribute holds a path, by our name, by that of HTTP/2, or by one of Envoy's.</summary>
+    public static bool IsPath(string attribute) => attribute is "path" or "PATH" or ":path" or "request.path" or "request.url_path";
+
     /// <summary>Returns the normalized value.</summary>
     public static string OfValue(string attribute, string value, IgnoredSpelling ignored)
     {
-        if (string.Equals(attribute, "path", StringComparison.Ordinal))
+        if (IsPath(attribute))
         {
             var path = ignored.HasFlag(IgnoredSpelling.LastSlash) && value.Length > 1 && value[^1] == '/' ? value[..^1] : value;
             return ignored.HasFlag(IgnoredSpelling.PathCase) ? Fold(path) : path;
@@ -26,7 +29,7 @@ internal static class Spelling
         rule with { Match = [.. rule.Match.Select(condition => condition with { Patterns = [.. condition.Patterns.SelectMany(pattern => OfPattern(condition.Attribute, pattern, ignored))] })] };
 
     private static IEnumerable<string> OfPattern(string attribute, string pattern, IgnoredSpelling ignored) =>
-        string.Equals(attribute, "path", StringComparison.Ordinal) ? OfPath(ignored.HasFlag(IgnoredSpelling.PathCase) ? Fold(pattern) : pattern, ignored)
+        IsPath(attribute) ? OfPath(ignored.HasFlag(IgnoredSpelling.PathCase) ? Fold(pattern) : pattern, ignored)
         : ignored.HasFlag(IgnoredSpelling.Names) ? [OfName(attribute, pattern)]
         : [pattern];
 

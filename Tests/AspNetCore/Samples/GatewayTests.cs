@@ -101,6 +101,17 @@ public sealed class GatewayTests(GatewayFixture gateway) : IClassFixture<Gateway
         await Eventually.IsTrueAsync(async () => await gateway.ChargedAsync(_user) == RealCost, "the real cost is charged");
     }
 
+    [Fact]
+    public async Task Request_WithALargeImage_FitsAndCostsItsUsage()
+    {
+        gateway.Answer = context => context.Response.WriteAsJsonAsync(new { usage = new { prompt_tokens = 900, completion_tokens = 10 } });
+
+        using var answer = await gateway.PostAsync(_user, Chat, $$"""{"image":"{{new string('A', 5_000_000)}}"}""");
+
+        await answer.Content.ReadAsStringAsync();
+        Assert.Equal((HttpStatusCode.OK, 960), (answer.StatusCode, await gateway.ChargedAsync(_user)));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("[]")]

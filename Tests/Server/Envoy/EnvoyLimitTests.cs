@@ -17,6 +17,9 @@ public sealed class EnvoyLimitTests : IAsyncLifetime
           - { key: team, rate_limit: { unit: day, requests_per_unit: 1000 } }
           - { key: path, value: /a/login, descriptors: [{ key: id, rate_limit: &two { unit: day, requests_per_unit: 2 } }] }
           - { key: path, value: '/search?*', rate_limit: *two }
+          - { key: path, value: /caf%C3%A9, rate_limit: *two }
+          - { key: path, value: '/my%20files/*', share_threshold: true, rate_limit: *two }
+          - { key: host, value: 'Shop.example:8443', rate_limit: *two }
           - { key: quota, quota_mode: true, rate_limit: *two }
           - { key: small, quota_mode: true, rate_limit: &one { unit: day, requests_per_unit: 1 } }
           - { key: trial, shadow_mode: true, rate_limit: *one }
@@ -31,6 +34,7 @@ public sealed class EnvoyLimitTests : IAsyncLifetime
           - { id: real, key: [real], limit: &two { algorithm: fixed-window, limit: 2, window: 1d } }
           - { id: login, match: { path: /a/login }, key: [id], limit: *two }
           - { id: search, match: { path: '/search?*' }, limit: *two }
+          - { id: cel, match: { request.url_path: /cel }, limit: *two }
           - { id: priced, cost: size, limit: *two }
           - { id: trial, cost: weight, mode: shadow, limit: *two }
           - { id: billed, key: [payer], limit: { algorithm: fixed-window, limit: 9, calendar: month, billing-day-by: day } }
@@ -108,10 +112,20 @@ public sealed class EnvoyLimitTests : IAsyncLifetime
         Assert.Equal(4, await PassedAsync("d: path=/A/Login/,id=0"));
         (_options.IgnorePathCase, _options.IgnoreLastSlash) = (true, true);
         Assert.Equal(0, await PassedAsync("d: path=/A/Login/,id=0"));
+        Assert.Equal(2, await PassedAsync("d: request.url_path=/CEL/"));
     }
 
+    [Theory]
+    [InlineData("edge: path=/caf%C3%A9", "edge: path=//caf%c3%a9?x")]
+    [InlineData("edge: path=/my%20files/a", "edge: path=//my%20%66iles/b?x")]
+    [InlineData("edge: host=Shop.example:8443", "edge: host=SHOP.example.:8443")]
+    [InlineData("edge: path=/search?q", "edge: path=//%73earch?q")]
+    [InlineData("d: path=/search?q", "d: path=//%73earch?q")]
+    public async Task Limit_NotWrittenInNormalForm_HoldsForEverySpelling(string written, string other) =>
+        Assert.Equal((2, 0), (await PassedAsync(other), await PassedAsync(written)));
+
     [Fact]
-    public async Task Limit_ThatNamesAQuery_MatchesThePathAsWritten()
+    public async Task Limit_ThatNamesAQuery_MatchesOnlyPathsWithOne()
     {
         foreach (var domain in Domains)
         {

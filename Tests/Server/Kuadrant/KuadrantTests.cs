@@ -17,6 +17,7 @@ public sealed class KuadrantTests : IAsyncLifetime
         rules:
           - { id: tokens, match: { domain: llm }, key: [user], limit: { algorithm: fixed-window, limit: 1000, window: 1d } }
           - { id: small, match: { domain: small }, key: [user], limit: { algorithm: token-bucket, capacity: 10, refill: 10/m } }
+          - { id: priced, match: { domain: priced }, key: [user], cost: 3, limit: { algorithm: token-bucket, capacity: 12, refill: 12/m } }
           - { id: owing, match: { domain: debt }, key: [user], limit: { algorithm: token-bucket, capacity: 10, refill: 10/m, debt: 20 } }
           - { id: both, match: { domain: debt }, limit: { algorithm: fixed-window, limit: 1000, window: 1d } }
         """;
@@ -115,14 +116,16 @@ public sealed class KuadrantTests : IAsyncLifetime
         Assert.Equal(900, await RemainingAsync());
     }
 
-    [Fact]
-    public async Task Reserve_AboveTheLimit_HoldsHalfOfIt()
+    [Theory]
+    [InlineData("small", 5)]
+    [InlineData("priced", 6)]
+    public async Task Reserve_AboveTheLimit_HoldsHalfOfIt(string domain, long half)
     {
         var held = await _caller!.AskAsync<ReserveRequest, ReserveResponse>(
-            $"{Service}Reserve", new() { Domain = "small", Descriptors = { Request("small").Descriptors }, Amount = 5000 });
+            $"{Service}Reserve", new() { Domain = domain, Descriptors = { Request(domain).Descriptors }, Amount = 5000 });
 
         Assert.Equal(Code.Ok, held.Code);
-        Assert.Equal(5, await RemainingAsync("small"));
+        Assert.Equal(half, await RemainingAsync(domain));
     }
 
     [Fact]
