@@ -8,7 +8,8 @@ namespace Throttle.Server.Files;
 /// <summary>The rule files that have been in force, up to one version of the rules.</summary>
 /// <param name="Version">That version.</param>
 /// <param name="Files">Each file's fingerprint and the time at which it came into force, the newest first.</param>
-internal sealed record RuleFileHistory(long Version, IReadOnlyList<(string Fingerprint, DateTimeOffset At)> Files)
+/// <param name="Edits">The fingerprints of the latest versions that came from no file. A file may have had the same rules.</param>
+internal sealed record RuleFileHistory(long Version, IReadOnlyList<(string Fingerprint, DateTimeOffset At)> Files, IReadOnlyList<string> Edits)
 {
     private const string Prefix = "sha256:";
 
@@ -24,7 +25,7 @@ internal sealed record RuleFileHistory(long Version, IReadOnlyList<(string Finge
         var files = new List<(string, DateTimeOffset)>();
         var fetched = 0;
         var versions = await history.ListAsync(version + 1, IRuleHistory.MaxVersions, cancellationToken).ConfigureAwait(false);
-        foreach (var past in versions.Where(past => past.Note.Author == EditNote.File.Author || past.Note == EditNote.Start || past.Note == EditNote.Recovery))
+        foreach (var past in versions.Where(past => IsOfFile(past.Note)))
         {
             if (past.Note.Comment is { } comment && comment.StartsWith(Prefix, StringComparison.Ordinal))
             {
@@ -36,6 +37,14 @@ internal sealed record RuleFileHistory(long Version, IReadOnlyList<(string Finge
             }
         }
 
-        return new(version, files);
+        var edits = new List<string>();
+        foreach (var past in versions.Where(past => !IsOfFile(past.Note)).Take(MaxFetched))
+        {
+            edits.AddRange(await history.FindAsync(past.Number, cancellationToken).ConfigureAwait(false) is { } found ? [FingerprintOf(found.Rules)] : []);
+        }
+
+        return new(version, files, edits);
     }
+
+    private static bool IsOfFile(EditNote note) => note.Author == EditNote.File.Author || note == EditNote.Start || note == EditNote.Recovery;
 }

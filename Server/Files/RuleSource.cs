@@ -110,7 +110,7 @@ internal sealed class RuleSource : FollowedFile<RuleFileContent, RuleSource.Cont
             return null;
         }
 
-        var wasInForce = _past.Files.Any(past => past.Fingerprint == file.Fingerprint);
+        var wasInForce = _past.Files.Any(past => past.Fingerprint == file.Fingerprint) || _past.Edits.Contains(file.Fingerprint, StringComparer.Ordinal);
         var isWrittenLater = ReadWriteTime() > latest.At;
         var hasMissedLatest = file.Previous is not null && file.Previous != latest.Fingerprint;
         if (isWrittenLater && !wasInForce && !hasMissedLatest)

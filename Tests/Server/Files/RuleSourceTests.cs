@@ -105,6 +105,20 @@ public sealed class RuleSourceTests : IDisposable
     }
 
     [UnixFact]
+    public async Task Restart_WithRulesThatOnceCameByTheApi_DoesNotUndoTheNewer()
+    {
+        _store.Replace(RulesOf("applied"), note: new("admin"));
+        Array.ForEach<int>([0, 1, 2], silo => Restart(silo, "applied"));
+        Restart(0, "newer");
+        await _silos[0].Source.CheckAsync();
+
+        Restart(1, "applied");
+        await SettleAsync();
+
+        Assert.Equal(("newer", 3), InForce);
+    }
+
+    [UnixFact]
     public async Task Swap_WhileTheClusterFails_IsAppliedAfterwards()
     {
         await SwapAsync("b", 0, 1, 2);
