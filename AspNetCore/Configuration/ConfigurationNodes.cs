@@ -20,7 +20,7 @@ internal sealed class ConfigurationNodes(ConfigurationSources sources)
         {
             // JSON's true and false arrive as True and False.
             var text = section.Value is "True" or "False" ? section.Value.ToLowerInvariant() : FieldSpelling.ValueOf(field, section.Value ?? "");
-            return new FieldScalar(text, IsPlain: section.Value is null, 0);
+            return new FieldScalar(field == "key" ? KeyPartOf(section, text) : text, IsPlain: section.Value is null, 0);
         }
 
         if (mayBeList && children.Index().All(child => child.Item.Key == child.Index.ToString(CultureInfo.InvariantCulture)))
@@ -34,6 +34,15 @@ internal sealed class ConfigurationNodes(ConfigurationSources sources)
             : children.GroupBy(child => FieldSpelling.NameOf(child.Key), StringComparer.Ordinal)
                 .SelectMany(same => Latest([.. same]), (same, child) => (Name: same.Key, Node: NodeOf(child, same.Key)));
         return new FieldMap([.. entries.Select(entry => (new FieldScalar(entry.Name, IsPlain: true, 0), entry.Node))], 0);
+    }
+
+    /// <summary>Drops the capitals of a built-in attribute if they are only the style of their source, as in <c>"Key": ["Ip"]</c>.</summary>
+    private string KeyPartOf(IConfigurationSection section, string text)
+    {
+        var ((parent, name), attribute) = (sources.FirstSpellingOf(section), text.Split('/', '|')[0]);
+        return parent != "key" && name != "key" && BuiltInAttributes.Contains(attribute, StringComparer.OrdinalIgnoreCase)
+            ? attribute.ToLowerInvariant() + text[attribute.Length..]
+            : text;
     }
 
     /// <summary>Lets <c>ON_ERROR</c> of a later source replace <c>on-error</c>. Two spellings in one source stay, and are a fault.</summary>

@@ -33,18 +33,18 @@ internal sealed class ThrottleCallFilter(IServiceProvider services) : IIncomingG
             : context.Request;
         return context.TargetContext.GrainInstance is IGrain grain && request.GetMethod() is { } declared
             && _methods.GetOrAdd((grain.GetType(), declared), static call => ThrottledMethod.Find(call.Grain, call.Method)) is { } method
-            ? LimitAsync(method.RequestOf(context.TargetContext, request), context)
+            ? LimitAsync(method.RequestOf(context.TargetContext, request), method.NamesKey, context)
             : context.Invoke();
     }
 
     // The awaits keep their context, because the call must run on the grain's scheduler.
-    private async Task LimitAsync(ThrottleRequest request, IIncomingGrainCallContext context)
+    private async Task LimitAsync(ThrottleRequest request, bool namesKey, IIncomingGrainCallContext context)
     {
         var throttle = services.GetRequiredService<IThrottle>();
-        if (services.GetService<IRules>() is { } rules and not ClusterRules { Ready.IsCompleted: false }
+        if (!namesKey && services.GetService<IRules>() is { } rules and not ClusterRules { Ready.IsCompleted: false }
             && rules.Current is var set && set.IndexOf(request.Rule!) is >= 0 and var index && set.Rules[index].Key.Count == 0)
         {
-            // A rule without key attributes is one limit for all callers.
+            // A rule without key attributes is one limit for all grains.
             request = request with { Key = "" };
         }
 

@@ -44,6 +44,9 @@ internal sealed class ThrottledMethod
     /// <summary>The class and the method, for people.</summary>
     public string Name { get; }
 
+    /// <summary>Whether the attribute says where the key comes from.</summary>
+    public bool NamesKey => (_attribute.Key ?? _attribute.KeyParameter ?? _attribute.KeyContext) is not null;
+
     /// <summary>Returns the limit of a method; null if it has none. Timers, reminders and Orleans' other calls do not count for the limit of a class.</summary>
     /// <exception cref="OrleansConfigurationException">The attribute is invalid.</exception>
     public static ThrottledMethod? Find(Type grain, MethodInfo declared)

@@ -95,6 +95,7 @@ internal sealed partial class AskConnection : IDisposable
 
     private async Task<AcquireEachResponse> AskAsync(PendingAsk ask, TimeSpan patience, CancellationToken cancellationToken)
     {
+        var sentAt = TimeProvider.System.GetTimestamp();
         Send(ask);
         try
         {
@@ -107,11 +108,12 @@ internal sealed partial class AskConnection : IDisposable
                 throw;
             }
 
-            // Only the server knows whether permits were taken, so a cancelled caller waits for its word.
+            // Only the server knows whether permits were taken, so a cancelled caller waits for its word, within its time.
+            var left = e is TimeoutException ? TimeSpan.Zero : AtLeastZero(patience - TimeProvider.System.GetElapsedTime(sentAt));
             stream.Cancel(ask.Request.Number);
             try
             {
-                return await ask.Task.WaitAsync(e is TimeoutException ? TimeSpan.Zero : _settings.Timeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
+                return await ask.Task.WaitAsync(left < _settings.Timeout ? left : _settings.Timeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
             }
             finally
             {

@@ -14,12 +14,12 @@ public sealed class SpellingTests
     [Fact]
     public void Rule_InPascalCase_IsTheSame() => Assert.Equal(
         Read("""
-            { "id": "a", "key": ["userId"], "on-error": "deny", "prefetch": "off", "match": { "path": { "not": "/A" }, "Window": "00:01:00", "Mode": "Off" },
+            { "id": "a", "key": ["userId", "ip/24"], "on-error": "deny", "prefetch": "off", "match": { "path": { "not": "/A" }, "Window": "00:01:00", "Mode": "Off" },
               "limit": { "by": "plan", "default": { "algorithm": "gcra", "rate": "5/m", "burst": 2, "lockout": "15m" },
                          "Burst": { "algorithm": "leaky-bucket", "capacity": 2, "leak": "1/s", "adaptive": { "every": "2s", "settable": true } } } }
             """),
         Read("""
-            { "Id": "a", "Key": ["userId"], "OnError": "Deny", "Prefetch": "Off", "Match": { "Path": { "Not": "/A" }, "Window": "00:01:00", "Mode": "Off" },
+            { "Id": "a", "Key": ["userId", "Ip/24"], "OnError": "Deny", "Prefetch": "Off", "Match": { "Path": { "Not": "/A" }, "Window": "00:01:00", "Mode": "Off" },
               "Limit": { "By": "plan", "Default": { "Algorithm": "GCRA", "Rate": "5/00:01:00", "Burst": 2, "Lockout": "00:15:00" },
                          "Burst": { "Algorithm": "LeakyBucket", "Capacity": 2, "Leak": "1/s", "Adaptive": { "Every": "00:00:02", "Settable": "TRUE" } } } }
             """));

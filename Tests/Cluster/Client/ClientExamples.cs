@@ -38,6 +38,7 @@ internal static class ClientExamples
     public static void DetectLosses(ISiloBuilder silo)
     {
         // snippet: cluster loss
+        // using Orleans.Configuration; using Throttle.Grains;
         silo.Configure<ClusterMembershipOptions>(membership => membership.DetectLossesWithin(TimeSpan.FromSeconds(15)));
 
         // end snippet

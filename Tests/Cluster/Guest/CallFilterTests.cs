@@ -53,10 +53,12 @@ public sealed class CallFilterTests(KitCluster cluster) : IClassFixture<KitClust
     }
 
     [Theory]
-    [InlineData("ada")]
-    [InlineData(null)]
-    public async Task Key_FromAParameter_IsSharedByAllGrains(string? user)
+    [InlineData("ada", true)]
+    [InlineData("bob", false)]
+    [InlineData(null, true)]
+    public async Task Key_FromAParameter_IsSharedByAllGrains(string? user, bool hasKeyAttribute)
     {
+        await cluster.Client.GetRules().SetAsync(LimitBy.TokenBucket("searches", 1, "1/m") with { Key = hasKeyAttribute ? ["user"] : [] });
         await Shop(1).SearchAsync("hats", user);
 
         Assert.Equal(user ?? "", (await Assert.ThrowsAsync<ThrottleRefusedException>(() => Shop(2).SearchAsync("caps", user))).Decision.Key);

@@ -60,6 +60,7 @@ public sealed class LibraryExampleTests
         await using var throttle = new LocalThrottle(LimitBy.TokenBucket("tokens", 1000, "1000/h", "user"));
 
         // snippet: hold
+        // using Throttle.Core;
         await using var hold = await throttle.HoldAsync(new([("user", "42")], Cost: 500));
         if (hold.Decision.IsAllowed)
         {

@@ -10,6 +10,7 @@ internal sealed class PermitExample
     public async Task RunAsync(IThrottle throttle)
     {
         // snippet: permit
+        // using Throttle.Core;
         await using var permit = await throttle.PermitAsync([("api", "search")], maxWait: TimeSpan.FromSeconds(10));
         if (await permit.StartAsync() == PermitOutcome.Started)
         {
