@@ -35,6 +35,8 @@ persistence:
 cluster:
   enabled: false
   replicas: 3
+  # A rollout leaves each silo this long to hand over its buckets. See docs/sizing.md.
+  handoverSeconds: 60
   # postgres or redis
   store: postgres
   # Required for a cluster: a Secret with the store's connection string under storeKey.

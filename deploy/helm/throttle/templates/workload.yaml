@@ -16,7 +16,8 @@ spec:
   {{- if $cluster }}
   replicas: {{ .Values.cluster.replicas }}
   # A Deployment does not wait for a stopping pod. This pause lets each silo hand over its buckets before the next one stops.
-  minReadySeconds: {{ add .Values.drain.delaySeconds 5 }}
+  minReadySeconds: {{ add .Values.drain.delaySeconds .Values.cluster.handoverSeconds }}
+  progressDeadlineSeconds: {{ add .Values.drain.delaySeconds .Values.cluster.handoverSeconds 600 }}
   strategy:
     rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
   {{- else }}
