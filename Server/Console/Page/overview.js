@@ -80,8 +80,8 @@ function showTiles(tiles, { short, long }, all, recent) {
     tile('Requests a second', span => rate(sumOf(span) / span.seconds), 'A request counts once, however many rules it matches.'),
     tile('Refused', span => share(span.refused, sumOf(span)), 'The share of requests that were refused.'),
     tile('On-error answers', span => count(span.errors), 'Decisions for which a rule could not be asked.', now.errors > 0),
-    tile('Half are faster than', span => slowest(span, 'p50'), 'The median time of a decision (p50).'),
-    tile('99 % are faster than', span => slowest(span, 'p99'), 'The 99th percentile of the time of a decision (p99).'));
+    tile('p50 latency', span => slowest(span, 'p50'), 'The median time of a decision (p50).'),
+    tile('p99 latency', span => slowest(span, 'p99'), 'The 99th percentile of the time of a decision (p99).'));
 }
 
 const coverageTile = nodes => {
