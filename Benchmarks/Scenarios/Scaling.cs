@@ -33,7 +33,7 @@ internal static class Scaling
         using var servers = new TrafficServers();
         var redis = await servers.StartRedisAsync(isDurable: true);
         List<RunningServer> silos = [await servers.StartAsync(redis)];
-        var (failed, wrong, next) = (0, 0, 0L);
+        var (failed, wrong, next, doubtful) = (0, 0, 0L, new int[taken.Length]);
         await Load(silos[0], 8).RunAsync(Each(taken.Length));
         await StepAsync("two silos join, until each is within 20 % of its share", silos[0], async () =>
         {
@@ -53,7 +53,7 @@ internal static class Scaling
         }
 
         await Load(silos[0], 8).RunAsync(Each(taken.Length));
-        table.Notes.Add($"Afterwards, all {taken.Length:N0} keys were asked again. In the whole run, {failed:N0} requests failed and {wrong:N0} had a wrong count.");
+        table.Notes.Add($"Afterwards, all {taken.Length:N0} keys were asked again. In the whole run, {failed:N0} requests failed, and {wrong:N0} answers had a wrong count.");
 
         Task<double[]> CountAsync() => Task.WhenAll(silos.Select(silo => TrafficServers.MetricAsync(silo, "throttle_buckets{")));
 
@@ -61,9 +61,19 @@ internal static class Scaling
         {
             var load = ClosedLoop.Redis(silo.RedisPort, Traffic.Acquire("slow"));
             load.Connections = connections;
-            load.OnAnswer = (key, answer) => _ = answer.IndexOf("\r\nThe "u8) >= 0
-                ? Interlocked.Increment(ref failed)
-                : Interlocked.Add(ref wrong, RemainingOf(answer) == 1000 - ++taken[key] ? 0 : 1);
+            load.OnAnswer = (key, answer) =>
+            {
+                if (answer.IndexOf("\r\nThe "u8) >= 0)
+                {
+                    Interlocked.Increment(ref failed);
+                    doubtful[key]++;
+                    return;
+                }
+
+                // A request that failed may have been counted.
+                var excess = 1000 - ++taken[key] - RemainingOf(answer);
+                Interlocked.Add(ref wrong, excess >= 0 && excess <= doubtful[key] ? 0 : 1);
+            };
             return load;
         }
 
