@@ -23,6 +23,7 @@ internal sealed class CallLoad(TimeProvider time, TimeSpan longest)
     private int _underWay;
     private bool _isLate;
     private long? _veryLateSince;
+    private long _endedAt;
 
     // The largest backlog in each of the last two periods in which answers were in time.
     private (long Since, int Present, int Before) _peak;
@@ -35,6 +36,12 @@ internal sealed class CallLoad(TimeProvider time, TimeSpan longest)
         startedAt = time.GetTimestamp();
         lock (_gate)
         {
+            if (_isLate && _underWay == 0 && time.GetElapsedTime(_endedAt, startedAt) > 4 * longest)
+            {
+                // The overload ended with the traffic, so no timely answer has shown its end.
+                (_isLate, _veryLateSince) = (false, null);
+            }
+
             var isCut = _veryLateSince is { } since && time.GetElapsedTime(since, startedAt) > 2 * longest;
             if (_isLate && _underWay >= (isCut ? MostAlways : Math.Max(MostUntilCut, Math.Max(_peak.Present, _peak.Before) + MostAlways)))
             {
@@ -62,7 +69,7 @@ internal sealed class CallLoad(TimeProvider time, TimeSpan longest)
         var took = time.GetElapsedTime(startedAt, now);
         lock (_gate)
         {
-            _underWay -= buckets;
+            (_underWay, _endedAt) = (_underWay - buckets, now);
             if (isAnswered)
             {
                 (_isLate, _veryLateSince) = (took > longest, took > 2 * longest ? _veryLateSince ?? now : null);

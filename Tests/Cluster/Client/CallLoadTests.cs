@@ -42,6 +42,21 @@ public sealed class CallLoadTests
         Assert.Equal(10, Begin(load, 10).Length);
     }
 
+    [Theory]
+    [InlineData(0, MostAlways)]
+    [InlineData(1, 5000)]
+    public void TryBegin_AfterLateAnswersAndSilence_ForgetsTheOverload(long offsetTicks, int begun)
+    {
+        var load = new CallLoad(_time, Longest);
+        var call = Begin(load, 1)[0];
+        _time.Advance(3 * Longest);
+        load.End(call, isAnswered: true);
+
+        _time.Advance((4 * Longest) + TimeSpan.FromTicks(offsetTicks));
+
+        Assert.Equal(begun, Enumerable.Range(0, 5000).Count(each => load.TryBegin(out _)));
+    }
+
     [Fact]
     public void TryBegin_BurstIsAnsweredInTime_RefusesNothing()
     {
