@@ -1,5 +1,6 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 using Throttle.Grains.Storage;
@@ -40,7 +41,10 @@ internal sealed class Repayment(BucketGrain grain, ReceivedOp op)
     private bool MayBeStored() => op.Op switch
     {
         SettleOp { Id: var id } => (grain.Bucket!.Noted?.FindBySecret(id) ?? grain.Bucket.Noted?.Find(id)) is null,
-        ReturnOp back => back.IsOfBalance == true || !grain.Bucket!.Spec.HasBuckets,
+
+        // A grant of this age has stopped counting in memory, so it can only matter to a quota that rests.
+        ReturnOp back => back.IsOfBalance == true || !grain.Bucket!.Spec.HasBuckets
+            || (back.Grant.LeaseId == default && grain.Rule?.Durability == Durability.Auto && grain.Now - back.Grant.ValidAt > TimeSpan.TicksPerMinute),
         _ => false,
     };
 

@@ -10,6 +10,9 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
     /// <summary>No step takes longer. No step runs this close to a deadline, so the book need not know the exact instant of a call.</summary>
     public static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(100);
 
+    // An idle bucket stays in memory for at least this long.
+    private static readonly TimeSpan ShortestStay = TimeSpan.FromMinutes(2);
+
     private readonly Dictionary<(string Rule, string Key), Account> _accounts = [];
     private readonly Dictionary<(string Rule, string Key), KeyOverride> _overrides = [];
     private DateTimeOffset _crashedAt;
@@ -133,8 +136,10 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
         }
 
         AllowForPresumedUse(account);
-        account.LastLimit = limit;
-        return new(account, limit);
+        var isPersisted = rule.AllLimits.Append(limit).Any(each => each.RefillTicks > TimeSpan.TicksPerMinute);
+        account.MayBeUnread = !isPersisted && (account.MayBeUnread || Now - account.CalledAt > ShortestStay);
+        (account.LastLimit, account.CalledAt) = (limit, Now);
+        return new(account, limit) { MayBeUnread = account.MayBeUnread };
     }
 
     private Account AccountOf(string rule, string key) =>

@@ -64,7 +64,7 @@ internal sealed class Charge(Line line, long permits, DateTimeOffset at)
         {
             Account.Balance -= excess;
         }
-        else if (Held == permits || (line.IsLong && IsCertain))
+        else if ((Held == permits && !line.MayBeUnread) || (line.IsLong && IsCertain))
         {
             Account.Quota.Take(excess, line.IsLong && IsCertain);
         }

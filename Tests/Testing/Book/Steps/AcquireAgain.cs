@@ -9,6 +9,7 @@ internal sealed record AcquireAgain(int Back) : BookStep
     {
         if (Pick(run.Book.Sales.Where(sale => sale is { IsOpen: true, Request.Id: not null, Charges.Length: > 0 }), Back) is not { } sale
             || !Sides(run.Book.LinesOf(sale.Customer)).SequenceEqual(Sides(sale.Lines))
+            || Array.Exists(sale.Charges, charge => charge.Line is { MayBeUnread: false, Account.MayBeUnread: true })
             || Array.Exists(sale.Charges, charge => charge.MayBeForgotten || (charge.Line.IsShort && (!charge.IsCertain || run.Trouble == Trouble.Crash))))
         {
             return false;
