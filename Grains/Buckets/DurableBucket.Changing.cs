@@ -98,18 +98,18 @@ internal sealed partial class DurableBucket
         grain.Arm();
     }
 
-    /// <summary>Makes the next call read the record, even if the rule keeps its buckets in memory.</summary>
+    /// <summary>Makes the next call read the record, even if the rule keeps its buckets in memory or was removed.</summary>
     /// <returns>Whether the bucket has not read it yet.</returns>
     public bool AskForRecord()
     {
-        CheckForRecord(grain.Rule!, grain.Now, isWanted: true);
+        CheckForRecord(grain.Rule, grain.Now, isWanted: true);
         return MustRead;
     }
 
     /// <summary>Makes the next call read the record, if the rule would continue or overwrite a record that the bucket has not seen.</summary>
-    private void CheckForRecord(Rule rule, long now, bool isWanted = false)
+    private void CheckForRecord(Rule? rule, long now, bool isWanted = false)
     {
-        if (!_isUnread || !(isWanted || rule.IsPersisted()) || rule.Limit is QueueSpec || IsInline)
+        if (!_isUnread || !(isWanted || rule?.IsPersisted() == true) || rule?.Limit is QueueSpec || IsInline)
         {
             _usedUnread = -1;
             return;
@@ -125,7 +125,7 @@ internal sealed partial class DurableBucket
         var storage = _dropped ??= new(grain.Context.Silo, this);
         var record = await storage.ReadAsync();
         var earlier = await storage.Records.RestoreAsync(record, limit);
-        if (!MustRead || Bucket is not { } bucket || grain.Rule is null)
+        if (!MustRead || Bucket is not { } bucket)
         {
             return;
         }
@@ -133,13 +133,13 @@ internal sealed partial class DurableBucket
         (var now, var used, _isUnread, _usedUnread) = (grain.Now, _usedUnread, false, -1);
         if (earlier is not null)
         {
-            var (onChange, isOutdated) = grain.Binding.ChangeOf(earlier, record!.RulesVersion, now);
+            var (onChange, isOutdated) = grain.Rule is null ? (OnChange.KeepUse, false) : grain.Binding.ChangeOf(earlier, record!.RulesVersion, now);
             if (isOutdated)
             {
                 KeyLimit.ForgetUse(earlier, now);
             }
 
-            if (grain.Binding.IsPurgedAfter(record.RulesVersion))
+            if (grain.Binding.IsPurgedAfter(record!.RulesVersion))
             {
                 KeyLimit.Purge(earlier, now);
             }

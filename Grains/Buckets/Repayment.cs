@@ -52,8 +52,8 @@ internal sealed class Repayment(BucketGrain grain, ReceivedOp op)
     private async ValueTask<OpReply?> RunWithoutRuleAsync(OpReply stale, CancellationToken cancellationToken)
     {
         var kept = grain.Persistence;
-        if (grain.Bucket is null
-            && await kept.MakeAsync(() => kept.FindAsync(KeyLimit.None, isPersisted: true)).InTimeAsync(grain.Context.Silo, cancellationToken) is { } error)
+        if ((grain.Bucket is null || (MayBeStored() && kept.AskForRecord()))
+            && await kept.MakeAsync(() => kept.FindAsync(grain.Bucket?.Spec ?? KeyLimit.None, isPersisted: true)).InTimeAsync(grain.Context.Silo, cancellationToken) is { } error)
         {
             return OpReply.FromUnasked(BucketReply.Failed(error, grain.RulesVersion));
         }
@@ -71,8 +71,6 @@ internal sealed class Repayment(BucketGrain grain, ReceivedOp op)
         }
 
         grain.Context.Owned.Add(grain.GrainKey, kept, isMoved: true);
-        return grain.Binding.Set!.PurgedAt(BucketGrainKey.Parse(grain.GrainKey).RuleId) > grain.Binding.BucketVersion
-            ? stale
-            : await new BucketAnswers(grain).RunAsync(op, cancellationToken);
+        return grain.Binding.IsPurgedAfter(grain.Binding.BucketVersion) ? stale : await new BucketAnswers(grain).RunAsync(op, cancellationToken);
     }
 }

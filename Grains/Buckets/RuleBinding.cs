@@ -157,7 +157,8 @@ internal sealed class RuleBinding(BucketGrain grain)
     }
 
     /// <summary>Whether the buckets of the rule were purged after a version of the rules.</summary>
-    public bool IsPurgedAfter(long version) => _set!.PurgedAt(Rule!.BucketsId) > version && !BucketGrainKey.IsInline(grain.GrainKey);
+    public bool IsPurgedAfter(long version) =>
+        _set!.PurgedAt(Rule?.BucketsId ?? RuleId()) > version && !BucketGrainKey.IsInline(grain.GrainKey);
 
     /// <summary>
     /// Returns how to adapt the bucket to its rule. The bucket may have missed several edits since its last call, including one that resets it.
