@@ -67,6 +67,9 @@ internal sealed class Cluster
     /// <summary>The instants at which machines went on whose clocks had stood still, and for how long.</summary>
     public List<(long Until, long For)> Freezes { get; } = [];
 
+    /// <summary>The instants at which a silo started while no other one ran, and how far its clock may be ahead of the cluster's earlier time.</summary>
+    public List<(long At, long Ahead)> ColdStarts { get; } = [];
+
     /// <summary>The activation of each grain.</summary>
     public GrainDirectory Grains { get; } = new();
 
@@ -96,6 +99,11 @@ internal sealed class Cluster
     public Silo Start(string name)
     {
         var silo = new Silo(this, name, _silos.Count + 1);
+        if (_silos.Count > 0 && !Alive.Any())
+        {
+            ColdStarts.Add((Timeline.Now, silo.Clock.OffsetTicks - _silos.Values.Min(earlier => earlier.Clock.OffsetTicks)));
+        }
+
         _silos.Add(silo.Address, silo);
         Rows.Add(new() { SiloAddress = silo.Address, SiloName = name, HostName = name, StartTime = silo.Clock.GetUtcNow().UtcDateTime });
         SetStatus(silo, SiloStatus.Joining);
