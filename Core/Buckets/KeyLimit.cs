@@ -185,7 +185,17 @@ internal static class KeyLimit
     /// </summary>
     private static bool CountsOnlyUse(LimiterSpec from, LimiterSpec to, OnChange? onChange, bool isStay) =>
         onChange != OnChange.Reset && IsQuota(to) && CountsUse(from) && to.Quota.Permits > from.Quota.Permits
-        && from.RefillTicks <= to.RefillTicks / 2 && (isStay || from.Kind != to.Kind);
+        && from.RefillTicks <= to.RefillTicks / 2 && (isStay || from.Kind != to.Kind) && !HasSameRate(from, to);
+
+    /// <summary>Whether two limits refill alike, and differ only in their burst.</summary>
+    private static bool HasSameRate(LimiterSpec from, LimiterSpec to) => (from, to) switch
+    {
+        (TokenBucketSpec a, TokenBucketSpec b) => a.Bandwidths.Select(each => each.Refill).SequenceEqual(b.Bandwidths.Select(each => each.Refill)),
+        (GcraSpec a, GcraSpec b) => a.Rate == b.Rate,
+        (LeakyBucketSpec a, LeakyBucketSpec b) => a.Leak == b.Leak,
+        (FairShareSpec a, FairShareSpec b) => a.Rate == b.Rate,
+        _ => false,
+    };
 
     /// <summary>Finds the resting limit that knows more about the new limit's period than the present one.</summary>
     private static RestingLimit? FindResumable(RestingLimits resting, LimiterSpec from, LimiterSpec limit)

@@ -131,6 +131,23 @@ public abstract partial class EngineContract
     }
 
     [Fact]
+    public async Task SpentBucket_UnderALargerBurstAtTheSameRate_StaysEmpty()
+    {
+        var ways = new Func<long, Rule>[]
+        {
+            burst => LimitBy.TokenBucket("a", burst, "1/h"),
+            burst => LimitBy.Gcra("a", "1/h", burst),
+        };
+        foreach (var limitOf in ways)
+        {
+            await using var engine = await StartAsync(Paid with { Limit = limitOf(5).Limit, Plans = new("plan", [new("pro", limitOf(50).Limit)]) });
+            Assert.True((await engine.Throttle.AcquireAsync(CallerOf(null), 5)).IsAllowed);
+
+            Assert.False((await engine.Throttle.AcquireAsync(CallerOf("pro"))).IsAllowed, limitOf(5).Limit.Algorithm);
+        }
+    }
+
+    [Fact]
     public async Task Quota_UnusedBeforeAnEditToAnotherAlgorithm_IsWholeAfterTheRollback()
     {
         var daily = PaidOrFree with { Plans = null };
