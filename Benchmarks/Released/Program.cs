@@ -18,7 +18,7 @@ try
         case ["upgrade", var oldProgram, var newProgram, var logs]:
             return await RollingUpgrade.RunAsync(oldProgram, newProgram, logs) ? 0 : 1;
         default:
-            Console.Error.WriteLine("Start this program with ./upgrade-test.");
+            Console.Error.WriteLine("Start this program with scripts/upgrade-test.");
             return 2;
     }
 }

@@ -21,7 +21,8 @@ internal sealed partial class DocumentShell : IAsyncDisposable
         }
 
         // The programs were built with these tests, and the scratch folder has no sources to build them from.
-        _folder.Write("build.sh", $"{Document.Read("build.sh")}\nis_built() {{ true; }}\nbuild() {{ true; }}\n");
+        Directory.CreateDirectory(_folder.PathOf("scripts"));
+        _folder.Write("scripts/build.sh", $"{Document.Read("scripts/build.sh")}\nis_built() {{ true; }}\nbuild() {{ true; }}\n");
         foreach (var project in new[] { "Cli", "Silo" })
         {
             var release = Directory.CreateDirectory(_folder.PathOf($"{project}/bin/Release"));

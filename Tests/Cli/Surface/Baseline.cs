@@ -38,7 +38,7 @@ internal sealed partial class Baseline(string path)
 
         var recorded = File.ReadAllLines($"{path}.Unshipped.txt");
         List<string> changes = [.. added.Except(recorded).Select(line => $"New: {line}"), .. recorded.Except(added).Select(line => $"Gone before its release: {line}")];
-        return changes.Count > 0 ? [.. changes, "Run './surface record', and read the difference."] : [];
+        return changes.Count > 0 ? [.. changes, "Run 'scripts/surface record', and read the difference."] : [];
     }
 
     private static bool IsRelaxed(string released, SortedSet<string> current) =>

@@ -20,7 +20,7 @@ internal sealed class ShippedLists(string root)
         changed.SymmetricExceptWith(File.ReadLines(Checksums));
         return
         [
-            .. changed.Select(line => $"{line.Split(' ')[0]} is not as it was released. Restore it; only './surface release' changes it.").Distinct(),
+            .. changed.Select(line => $"{line.Split(' ')[0]} is not as it was released. Restore it; only 'scripts/surface release' changes it.").Distinct(),
             .. from list in Find().Select(UnshippedOf)
                from line in Read(list)
                where line.Contains("*REMOVED*", StringComparison.Ordinal)

@@ -3,7 +3,7 @@ namespace Throttle.Tests.Cli.Surface;
 /// <summary>Compares the running product with the lists in <c>Baselines</c>.</summary>
 public sealed class SurfaceTests(SurfaceServers servers) : IClassFixture<SurfaceServers>
 {
-    /// <summary>The argument of <c>./surface</c>; null in an ordinary test run.</summary>
+    /// <summary>The argument of <c>scripts/surface</c>; null in an ordinary test run.</summary>
     internal static string? Mode => Environment.GetEnvironmentVariable("THROTTLE_SURFACE");
 
     [Fact]

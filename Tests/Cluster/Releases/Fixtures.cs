@@ -1,6 +1,6 @@
 namespace Throttle.Tests.Cluster.Releases;
 
-/// <summary>The data that each release has written, by <c>./upgrade-test --write-fixtures</c>.</summary>
+/// <summary>The data that each release has written, by <c>scripts/upgrade-test --write-fixtures</c>.</summary>
 internal static class Fixtures
 {
     private static readonly string Root = Path.Combine(Repository.Root, "Tests", "Cluster", "Releases", "Fixtures");

@@ -14,7 +14,7 @@ public sealed class StoredDataTests
     {
         var last = XDocument.Load(Path.Combine(Repository.Root, "Directory.Build.props")).Descendants("LastReleaseVersion").Single().Value;
 
-        Assert.True(Fixtures.Releases.Contains(last), $"Release {last} has no fixtures; run ./upgrade-test --write-fixtures.");
+        Assert.True(Fixtures.Releases.Contains(last), $"Release {last} has no fixtures; run scripts/upgrade-test --write-fixtures.");
     }
 
     [Theory]

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# The versions, and a build of the last release. ./pack and ./upgrade-test source this file.
+# The versions, and a build of the last release. ./pack, ./release and scripts/upgrade-test source this file.
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
-release_checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+release_checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
 # release_property NAME [CHECKOUT]: prints Version, LastReleaseVersion or LastReleaseCommit.
 release_property() {
