@@ -36,6 +36,9 @@ internal sealed class SeedRunner(TextWriter output)
     /// <returns>0 if every promise was kept.</returns>
     public int Run(Seeds seeds, double steps)
     {
+#if !DEBUG
+        output.WriteLine("This build has no assertions. Use 'dotnet run -c Checked' to check them, too.");
+#endif
         ThreadPool.GetMinThreads(out _, out var ports);
         ThreadPool.SetMinThreads(1, ports);
         ThreadPool.SetMaxThreads(1, ports);
@@ -122,7 +125,8 @@ internal sealed class SeedRunner(TextWriter output)
     }
 
     private void ShowCommand(ulong seed, IEnumerable<int> steps) => output.WriteLine(
-        $"  Run it again: dotnet run --project Benchmarks/Simulation -- {(IsBook ? "--book " : "")}--seeds {seed} {(IsByMessage ? "--by-message " : "")}--only {string.Join(' ', steps)}");
+        "  Run it again: dotnet run -c Checked --project Benchmarks/Simulation -- "
+        + $"{(IsBook ? "--book " : "")}--seeds {seed} {(IsByMessage ? "--by-message " : "")}--only {string.Join(' ', steps)}");
 
     private readonly record struct Totals(long Seeds, long Steps, long Faults, long Violations)
     {

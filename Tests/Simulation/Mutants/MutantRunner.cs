@@ -10,6 +10,7 @@ internal sealed partial class MutantRunner(TextWriter output)
     // So many seeds show that a mutant is found for certain.
     private const int Enough = 2;
     private const string Project = "Tests/Simulation";
+    private const string Configuration = "Checked";
     private static readonly TimeSpan LongestRun = TimeSpan.FromMinutes(5);
 
     /// <summary>The folders that are copied.</summary>
@@ -59,7 +60,7 @@ internal sealed partial class MutantRunner(TextWriter output)
     private static void Copy(string root, string copy)
     {
         var files = Directory.EnumerateFiles(root).Where(file => Path.GetFileName(file) is var name && (name.StartsWith("Directory.", StringComparison.Ordinal) || name is "global.json" or "BannedSymbols.txt"))
-            .Append(Path.Combine(root, "Tests", "Directory.Build.props"))
+            .Concat(Directory.EnumerateFiles(Path.Combine(root, "Tests")))
             .Concat(Sources.SelectMany(folder => Directory.EnumerateFiles(Path.Combine(root, folder), "*", SearchOption.AllDirectories)))
             .Select(file => Path.GetRelativePath(root, file))
             .Where(file => !file.Split(Path.DirectorySeparatorChar).Any(part => part is "bin" or "obj"));
@@ -75,9 +76,9 @@ internal sealed partial class MutantRunner(TextWriter output)
         // Only the assembly with the fault is built again. The others fit, because no declaration changes.
         var folder = mutant.File.Split('/')[0];
         Build(Path.Combine(copy, folder), "-p:BuildProjectReferences=false", "--no-restore");
-        var (binaries, assembly) = (Path.Combine(copy, Project, "bin", "Release", "net10.0"), $"Throttle.{folder}.dll");
+        var (binaries, assembly) = (Path.Combine(copy, Project, "bin", Configuration, "net10.0"), $"Throttle.{folder}.dll");
         var original = File.ReadAllBytes(Path.Combine(binaries, assembly));
-        File.Copy(Path.Combine(copy, folder, "bin", "Release", "net10.0", assembly), Path.Combine(binaries, assembly), overwrite: true);
+        File.Copy(Path.Combine(copy, folder, "bin", Configuration, "net10.0", assembly), Path.Combine(binaries, assembly), overwrite: true);
         var (_, report) = Run(SimulationCommand.Start(
             Path.Combine(binaries, "Throttle.Tests.Simulation.dll"),
             ["--seeds", seeds.ToString(), "--no-shrink", "--no-progress", "--enough", $"{Enough}", $"--book={mutant.IsForBook}"]));
@@ -87,7 +88,7 @@ internal sealed partial class MutantRunner(TextWriter output)
 
     private static void Build(string project, params string[] options)
     {
-        var build = new ProcessStartInfo("dotnet", ["build", project, "-c", "Release", "-p:RunAnalyzers=false", "-v:quiet", "-nologo", .. options]);
+        var build = new ProcessStartInfo("dotnet", ["build", project, "-c", Configuration, "-p:RunAnalyzers=false", "-p:UseSharedCompilation=true", "-v:quiet", "-nologo", .. options]);
         build.Environment.Remove(SimulationCommand.OneProcessor);
         var (exitCode, log) = Run(build);
         if (exitCode != 0)

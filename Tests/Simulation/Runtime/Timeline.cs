@@ -35,7 +35,7 @@ internal sealed class Timeline(ulong seed)
     /// <summary>The run ends after this number of events.</summary>
     public long MostSteps { get; init; } = long.MaxValue;
 
-    /// <summary>The first exception that no simulated code has handled.</summary>
+    /// <summary>The first exception that no simulated code has handled, or the first assertion that failed.</summary>
     public Exception? Error { get; private set; }
 
     /// <summary>Adds an event.</summary>
@@ -67,6 +67,7 @@ internal sealed class Timeline(ulong seed)
     {
         _end = end;
         _isOver.Reset();
+        using var assertions = AssertionWatch.Start(failure => Error ??= failure);
         ThreadPool.UnsafeQueueUserWorkItem(static timeline => timeline.RunEvents(), this, preferLocal: false);
         _isOver.Wait();
         EndMeters();
