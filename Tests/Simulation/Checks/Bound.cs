@@ -1,4 +1,5 @@
 using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
 
@@ -35,9 +36,9 @@ internal sealed class Bound
 
     /// <summary>Looks for an interval with too many permits. Only those count that were certainly granted within it.</summary>
     /// <returns>The interval in words, or null.</returns>
-    public string? Check(List<Admission> admissions)
+    public string? Check(string key, List<Admission> admissions)
     {
-        var byEnd = admissions.OrderBy(a => a.AnsweredAt).ToArray();
+        var byEnd = admissions.Where(a => !IsForgottenReservation(key, a)).OrderBy(a => a.AnsweredAt).ToArray();
         foreach (var begin in admissions.Select(a => a.SentAt).Distinct().Order())
         {
             long granted = 0;
@@ -53,6 +54,13 @@ internal sealed class Bound
 
         return null;
     }
+
+    /// <summary>Whether a caller waited while a crash ended its bucket. A bucket in memory then forgets the reservation, which comes on top of the bound.</summary>
+    private bool IsForgottenReservation(string key, Admission admission) =>
+        admission.MayHaveWaited
+        && !_rule.IsPersisted()
+        && _cluster.CrashedBuckets.Exists(lost =>
+            lost.At > admission.SentAt && lost.At < admission.AnsweredAt && lost.GrainKey == BucketGrainKey.Of(_rule.BucketsId, key));
 
     /// <summary>Returns the most permits in an interval, with what the events in it may add.</summary>
     private Int128 MostIn(long begin, long end)

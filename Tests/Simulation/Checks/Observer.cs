@@ -40,7 +40,8 @@ internal sealed class Observer(Rule[] rules, Cluster cluster)
         if (node.IsAlive && reply.IsGranted)
         {
             var place = (ask.Rule, ask.Key);
-            (_admissions.TryGetValue(place, out var list) ? list : _admissions[place] = []).Add(new(entry.SentAt, cluster.Timeline.Now, ask.Permits));
+            (_admissions.TryGetValue(place, out var list) ? list : _admissions[place] = [])
+                .Add(new(entry.SentAt, cluster.Timeline.Now, ask.Permits) { MayHaveWaited = ask.MaxWait > 0 });
         }
     }
 
@@ -54,7 +55,7 @@ internal sealed class Observer(Rule[] rules, Cluster cluster)
 
         foreach (var ((rule, key), admissions) in _admissions)
         {
-            if (new Bound(rules.First(each => each.Id == rule), cluster).Check(admissions) is { } excess)
+            if (new Bound(rules.First(each => each.Id == rule), cluster).Check(key, admissions) is { } excess)
             {
                 _violations.Add($"'{rule}' admits too much for '{key}': {excess}");
             }

@@ -58,6 +58,9 @@ internal sealed class Cluster
     /// <summary>The times in which a silo went on that the others had declared dead.</summary>
     public List<Split> Splits { get; } = [];
 
+    /// <summary>The buckets that a crash has ended: those of the silo, and those that a stopping silo has handed to it afterwards.</summary>
+    public List<(string GrainKey, long At)> CrashedBuckets { get; } = [];
+
     /// <summary>The limits that rules have had.</summary>
     public LimitHistory Limits { get; }
 
@@ -115,8 +118,12 @@ internal sealed class Cluster
     public void Crash(Silo silo)
     {
         silo.Crash();
+        Array.ForEach(silo.Activated, LoseInCrash);
         DeclareDeadLater(silo, FoundByConnections);
     }
+
+    /// <summary>Notes that a crash has ended a grain.</summary>
+    public void LoseInCrash(GrainId grain) => CrashedBuckets.Add((grain.Key.ToString()!, Timeline.Now));
 
     /// <summary>Cuts a silo off from the others. They declare it dead after a while, and it learns of that later.</summary>
     public void CutOff(Silo silo)

@@ -33,6 +33,9 @@ internal sealed class Silo : Node, IGrainContextAccessor
 
     IGrainContext IGrainContextAccessor.GrainContext => Creating!;
 
+    /// <summary>The grains that have an activation here.</summary>
+    public GrainId[] Activated => [.. _activations.Keys];
+
     private SiloLifecycle Lifecycle { get; }
 
     /// <summary>Whether the silo has started, and does not stop yet.</summary>
@@ -160,7 +163,16 @@ internal sealed class Silo : Node, IGrainContextAccessor
                 var isAccepted = target.TryActivate(activation.GrainId, values, activation.ActivationId) is not null;
                 Cluster.Network.Send(target, this, $"has received {activation.GrainId.Key}", () => answer.TrySetResult(isAccepted), () => { });
             },
-            () => answer.TrySetResult(false));
+            () =>
+            {
+                // A silo that was stopped has told the others before its end.
+                if (Cluster.Members.GetSiloStatus(target.Address) == SiloStatus.Active)
+                {
+                    Cluster.LoseInCrash(activation.GrainId);
+                }
+
+                answer.TrySetResult(false);
+            });
         return await answer.Task.WaitAsync(ShutdownPatience, Clock);
     }
 
