@@ -34,7 +34,7 @@ public static class SimulationCommand
 
     private static RootCommand Create()
     {
-        var seeds = CreateSeeds(Seeds.Parse("1-"));
+        var seeds = CreateSeeds("By default, all from 1 on.");
         var steps = new Option<double>("--steps") { Description = "Stop after so many events, such as 1e9.", HelpName = "N", DefaultValueFactory = _ => 10_000_000 };
         var only = new Option<int[]>("--only") { Description = "Use only these steps of the story, as a report names them.", HelpName = "N", AllowMultipleArgumentsPerToken = true };
         var byMessage = new Option<bool>("--by-message") { Description = "Let buckets answer by messages only, without the faster ways." };
@@ -53,26 +53,25 @@ public static class SimulationCommand
             IsShrinking = !parsed.GetValue(quiet),
             HasProgress = !parsed.GetValue(silent),
             Enough = parsed.GetValue(enough),
-        }.Run(parsed.GetValue(seeds), parsed.GetValue(steps)));
+        }.Run(parsed.GetValue(seeds) ?? Seeds.Parse("1-"), parsed.GetValue(steps)));
         root.Add(CreateMutants());
         return root;
     }
 
     private static Command CreateMutants()
     {
-        var seeds = CreateSeeds(Seeds.Parse("1-150"));
+        var seeds = CreateSeeds("By default, those of the tests.");
         var name = new Option<string?>("--name") { Description = "Run only the mutants whose names contain this text.", HelpName = "TEXT" };
         var mutants = new Command("mutants", "Put known faults into a copy of the sources, one at a time, and show which seeds find them.") { seeds, name };
         mutants.SetAction(parsed => new MutantRunner(Console.Out).Run(parsed.GetValue(seeds), parsed.GetValue(name)));
         return mutants;
     }
 
-    private static Option<Seeds> CreateSeeds(Seeds byDefault) => new("--seeds")
+    private static Option<Seeds?> CreateSeeds(string byDefault) => new("--seeds")
     {
-        Description = "The seeds to run: 17, 1-40, or 1- for all that follow. Commas join several ranges.",
+        Description = $"The seeds to run: 17, 1-40, or 1- for all that follow. Commas join several ranges. {byDefault}",
         HelpName = "RANGE",
-        CustomParser = result => Parse(result, Seeds.Parse),
-        DefaultValueFactory = _ => byDefault,
+        CustomParser = result => Parse<Seeds?>(result, text => Seeds.Parse(text)),
     };
 
     private static T? Parse<T>(System.CommandLine.Parsing.ArgumentResult result, Func<string, T> parse)

@@ -17,8 +17,10 @@ internal sealed partial class MutantRunner(TextWriter output)
     internal static readonly string[] Sources = ["AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Remote", "RuleFiles", "Server", "samples", "Tests/Simulation", "Tests/Testing"];
 
     /// <summary>Runs all mutants, or those whose names contain a text, and prints a table in Markdown.</summary>
+    /// <param name="seeds">The seeds; null for those that the tests run.</param>
+    /// <param name="name">The text; null for all mutants.</param>
     /// <returns>0 if every mutant was found.</returns>
-    public int Run(Seeds seeds, string? name)
+    public int Run(Seeds? seeds, string? name)
     {
         var root = FindRoot();
         var copy = Directory.CreateTempSubdirectory("throttle-mutants-").FullName;
@@ -32,7 +34,7 @@ internal sealed partial class MutantRunner(TextWriter output)
             foreach (var mutant in Mutant.Read(Path.Combine(root, Project, "Mutants", "mutants.tsv")).Where(m => name is null || m.Name.Contains(name, StringComparison.Ordinal)))
             {
                 var original = mutant.Apply(copy);
-                var found = FindFault(copy, mutant, seeds);
+                var found = FindFault(copy, mutant, seeds ?? Seeds.Parse(mutant.IsForBook ? BookTests.Seeds : string.Join(',', SimulatedSeeds.All)));
                 File.WriteAllText(Path.Combine(copy, mutant.File), original);
                 survivors += found.Length == 0 ? 1 : 0;
                 output.WriteLine($"| {mutant.Name} | {mutant.Description} | {(found.Length == 0 ? "none" : string.Join(", ", found))} |");
@@ -81,7 +83,7 @@ internal sealed partial class MutantRunner(TextWriter output)
         File.Copy(Path.Combine(copy, folder, "bin", Configuration, "net10.0", assembly), Path.Combine(binaries, assembly), overwrite: true);
         var (_, report) = Run(SimulationCommand.Start(
             Path.Combine(binaries, "Throttle.Tests.Simulation.dll"),
-            ["--seeds", seeds.ToString(), "--no-shrink", "--no-progress", "--enough", $"{Enough}", $"--book={mutant.IsForBook}"]));
+            ["--seeds", seeds.ToString(), "--steps", "1e9", "--no-shrink", "--no-progress", "--enough", $"{Enough}", $"--book={mutant.IsForBook}"]));
         File.WriteAllBytes(Path.Combine(binaries, assembly), original);
         return [.. BrokenSeed().Matches(report).Select(match => match.Groups[1].Value)];
     }

@@ -62,6 +62,7 @@ internal sealed class StoryWriter
         writer.Add((int)fate.Between("edits", 0, 3), writer.Edit);
         writer.Add(writer._regions.Length == 0 ? 0 : requests / 3, _ => writer.SharedRequest());
         writer.Add(writer._regions.Length == 0 ? 0 : (int)fate.Between("region faults", 0, 2), _ => writer.RegionFault());
+        writer.AddSecondOwner(seed);
         return new(
             seed,
             writer._rules,
@@ -83,6 +84,14 @@ internal sealed class StoryWriter
             Add((int)_fate.Between("items", 1, 10), item => new Enqueue(at, caller, key, first + item));
         }
     }
+
+    /// <summary>Every fifth story has a second owner. The number of the seed decides that, so that any range of seeds has both scenes.</summary>
+    private void AddSecondOwner(ulong seed) => _steps.AddRange((seed % 10) switch
+    {
+        0 => new SecondOwner(_fate).AfterAPause(_rules.Rules.Take(RuleChoice.Varied)),
+        5 => new SecondOwner(_fate).DuringACut(),
+        _ => [],
+    });
 
     private Ask Request()
     {
