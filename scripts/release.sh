@@ -1,9 +1,9 @@
 # shellcheck shell=bash
-# The versions, and a build of the last release. ./pack, ./release and scripts/upgrade-test source this file.
+# The versions, and builds of releases. ./pack, ./release and scripts/upgrade-test source this file.
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 release_checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
-# release_property NAME [CHECKOUT]: prints Version, LastReleaseVersion or LastReleaseCommit.
+# release_property NAME [CHECKOUT]: prints Version, LastReleaseVersion, LastReleaseCommit or EarlierReleases.
 release_property() {
   sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" "${2:-$release_checkout}/Directory.Build.props"
 }
@@ -14,28 +14,45 @@ is_release_build() {
     [ "$(release_property Version "$1")" = "$2" ]
 }
 
-# Prints the folder of the last release: its sources, with every product project built into PROJECT/bin/Release/net10.0.
-# Progress and errors go to standard error. THROTTLE_LAST_RELEASE names a folder to use instead.
+# Prints the folder of the last release. THROTTLE_LAST_RELEASE names a folder to use instead of a new build.
 build_last_release() {
-  local version commit folder project
+  local version
   version=$(release_property LastReleaseVersion)
-  commit=$(release_property LastReleaseCommit)
 
-  if [ -n "${THROTTLE_LAST_RELEASE:-}" ]; then
-    if ! is_release_build "$THROTTLE_LAST_RELEASE" "$version"; then
-      echo "THROTTLE_LAST_RELEASE is '$THROTTLE_LAST_RELEASE'; use a checkout of $version in which Cli and Remote are built with '-c Release'." >&2
-      return 1
-    fi
+  if [ -z "${THROTTLE_LAST_RELEASE:-}" ]; then
+    build_release "$version" "$(release_property LastReleaseCommit)"
+  elif is_release_build "$THROTTLE_LAST_RELEASE" "$version"; then
     (cd "$THROTTLE_LAST_RELEASE" && pwd)
-    return
+  else
+    echo "THROTTLE_LAST_RELEASE is '$THROTTLE_LAST_RELEASE'; use a checkout of $version in which Cli and Remote are built with '-c Release'." >&2
+    return 1
   fi
+}
+
+# build_earlier_release VERSION: prints the folder of a release that EarlierReleases lists.
+build_earlier_release() {
+  local entry
+  for entry in $(release_property EarlierReleases); do
+    if [ "${entry%=*}" = "$1" ]; then
+      build_release "$1" "${entry#*=}"
+      return
+    fi
+  done
+  echo "'$1' is no earlier release; use one of: $(release_property EarlierReleases | sed 's/=[0-9a-f]*//g')." >&2
+  return 1
+}
+
+# build_release VERSION COMMIT: prints a folder with its sources, and every product project built into PROJECT/bin/Release/net10.0.
+# Progress and errors go to standard error.
+build_release() {
+  local version=$1 commit=$2 folder project
 
   # Outside the checkout, so that the formatter and the tests do not find a second copy of every file.
   folder=${XDG_CACHE_HOME:-$HOME/.cache}/throttle/$commit
   if [ ! -f "$folder/.built" ] || ! is_release_build "$folder" "$version"; then
     if ! git -C "$release_checkout" cat-file -e "$commit^{commit}" 2>/dev/null; then
       echo "Release $version (commit ${commit:0:7}) is not in the git history of this checkout." \
-        "In a shallow clone, run 'git fetch --unshallow'. Or set THROTTLE_LAST_RELEASE to a built checkout of $version." >&2
+        "In a shallow clone, run 'git fetch --unshallow'. For the last release, THROTTLE_LAST_RELEASE may name a built checkout instead." >&2
       return 1
     fi
 

@@ -12,8 +12,8 @@ try
 {
     switch (args)
     {
-        case ["fixtures", var folder]:
-            await new FixtureWriter(Path.GetFullPath(folder)).WriteAsync();
+        case ["fixtures", var program, var folder]:
+            await new FixtureWriter(program, Path.GetFullPath(folder)).WriteAsync();
             return 0;
         case ["upgrade", var oldProgram, var newProgram, var logs]:
             return await RollingUpgrade.RunAsync(oldProgram, newProgram, logs) ? 0 : 1;

@@ -1,12 +1,16 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Throttle.Server.Access;
 using Throttle.Tests.Cluster.Releases.Harness;
 
 namespace Throttle.Benchmarks.Released.Fixtures;
 
 /// <summary>Lets the release fill each store, open it again, and answer questions about it.</summary>
-internal sealed class FixtureWriter(string folder)
+/// <param name="program">The release's <c>throttle.dll</c>.</param>
+/// <param name="folder">The folder for the fixtures.</param>
+internal sealed partial class FixtureWriter(string program, string folder)
 {
     private static readonly string Scripts = Path.Combine(AppContext.BaseDirectory, "Fixtures");
 
@@ -30,11 +34,23 @@ internal sealed class FixtureWriter(string folder)
             await RecordAnswersAsync(store);
             Console.WriteLine($"Wrote {Path.Combine(folder, $"{store}")}");
         }
+
+        await ExportAsync();
     }
+
+    /// <summary>A line that begins with <c>times N</c> stands for N lines, in which <c>&lt;n&gt;</c> counts from 1.</summary>
+    [GeneratedRegex(@"^times (?<count>\d+) (?<line>.+)$")]
+    private static partial Regex Repetition { get; }
 
     private static IEnumerable<string> LinesOf(string script, Store store) =>
         File.ReadLines(Path.Combine(Scripts, $"{script}-rules.txt"))
-            .Concat(store == Store.RuleFile ? [] : File.ReadLines(Path.Combine(Scripts, $"{script}-buckets.txt")));
+            .Concat(store == Store.RuleFile ? [] : File.ReadLines(Path.Combine(Scripts, $"{script}-buckets.txt")))
+            .SelectMany(Expand);
+
+    private static IEnumerable<string> Expand(string line) => Repetition.Match(line) is { Success: true, Groups: var parts }
+        ? Enumerable.Range(1, int.Parse(parts["count"].Value, CultureInfo.InvariantCulture))
+            .Select(n => parts["line"].Value.Replace("<n>", $"{n}", StringComparison.Ordinal))
+        : [line];
 
     private static string Shorten(JsonNode answer)
     {
@@ -64,12 +80,19 @@ internal sealed class FixtureWriter(string folder)
         new("expired", AccessScopes.Read, AccessToken.HashOf(Script.TokenOf("expired"))) { Until = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero) },
     ]).WriteAsync(Path.Combine(folder, FixtureFiles.Tokens), CancellationToken.None);
 
+    private async Task ExportAsync()
+    {
+        using var data = new TempFolder();
+        FixtureFiles.Copy(Path.Combine(folder, $"{Store.DataFolder}"), data.Root);
+        var run = await TestProcess.RunAsync("dotnet", program, "export", Path.Combine(folder, FixtureFiles.Export), "--data", data.Root);
+        Assert.True(run.ExitCode == 0, run.Error);
+    }
+
     private async Task FillAsync(Store store)
     {
         var first = Directory.CreateDirectory(Path.Combine(folder, $"{store}"));
         File.Copy(Path.Combine(Scripts, FixtureFiles.Rules), Path.Combine(first.FullName, FixtureFiles.Rules));
-        using var redis = store == Store.Redis ? await LocalRedis.StartAsync() : null;
-        await using var server = await FixtureServer.OpenAsync(folder, store, redis?.Address);
+        await using var server = await FixtureServer.OpenAsync(folder, store);
         using var script = new Script(server);
         foreach (var line in LinesOf("write", store))
         {
@@ -84,8 +107,7 @@ internal sealed class FixtureWriter(string folder)
 
     private async Task RecordAnswersAsync(Store store)
     {
-        using var redis = store == Store.Redis ? await LocalRedis.StartAsync() : null;
-        await using var server = await FixtureServer.OpenAsync(folder, store, redis?.Address);
+        await using var server = await FixtureServer.OpenAsync(folder, store);
         using var script = new Script(server);
         var answers = new StringBuilder();
         foreach (var line in LinesOf("read", store))

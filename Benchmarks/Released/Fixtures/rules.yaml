@@ -94,6 +94,38 @@ rules:
   - id: banned
     match: { path: /banned }
     limit: { algorithm: block, reason: Closed., forbidden: true }
+  - id: lockout
+    match: { lockout: { present: true } }
+    key: [lockout]
+    limit: { algorithm: sliding-log, limit: 5, window: 5m, lockout: 2h }
+  - id: billing
+    match: { billing: { present: true } }
+    key: [billing]
+    limit: { algorithm: fixed-window, limit: 3100, calendar: month, billing-day-by: day, time-zone-by: zone }
+  - id: debt
+    match: { debt: { present: true } }
+    key: [debt]
+    limit: { algorithm: credits, max: 1000, initial: 20, debt: 50 }
+  - id: resting
+    match: { resting: { present: true } }
+    key: [resting]
+    limit:
+      by: plan
+      default: { algorithm: token-bucket, capacity: 10, refill: 10/s }
+      monthly: { algorithm: fixed-window, limit: 900, calendar: month }
+      prepaid: { algorithm: credits, max: 9000, initial: 800 }
+  - id: renamed
+    match: { renamed: { present: true } }
+    key: [renamed]
+    limit: { algorithm: credits, max: 1000, initial: 300 }
+  - id: retired
+    match: { retired: { present: true } }
+    key: [retired]
+    limit: { algorithm: credits, max: 1000, initial: 400 }
+  - id: purged
+    match: { purged: { present: true } }
+    key: [purged]
+    limit: { algorithm: credits, max: 1000, initial: 500 }
   - id: removed
     match: { path: /removed }
     limit: { algorithm: gcra, burst: 90, rate: 3/s }

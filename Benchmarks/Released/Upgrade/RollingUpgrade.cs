@@ -27,11 +27,11 @@ internal sealed class RollingUpgrade(Member[] silos, Clients clients, Webhook we
         Console.WriteLine($"Silos: from {VersionOf(oldProgram)} to {VersionOf(newProgram)}. Their logs: {Directory.CreateDirectory(logs).FullName}");
         Console.WriteLine($"Clients: Orleans {VersionOf(typeof(ThrottleClientOptions).Assembly.Location)}, gRPC {VersionOf(typeof(RemoteThrottle).Assembly.Location)}.");
         using var folder = new TempFolder();
-        using var redis = await LocalRedis.StartAsync();
+        await using var redis = await RedisServer.StartAsync();
         await using var webhook = await Webhook.StartAsync();
         var template = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Upgrade", "rules.yaml"));
         var rules = folder.Write("rules.yaml", template.Replace("WEBHOOK", webhook.Url, StringComparison.Ordinal));
-        var storage = $"{redis.Address},connectTimeout=60000,asyncTimeout=60000";
+        var storage = $"{redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000";
         Member[] silos = [.. Enumerable.Range(1, SiloCount).Select(number => new Member($"silo-{number}", storage, rules, logs))];
         try
         {

@@ -7,5 +7,8 @@ internal static class Fixtures
 
     public static IEnumerable<string> Releases => new DirectoryInfo(Root).GetDirectories().Select(folder => folder.Name);
 
+    /// <summary>The releases that have PostgreSQL and exports.</summary>
+    public static IEnumerable<string> ReleasesAfterTheFirst => Releases.Where(release => release != "0.1.0");
+
     public static string PathOf(string release, string name = "") => Path.Combine(Root, release, name);
 }

@@ -21,28 +21,22 @@ public sealed class StoredDataTests
     [InlineData(Store.DataFolder)]
     [InlineData(Store.Json)]
     [InlineData(Store.RuleFile)]
-    public async Task Server_OnTheFilesOfARelease_AnswersAsTheReleaseDid(Store store)
-    {
-        foreach (var release in Fixtures.Releases)
-        {
-            await CompareAsync(release, store, redis: null);
-        }
-    }
+    public Task Server_OnTheFilesOfARelease_AnswersAsTheReleaseDid(Store store) => CompareAsync(Fixtures.Releases, store);
 
     [RedisFact]
-    public async Task Server_OnTheRedisRecordsOfARelease_AnswersAsTheReleaseDid()
-    {
-        foreach (var release in Fixtures.Releases)
-        {
-            await using var redis = await RedisServer.StartAsync();
-            await CompareAsync(release, Store.Redis, redis.ConnectionString);
-        }
-    }
+    public Task Server_OnTheRedisRecordsOfARelease_AnswersAsTheReleaseDid() => CompareAsync(Fixtures.Releases, Store.Redis);
 
-    private static async Task CompareAsync(string release, Store store, string? redis)
+    [PostgresFact]
+    public Task Server_OnThePostgresSchemaOfARelease_AnswersAsTheReleaseDid() => CompareAsync(Fixtures.ReleasesAfterTheFirst, Store.Postgres);
+
+    private static async Task CompareAsync(IEnumerable<string> releases, Store store)
     {
-        await using var server = await FixtureServer.OpenAsync(Fixtures.PathOf(release), store, redis);
-        await CompareAsync(server, release, store);
+        Assert.NotEmpty(releases);
+        foreach (var release in releases)
+        {
+            await using var server = await FixtureServer.OpenAsync(Fixtures.PathOf(release), store);
+            await CompareAsync(server, release, store);
+        }
     }
 
     internal static async Task CompareAsync(FixtureServer server, string release, Store store)

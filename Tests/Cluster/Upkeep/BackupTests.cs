@@ -29,11 +29,30 @@ public sealed class BackupTests
 
             Assert.Equal(await ValuesAsync(first), await ValuesAsync(second));
             Assert.Equal(await ValuesAsync(first), await ValuesAsync(last));
-            await using var server = await FixtureServer.OpenAsync(Fixtures.PathOf(release), Store.DataFolder, redis: null);
-            server.OtherStore = new() { ["Cluster:Postgres"] = postgres.ConnectionString, ["Cluster:ServiceId"] = release };
+            await using var server = await FixtureServer.OpenAsync(Fixtures.PathOf(release), Store.DataFolder);
+            server.OtherStore = new() { ["Cluster:Postgres"] = postgres.ConnectionString, ["Cluster:ServiceId"] = release, ["Cluster:ClusterId"] = release };
             await StoredDataTests.CompareAsync(server, release, Store.DataFolder);
             var refusal = await Assert.ThrowsAsync<IOException>(async () => await ImportAsync(await ExportAsync(first), last, replaces: true));
             Assert.Contains("active silos", refusal.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Import_OfTheExportOfARelease_HasEveryValueAndAnswer()
+    {
+        Assert.NotEmpty(Fixtures.ReleasesAfterTheFirst);
+        foreach (var release in Fixtures.ReleasesAfterTheFirst)
+        {
+            using TempFolder original = new(), imported = new();
+            FixtureFiles.Copy(Fixtures.PathOf(release, $"{Store.DataFolder}"), original.Root);
+            await using var export = File.OpenRead(Fixtures.PathOf(release, FixtureFiles.Export));
+
+            await ImportAsync(export, new(imported.Root));
+
+            Assert.Equal(await ValuesAsync(new(original.Root)), await ValuesAsync(new(imported.Root)));
+            await using var server = await FixtureServer.OpenAsync(Fixtures.PathOf(release), Store.DataFolder);
+            server.OtherStore = new() { ["Cluster:Data"] = imported.Root };
+            await StoredDataTests.CompareAsync(server, release, Store.DataFolder);
         }
     }
 

@@ -10,6 +10,10 @@ internal static class FixtureFiles
     public const string Tokens = "tokens.json";
     public const string Rules = "rules.yaml";
     public const string Records = "records.json";
+    public const string Schema = "schema.sql";
+
+    /// <summary>The export of the data folder. Release 0.1.0 has none.</summary>
+    public const string Export = "export.jsonl";
 
     /// <summary>The texts of holds and leases, which callers keep across an upgrade.</summary>
     public const string Texts = "texts.json";
@@ -33,9 +37,12 @@ internal static class FixtureFiles
     public static void Copy(string from, string to)
     {
         Directory.CreateDirectory(to);
-        foreach (var file in Directory.GetFiles(from).Where(file => Path.GetExtension(file) != ".lock"))
+        foreach (var file in Directory.GetFiles(from))
         {
-            File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
+            // The time of a lock file says when the last server ended. Git does not keep it.
+            var copy = Path.Combine(to, Path.GetFileName(file));
+            File.Copy(file, copy);
+            File.SetLastWriteTimeUtc(copy, DateTime.UnixEpoch);
         }
     }
 }

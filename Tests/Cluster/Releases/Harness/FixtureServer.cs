@@ -13,13 +13,14 @@ internal sealed class FixtureServer : IAsyncDisposable
     private readonly TempFolder _copy = new();
     private readonly string _release;
     private readonly Store _store;
-    private readonly string _redis;
     private readonly ConcurrentDictionary<string, JsonElement> _records;
+    private RedisServer? _redis;
+    private PostgresServer? _postgres;
     private ThrottleServer? _server;
 
-    private FixtureServer(string release, Store store, string? redis)
+    private FixtureServer(string release, Store store)
     {
-        (_release, _store, _redis) = (release, store, $"{redis},connectTimeout=60000,asyncTimeout=60000");
+        (_release, _store) = (release, store);
         FixtureFiles.Copy(Path.Combine(release, $"{store}"), _copy.Root);
         _records = new(FixtureFiles.Read<JsonElement>(RecordsPath));
         Texts = FixtureFiles.Read<string>(_copy.PathOf(FixtureFiles.Texts));
@@ -35,16 +36,22 @@ internal sealed class FixtureServer : IAsyncDisposable
 
     private string RecordsPath => _copy.PathOf(FixtureFiles.Records);
 
-    /// <summary>Copies the fixtures. <see cref="Store.Redis"/> needs the address of an empty Redis server.</summary>
-    public static async Task<FixtureServer> OpenAsync(string release, Store store, string? redis)
-    {
-        var server = new FixtureServer(release, store, redis);
-        if (store == Store.Redis)
-        {
-            await RedisRecords.LoadAsync(server._redis, server.RecordsPath);
-        }
+    private string? RedisAddress => _redis is null ? null : $"{_redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000";
 
-        return server;
+    /// <summary>Copies the fixtures. For Redis and PostgreSQL, it starts a database server and loads them.</summary>
+    public static async Task<FixtureServer> OpenAsync(string release, Store store)
+    {
+        var server = new FixtureServer(release, store);
+        try
+        {
+            await server.LoadAsync();
+            return server;
+        }
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Starts the server. One that runs is stopped first.</summary>
@@ -63,7 +70,11 @@ internal sealed class FixtureServer : IAsyncDisposable
         await StopAsync();
         if (_store == Store.Redis)
         {
-            await RedisRecords.SaveAsync(_redis, RecordsPath);
+            await RedisRecords.SaveAsync(RedisAddress!, RecordsPath);
+        }
+        else if (_store == Store.Postgres)
+        {
+            await PostgresRecords.SaveAsync(_postgres!, _copy.PathOf(FixtureFiles.Schema));
         }
         else if (_store == Store.Json)
         {
@@ -86,7 +97,23 @@ internal sealed class FixtureServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
+        await (_redis?.DisposeAsync() ?? default);
+        await (_postgres?.DisposeAsync() ?? default);
         _copy.Dispose();
+    }
+
+    private async Task LoadAsync()
+    {
+        if (_store == Store.Redis)
+        {
+            _redis = await RedisServer.StartAsync();
+            await RedisRecords.LoadAsync(RedisAddress!, RecordsPath);
+        }
+        else if (_store == Store.Postgres)
+        {
+            _postgres = await PostgresServer.StartAsync();
+            await PostgresRecords.LoadAsync(_postgres, _copy.PathOf(FixtureFiles.Schema));
+        }
     }
 
     private async Task StopAsync()
@@ -114,7 +141,8 @@ internal sealed class FixtureServer : IAsyncDisposable
             settings["Cluster:SiloPort"] = $"{FreePorts.Take()}";
             settings["Cluster:GatewayPort"] = "0";
             settings["Cluster:Data"] = _store == Store.DataFolder && OtherStore is null ? _copy.Root : null;
-            settings["Cluster:Redis"] = _store == Store.Redis ? _redis : null;
+            settings["Cluster:Redis"] = RedisAddress;
+            settings["Cluster:Postgres"] = _postgres?.ConnectionString;
             settings["Buckets:AnswerTimeout"] = "1m";
         }
 

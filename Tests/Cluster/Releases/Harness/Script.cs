@@ -8,19 +8,19 @@ namespace Throttle.Tests.Cluster.Releases.Harness;
 
 /// <summary>
 /// Runs lines of text against a server. A line is a comment, <c>start INSTANT</c>, or <c>METHOD PATH BODY</c> after an optional prefix:
-/// <c>as NAME</c> chooses the token, <c>until TEXT</c> repeats the request until the answer has the text, and <c>keep NAME</c> saves the
-/// answer's hold or lease as <c>&lt;NAME&gt;</c>.
+/// <c>as NAME</c> chooses the token, <c>once KEY</c> sends an <c>Idempotency-Key</c>, <c>until TEXT</c> repeats the request until the answer has
+/// the text, and <c>keep NAME</c> saves the answer's hold or lease as <c>&lt;NAME&gt;</c>.
 /// </summary>
 internal sealed partial class Script(FixtureServer server) : IDisposable
 {
     /// <summary>Begins a line that holds the status and the body of the answer to the line above it.</summary>
     public const string AnswerMark = "  => ";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     private readonly HttpClient _http = new();
 
-    [GeneratedRegex(@"^(as (?<as>\S+) |until (?<until>\S+) |keep (?<keep>\S+) )?(?<method>[A-Z]+) (?<path>/\S+)( (?<body>.+))?$", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^(as (?<as>\S+) |once (?<once>\S+) |until (?<until>\S+) |keep (?<keep>\S+) )?(?<method>[A-Z]+) (?<path>/\S+)( (?<body>.+))?$",
+        RegexOptions.ExplicitCapture)]
     private static partial Regex Request { get; }
 
     public static string TokenOf(string name) => AccessToken.Prefix + name.PadRight(43, '0');
@@ -41,7 +41,14 @@ internal sealed partial class Script(FixtureServer server) : IDisposable
 
         var filled = server.Texts.Aggregate(line, (text, kept) => text.Replace($"<{kept.Key}>", kept.Value, StringComparison.Ordinal));
         var request = Request.Match(filled) is { Success: true } match ? match.Groups : throw new FormatException($"This line is no request: {line}");
-        var (status, body) = await SendAsync(request);
+        var (status, body) = (0, "");
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                (status, body) = await SendAsync(request);
+                return body.Contains(request["until"].Value, StringComparison.Ordinal);
+            },
+            filled);
         if (request["keep"].Success)
         {
             var answer = JsonNode.Parse(body)!;
@@ -55,22 +62,15 @@ internal sealed partial class Script(FixtureServer server) : IDisposable
 
     private async Task<(int Status, string Body)> SendAsync(GroupCollection line)
     {
-        var (began, body) = (TimeProvider.System.GetTimestamp(), "");
-        while (TimeProvider.System.GetElapsedTime(began) < Patience)
+        using var request = new HttpRequestMessage(new(line["method"].Value), new Uri(server.Address, line["path"].Value));
+        request.Headers.Authorization = new("Bearer", TokenOf(line["as"].Success ? line["as"].Value : "operator"));
+        request.Content = line["body"].Success ? new StringContent(line["body"].Value, Encoding.UTF8, "application/json") : null;
+        if (line["once"].Success)
         {
-            using var request = new HttpRequestMessage(new(line["method"].Value), new Uri(server.Address, line["path"].Value));
-            request.Headers.Authorization = new("Bearer", TokenOf(line["as"].Success ? line["as"].Value : "operator"));
-            request.Content = line["body"].Success ? new StringContent(line["body"].Value, Encoding.UTF8, "application/json") : null;
-            using var answer = await _http.SendAsync(request);
-            body = await answer.Content.ReadAsStringAsync();
-            if (body.Contains(line["until"].Value, StringComparison.Ordinal))
-            {
-                return ((int)answer.StatusCode, body);
-            }
-
-            await Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System);
+            request.Headers.Add("Idempotency-Key", line["once"].Value);
         }
 
-        throw new TimeoutException($"Waited {Patience} {line[0]}. The last answer was {body}");
+        using var answer = await _http.SendAsync(request);
+        return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync() is { Length: > 0 } body ? body : "{}");
     }
 }

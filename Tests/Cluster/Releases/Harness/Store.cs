@@ -9,6 +9,9 @@ public enum Store
     /// <summary>The records of <c>--redis</c>.</summary>
     Redis,
 
+    /// <summary>The schema of <c>--postgres</c>. Release 0.1.0 has none.</summary>
+    Postgres,
+
     /// <summary>Records in Orleans' default JSON serializer, as an application's own silo has them.</summary>
     Json,
 
