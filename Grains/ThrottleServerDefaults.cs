@@ -10,8 +10,8 @@ public static class ThrottleServerDefaults
 {
     /// <summary>
     /// Changes the silo for all of its grains: the distributed directory becomes the default, its range lease is turned off, and each grain takes at
-    /// most <see cref="BucketGrainOptions.MaxQueuedCalls"/> calls. Call it beside <c>AddThrottleGrains</c> to join Throttle servers or silos of
-    /// version 0.1.0. All silos of a cluster call it, or none.
+    /// most <see cref="BucketGrainOptions.MaxQueuedCalls"/> calls. Call it beside <c>AddThrottleGrains</c> to join Throttle servers.
+    /// All silos of a cluster call it, or none.
     /// </summary>
     /// <param name="silo">The silo.</param>
     public static ISiloBuilder UseThrottleServerDefaults(this ISiloBuilder silo)

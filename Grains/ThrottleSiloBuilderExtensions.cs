@@ -129,6 +129,9 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton(new SiloFormat(ClusterFormat.Latest));
         services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<SiloFormat>());
         AddToLifecycle<FormatWatch>(services);
+        services.TryAddSingleton(SiloRelease.Own);
+        services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<SiloRelease>());
+        services.TryAddSingleton<JoinCheck>();
         AddToLifecycle<ClockWatch>(services);
         services.TryAddSingleton<IMachineClock>(provider => provider.GetRequiredService<ClockWatch>());
         AddToLifecycle<LossWatch>(services);

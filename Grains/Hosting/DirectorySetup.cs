@@ -17,7 +17,7 @@ namespace Throttle.Grains.Hosting;
 /// </remarks>
 internal sealed class DirectorySetup : IGrainPropertiesProvider
 {
-    /// <summary>The property of the rule grain in which a silo names its <see cref="Kind"/>. Version 0.1.0 names none.</summary>
+    /// <summary>The property of the rule grain in which a silo names its <see cref="Kind"/>.</summary>
     public const string Property = "throttle-directory";
 
     /// <summary>Only Throttle uses the distributed directory.</summary>
@@ -68,6 +68,21 @@ internal sealed class DirectorySetup : IGrainPropertiesProvider
         if (grainClass == typeof(RuleGrain))
         {
             properties[Property] = Kind;
+        }
+    }
+
+    /// <summary>Checks that another host uses the same directory.</summary>
+    /// <param name="silo">The other host.</param>
+    /// <param name="properties">The properties of its rule grain.</param>
+    /// <exception cref="OrleansConfigurationException">The directories differ.</exception>
+    public void CheckBeside(SiloAddress silo, IReadOnlyDictionary<string, string> properties)
+    {
+        if (properties.GetValueOrDefault(Property) is var theirs && theirs != Kind)
+        {
+            throw new OrleansConfigurationException(
+                $"Throttle's grain directory is {theirs} on the silo {silo} and {Kind} on this one, so a grain could be activated twice. Use "
+                + $"UseThrottleServerDefaults(), AddDistributedGrainDirectory() or a directory named '{ThrottleProviders.GrainDirectory}' on both or on neither, "
+                + "or stop all silos before the change.");
         }
     }
 

@@ -7,7 +7,7 @@ using Throttle.Grains.Membership;
 
 namespace Throttle.Grains.Hosting;
 
-/// <summary>Gives Throttle's grains their directory, and keeps a silo from joining hosts that use another one.</summary>
+/// <summary>Gives Throttle's grains their directory, and runs the <see cref="JoinCheck"/> before the silo takes part in it.</summary>
 /// <remarks>
 /// The grains have no <see cref="GrainDirectoryAttribute"/>, because a silo without that directory could then not route calls to them. Such a silo
 /// finds no entry in its default directory and sends the call to a host, which forwards it to the owner.
@@ -44,37 +44,7 @@ internal sealed class ThrottleDirectory(IServiceProvider services, DirectorySetu
             ((ILifecycleParticipant<ISiloLifecycle>)distributed).Participate(lifecycle);
         }
 
-        lifecycle.Subscribe<ThrottleDirectory>(JoinStage, token => JoinAsync(isPrivate ? PatienceIfPrivate : PatienceIfShared, token));
-    }
-
-    private async Task JoinAsync(TimeSpan patience, CancellationToken cancellationToken)
-    {
-        // Orleans updates its view of the members in the background. It may still be empty, and nobody would be checked.
-        await hosts.Refresh(cancellationToken: cancellationToken).ConfigureAwait(false);
-        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        waiting.CancelAfter(patience);
-        await hosts.IdentifyAsync(waiting.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (var (silo, properties) in hosts.ActiveHosts)
-        {
-            Check(silo, properties.GetValueOrDefault(DirectorySetup.Property));
-        }
-    }
-
-    private void Check(SiloAddress silo, string? theirs)
-    {
-        if (theirs is null && setup.Kind == DirectorySetup.Private)
-        {
-            throw new OrleansConfigurationException(
-                $"The silo {silo} runs Throttle 0.1.0, which changed the directory of all grains. Beside this silo, a grain could be activated twice. "
-                + "Call UseThrottleServerDefaults() on this silo, or stop all silos before the upgrade.");
-        }
-
-        if (theirs is not null && theirs != setup.Kind)
-        {
-            throw new OrleansConfigurationException(
-                $"Throttle's grain directory is {theirs} on the silo {silo} and {setup.Kind} on this one, so a grain could be activated twice. Use "
-                + $"UseThrottleServerDefaults(), AddDistributedGrainDirectory() or a directory named '{ThrottleProviders.GrainDirectory}' on both or on neither, "
-                + "or stop all silos before the change.");
-        }
+        var check = services.GetRequiredService<JoinCheck>();
+        lifecycle.Subscribe<ThrottleDirectory>(JoinStage, token => check.RunAsync(isPrivate ? PatienceIfPrivate : PatienceIfShared, token));
     }
 }

@@ -1,11 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Metadata;
 using Orleans.TestingHost;
 using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
-using Throttle.Grains.Hosting;
 using Throttle.Grains.Interfaces;
 using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
 
@@ -89,19 +87,10 @@ public sealed class MixedClusterTests : IAsyncLifetime
             "the stored work is delivered without a call");
     }
 
-    [Theory]
-    [InlineData(true, "Call UseThrottleServerDefaults()")]
-    [InlineData(false, "is shared on the silo")]
-    public async Task Silo_JoinsHostsWithAnotherDefaultDirectory_IsRefusedUntilItHasTheirs(bool isFirstRelease, string advice)
+    [Fact]
+    public async Task Silo_JoinsHostsWithAnotherDefaultDirectory_IsRefusedUntilItHasTheirs()
     {
-        var old = await _app.StartAsync(silo =>
-        {
-            _app.AddThrottle(silo.UseThrottleServerDefaults());
-            if (isFirstRelease)
-            {
-                silo.Services.AddSingleton<IGrainPropertiesProvider, FirstRelease>();
-            }
-        });
+        var old = await _app.StartAsync(silo => _app.AddThrottle(silo.UseThrottleServerDefaults()));
         await CheckAsync();
         await _app.StartAsync(silo =>
         {
@@ -114,7 +103,7 @@ public sealed class MixedClusterTests : IAsyncLifetime
 
         var refusal = await Assert.ThrowsAnyAsync<Exception>(() => _app.StartAsync(_app.AddThrottle));
 
-        Assert.Contains(advice, refusal.ToString(), StringComparison.Ordinal);
+        Assert.Contains("is shared on the silo", refusal.ToString(), StringComparison.Ordinal);
     }
 
     private async Task UnderLoadAsync(InProcessSiloHandle caller, Task change)
@@ -145,11 +134,6 @@ public sealed class MixedClusterTests : IAsyncLifetime
                 Assert.Equal(0, await grains.GetGrain<IShopGrain>((_rounds * Keys) + key).CountAsync());
             }
         }
-    }
-
-    private sealed class FirstRelease : IGrainPropertiesProvider
-    {
-        public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties) => properties.Remove(DirectorySetup.Property);
     }
 
     private sealed class StopWatcher : ILifecycleParticipant<ISiloLifecycle>

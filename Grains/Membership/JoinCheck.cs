@@ -1,0 +1,39 @@
+using Throttle.Grains.Hosting;
+
+namespace Throttle.Grains.Membership;
+
+/// <summary>Keeps a silo from joining hosts whose release is too far from its own, or that use another grain directory.</summary>
+internal sealed class JoinCheck(HostMembership hosts, SiloAgents agents, SiloRelease release, DirectorySetup directory)
+{
+    /// <summary>Compares this silo with the active hosts.</summary>
+    /// <param name="patience">The longest wait for the manifest of a silo that does not answer.</param>
+    /// <param name="cancellationToken">Ends the start.</param>
+    /// <exception cref="OrleansConfigurationException">The silo must not join.</exception>
+    public async Task RunAsync(TimeSpan patience, CancellationToken cancellationToken)
+    {
+        // Orleans updates its view of the members in the background. It may still be empty, and nobody would be checked.
+        await hosts.Refresh(cancellationToken: cancellationToken).ConfigureAwait(false);
+        do
+        {
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            waiting.CancelAfter(patience);
+            await hosts.IdentifyAsync(waiting.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        while (await IsUnknownHostAliveAsync(cancellationToken).ConfigureAwait(false));
+
+        foreach (var (silo, properties) in hosts.ActiveHosts)
+        {
+            release.CheckBeside(silo, properties);
+            directory.CheckBeside(silo, properties);
+        }
+    }
+
+    /// <summary>Whether a host answers although its manifest has not arrived. It is then only slow, and must not go unchecked.</summary>
+    private async Task<bool> IsUnknownHostAliveAsync(CancellationToken cancellationToken)
+    {
+        var unknown = agents.ActiveSilos.Except(hosts.ActiveHosts.Select(host => host.Silo));
+        var versions = await agents.AskAsync<long?>(
+            unknown, async agent => await agent.GetRulesVersionAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        return Array.Exists(versions, version => version is not null);
+    }
+}
