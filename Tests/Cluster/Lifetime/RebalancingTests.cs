@@ -12,23 +12,27 @@ public sealed class RebalancingTests
     private const int Keys = 900;
     private static readonly Rule Burst = LimitBy.TokenBucket("burst", 5, "5/m", "user") with { Durability = Durability.Memory };
     private static readonly Rule Daily = LimitBy.FixedWindow("daily", 100, "1d", "user");
+    private static readonly Rule Late = LimitBy.TokenBucket("late", 5, "5/m", "visitor") with { Durability = Durability.Memory };
 
     [Fact]
     public async Task Join_OfTwoSilos_GivesEachItsShareOfTheLiveKeysWithTheirCounts()
     {
         await using var cluster = await ThrottleCluster.StartAsync(
-            new() { Silos = 1, Rules = [Burst, Daily], Buckets = options => options.RebalanceInterval = TimeSpan.FromMilliseconds(200) });
+            new() { Silos = 1, Rules = [Burst, Daily, Late], Buckets = options => options.RebalanceInterval = TimeSpan.FromMilliseconds(200) });
         ThrottleRequest[] requests = [.. Enumerable.Range(0, Keys).Select(i => new ThrottleRequest([("user", $"{i}")]))];
         await cluster.Throttle.ReserveEachAsync(requests);
 
         await cluster.Host.StartSilosAsync(2);
         await cluster.Throttle.ReserveEachAsync(requests);
 
-        SiloAddress[] silos = [.. cluster.Silos.Select(silo => silo.SiloAddress)];
-        var shares = Enumerable.Range(0, Keys).CountBy(i => BucketPlacement.HomeOf("", $"{i}", silos)).ToDictionary();
-        Assert.All(silos, silo => Assert.InRange(shares[silo], Keys / 4, Keys / 2));
+        // A moved bucket belongs where a new bucket of its key begins.
+        await cluster.Throttle.ReserveEachAsync([.. Enumerable.Range(0, Keys).Select(i => new ThrottleRequest([("visitor", $"{i}")]))]);
+        OwnedBuckets[] silos = [.. cluster.Silos.Select(silo => silo.ServiceProvider.GetRequiredService<OwnedBuckets>())];
         await Eventually.IsTrueAsync(
-            () => cluster.Silos.All(silo => silo.ServiceProvider.GetRequiredService<OwnedBuckets>().Count == 2 * shares[silo.SiloAddress]), "each silo has its share");
+            () => Array.TrueForAll(silos, silo => KeysOf(silo, Burst).SequenceEqual(KeysOf(silo, Late)) && KeysOf(silo, Daily).SequenceEqual(KeysOf(silo, Late))),
+            "each silo has its share");
+        Assert.All(silos, silo => Assert.InRange(KeysOf(silo, Burst).Length, Keys / 4, Keys / 2));
+        Assert.Equal(Keys, silos.Sum(silo => KeysOf(silo, Burst).Length));
         Assert.All(await cluster.Throttle.ReserveEachAsync(requests), decision => Assert.Equal([2, 97], decision.Rules.Select(rule => rule.Limiter.Remaining)));
     }
 
@@ -52,4 +56,6 @@ public sealed class RebalancingTests
 
         Assert.InRange(cluster.Silos[0].ServiceProvider.GetRequiredService<OwnedBuckets>().Count, 1, 24);
     }
+
+    private static string[] KeysOf(OwnedBuckets silo, Rule rule) => silo.KeysOf(rule.Id, after: null, Keys);
 }
