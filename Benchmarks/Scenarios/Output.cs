@@ -17,7 +17,8 @@ internal sealed class Output(bool isMarkdown, FileInfo? document)
     public async Task RunAsync(Scenario scenario, Session session)
     {
         // Describe the machine before the run, so that its load does not include the benchmark itself.
-        var machine = $"{await Machine.DescribeAsync()}; {session.Effort.Rounds} rounds.";
+        var rounds = scenario.RunsOnce || session.Effort.Rounds == 1 ? "one run" : $"{session.Effort.Rounds} rounds";
+        var machine = $"{await Machine.DescribeAsync()}; {rounds}.";
         Console.Error.WriteLine($"{scenario.Name}: {scenario.Description}");
         session.Tables.Clear();
         await scenario.RunAsync(session);

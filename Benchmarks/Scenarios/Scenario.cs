@@ -11,12 +11,15 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
     /// <summary>Whether the scenario measures speed.</summary>
     public bool MeasuresSpeed { get; init; } = true;
 
+    /// <summary>Whether the scenario measures only once, whatever the number of rounds is.</summary>
+    public bool RunsOnce { get; init; }
+
     /// <summary>All scenarios, in the order in which they run.</summary>
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new("traffic", "Several rules, stored quotas, new keys and holds on one server and three silos, against Lua on Redis", Traffic.RunAsync),
-        new("many-keys", "Two million keys with a stored quota on one server with 1 GiB", Scaling.FillAsync),
-        new("scaling", "Silos that join and restart under 500,000 live keys", Scaling.RollAsync),
+        new("many-keys", "Two million keys with a stored quota on one server with 1 GiB", Scaling.FillAsync) { RunsOnce = true },
+        new("scaling", "Silos that join and restart under 500,000 live keys", Scaling.RollAsync) { RunsOnce = true },
         new("local", "LocalThrottle against System.Threading.RateLimiting, on 1 to 1,000,000 keys", Local.RunAsync),
         new("parts", "The cost of each part of a local decision: clock, lock, table, arithmetic, counting", Parts.RunAsync),
         new("recent", "A local decision while the throttle remembers recent decisions, against one without", Recent.RunAsync),
@@ -24,7 +27,7 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
         new("matching", "Finding a request's rule among 10 and among 10,000", Matching.RunAsync),
         new("growth", "The rate with 1,000 to 10,000,000 keys, and with 10 to 100,000 rules", Growth.RunAsync),
         new("new-keys", "How many keys a silo can meet for the first time, against new grains that do nothing", NewKeys.RunAsync),
-        new("memory", "The memory of one bucket, in one process and in a cluster", Memory.RunAsync),
+        new("memory", "The memory of one bucket, in one process and in a cluster", Memory.RunAsync) { RunsOnce = true },
         new("cluster", "IThrottle on a silo against bare Orleans calls and RedisRateLimiting", Cluster.RunAsync),
         new("redis", "The Redis protocol on a node, a silo and three silos, against Redis and Garnet", Redis.RunAsync),
         new("http", "POST /v1/acquire on a node and on silos, against a constant answer and nginx", Http.RunAsync),
@@ -32,10 +35,26 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
         new("endpoint", "The endpoint POST /v1/acquire, written by hand, against a typed one", Endpoint.RunAsync),
         new("latency", "Response times while requests arrive at a fixed rate", Latency.RunAsync),
         new("overload", "What a server still decides when it is asked for twice as much as it can", Overload.RunAsync),
-        new("faults", "What a cluster admits, refuses and loses while machines, networks, storage and clocks fail", Reliability.RunAsync) { MeasuresSpeed = false },
+        new("faults", "What a cluster admits, refuses and loses while machines, networks, storage and clocks fail", Reliability.RunAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
         new("kills", "What a server that keeps its data in a folder grants, loses and repeats when it is killed; --rounds is the number of kills", Kills.RunAsync) { MeasuresSpeed = false },
-        new("backups", "Time and memory of export and import, with 100,000 and 1,000,000 buckets", Backups.RunAsync) { MeasuresSpeed = false },
-        new("restarts", "The size of a store over ten restarts, with keys that never return", Restarts.RunAsync) { MeasuresSpeed = false },
-        new("changed-calls", "What a server does with a million changed gRPC messages and as many changed frames", ChangedCallsRun.RunAsync) { MeasuresSpeed = false },
+        new("backups", "Time and memory of export and import, with 100,000 and 1,000,000 buckets", Backups.RunAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
+        new("restarts", "The size of a store over ten restarts, with keys that never return", Restarts.RunAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
+        new("changed-calls", "What a server does with a million changed gRPC messages and as many changed frames", ChangedCallsRun.RunAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
     ];
 }
