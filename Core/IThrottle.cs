@@ -53,8 +53,8 @@ public interface IThrottle
 
     /// <summary>
     /// Answers several requests, each as <see cref="ReserveAsync"/> does and independently of the others. Requests for the same bucket
-    /// are answered in order; otherwise no request waits for another. In a cluster, requests that match one rule and do not wait
-    /// travel together.
+    /// are answered in order; otherwise no request waits for another. In a cluster, requests travel together, under any number of
+    /// rules, unless they wait, have an id or a billing day, or spend <c>credits</c>.
     /// </summary>
     /// <returns>One decision for each request, in order, once all are answered.</returns>
     /// <exception cref="InvalidRequestsException">
@@ -86,9 +86,10 @@ public interface IThrottle
         ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Corrects what a request has taken, when its real cost is known. The request must have had a <see cref="ThrottleRequest.Id"/>, and be
-    /// settled before the time of the id ends. Under every rule, permits that were not needed come back, and missing ones are taken, as far
-    /// as the bucket has them or the rule's <c>debt</c> allows. Leases end. Only the first call changes something; later ones get its answer.
+    /// Corrects what a request has taken, when its real cost is known. The request must have had a <see cref="ThrottleRequest.Id"/>.
+    /// Under every rule, permits that were not needed come back, and missing ones are taken, as far as the bucket has them or the rule's
+    /// <c>debt</c> allows. Leases end. Only the first call changes something; later ones get its answer. For 24 hours after the lifetime of the
+    /// id, a hold can still be settled late: the excess is then charged, but nothing comes back.
     /// </summary>
     /// <param name="hold">The <see cref="Decision.Hold"/> of the request's answer.</param>
     /// <param name="cost">The real cost, 0 to <see cref="Limiters.Limits.MaxPermits"/>; null if it is as estimated. 0 returns everything.</param>
