@@ -11,6 +11,7 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
 {
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, int> _sentByMethod = [];
+    private readonly ConcurrentDictionary<string, int> _arrivedByMethod = [];
     private int _sent;
     private int _held;
     private int _toGrains;
@@ -55,6 +56,21 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
     /// <summary>The calls that were sent to the grains of buckets, and the batches, including those between silos.</summary>
     public (int ToGrains, int Batches) ToBuckets => (Volatile.Read(ref _toGrains), Volatile.Read(ref _batches));
 
+    /// <summary>
+    /// Starts a call, and returns once a grain has run the method as far as its first wait. The answer to a later call does not prove that,
+    /// because Orleans hands each message to the thread pool, where it can overtake earlier ones.
+    /// </summary>
+    /// <param name="method">The name of the grain's method. No other call of it may be on its way.</param>
+    /// <param name="start">Starts the call.</param>
+    /// <returns>The task of the call.</returns>
+    public async Task<Task<T>> ArriveAsync<T>(string method, Func<ValueTask<T>> start)
+    {
+        var before = _arrivedByMethod.GetValueOrDefault(method);
+        var call = start().AsTask();
+        await Eventually.IsTrueAsync(() => _arrivedByMethod.GetValueOrDefault(method) > before, $"{method} has reached its grain");
+        return call;
+    }
+
     public async Task Invoke(IOutgoingGrainCallContext context)
     {
         Interlocked.Add(ref _toGrains, $"{context.TargetId.Type}" == "throttle-token-bucket" ? 1 : 0);
@@ -84,6 +100,11 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
     public async Task Invoke(IIncomingGrainCallContext context)
     {
         var call = context.Invoke();
+        if (IsOurs(context))
+        {
+            _arrivedByMethod.AddOrUpdate(context.MethodName, 1, (_, count) => count + 1);
+        }
+
         if (call.IsCompleted || !IsOurs(context) || !(IsWatch(context) || IsWait(context)))
         {
             await call;

@@ -277,12 +277,10 @@ public sealed class QueueTests : IAsyncLifetime
         // Only the first write fails. The second call needs another one.
         _cluster.Storage.Break((operation, grain) =>
             operation == StorageOperation.Write && grain == queue.GetGrainId() && Interlocked.Increment(ref writes) == 1 ? StorageFault.FailsBefore : StorageFault.None);
-        var first = _cluster.Queues.EnqueueAsync("mail", "1", Work("a")).AsTask();
+        var first = await _cluster.Calls.ArriveAsync(nameof(queue.EnqueueAsync), () => _cluster.Queues.EnqueueAsync("mail", "1", Work("a")));
         await Eventually.IsTrueAsync(() => _cluster.Storage.Waiting > 0, "the first call waits for storage");
-        var second = _cluster.Queues.EnqueueAsync("mail", "1", Work("a")).AsTask();
+        var second = await _cluster.Calls.ArriveAsync(nameof(queue.EnqueueAsync), () => _cluster.Queues.EnqueueAsync("mail", "1", Work("a")));
 
-        // Answered after that call has come as far as it can.
-        await queue.AwaitAsync(Guid.NewGuid());
         _cluster.Storage.Release();
 
         Assert.Equal((WorkAnswerStatus.Failed, WorkAnswerStatus.Duplicate), ((await first).Status, (await second).Status));
@@ -406,11 +404,9 @@ public sealed class QueueTests : IAsyncLifetime
         await LengthAsync("mail", "1", 3);
         await ReplaceAsync(Mail, Fleeting);
         _cluster.Storage.Hold(StorageOperation.Write);
-        var looking = _cluster.Queues.InspectAsync("mail", "1").AsTask();
-
-        // Answered after that call has come as far as it can.
         var queue = _cluster.Client.GetGrain<ILeakyBucketGrain>("mail/1");
-        await queue.AwaitAsync(Guid.NewGuid());
+        var looking = await _cluster.Calls.ArriveAsync(nameof(queue.InspectQueueAsync), () => _cluster.Queues.InspectAsync("mail", "1"));
+
         _cluster.Storage.Release(StorageOperation.Clear);
         await Eventually.IsTrueAsync(() => !_cluster.Storage.Holds(queue.GetGrainId()), "the old records are cleared");
         _cluster.Storage.Release();
