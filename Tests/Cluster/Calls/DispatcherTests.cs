@@ -123,8 +123,13 @@ public sealed class DispatcherTests(SharedCluster shared) : IClassFixture<Shared
     public async Task Acquire_ShadowBucketHangs_IsAnsweredWithoutItAndCountedThereLater(string? id)
     {
         var gate = new Gate { Opened = new(TaskCreationOptions.RunContinuationsAsynchronously), Only = "minute/1" };
-        await using var cluster = await ThrottleCluster.StartAsync(
-            new() { Silos = 1, Rules = [Burst, Minute with { Mode = RuleMode.Shadow }], Services = s => s.AddSingleton<IIncomingGrainCallFilter>(gate) });
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = [Burst, Minute with { Mode = RuleMode.Shadow }],
+            IsPatient = false,
+            Services = s => s.AddSingleton<IIncomingGrainCallFilter>(gate),
+        });
 
         var decision = await cluster.Throttle.AcquireAsync(Of(1) with { Id = id is null ? null : new(id) });
         gate.Opened.SetResult();

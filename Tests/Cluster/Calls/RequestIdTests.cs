@@ -43,7 +43,6 @@ public sealed class RequestIdTests
         {
             Silos = 1,
             Rules = [rule],
-            Timeout = TimeSpan.FromSeconds(12),
             Services = services => services.AddSingleton<IIncomingGrainCallFilter>(late),
         });
 

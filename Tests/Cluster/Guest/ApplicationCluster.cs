@@ -32,6 +32,7 @@ internal sealed class ApplicationCluster : IAsyncDisposable, ILogger, ILoggerPro
         _cluster = builder.ConfigureSilo((_, silo) =>
         {
             silo.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 1_000).ConfigureLogging(logging => logging.AddProvider(this));
+            PatientClock.AddTo(silo.Services);
             _next?.Invoke(silo);
         }).Build();
     }

@@ -40,6 +40,9 @@ public sealed record ClusterSetup
     /// <summary>How long a call to a bucket may take; by default so long that a slow machine fails no test.</summary>
     public TimeSpan Timeout { get; init; } = ThrottleClientOptions.MaxTimeout;
 
+    /// <summary>Whether the product's other time-outs are longer than in production; see <see cref="PatientClock"/>.</summary>
+    public bool IsPatient { get; init; } = true;
+
     /// <summary>What the silos have besides.</summary>
     public Action<IServiceCollection> Services { get; init; } = _ => { };
 }

@@ -74,7 +74,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
             ConfigureSilo(silo, setup, new TestClock(time, setup.ClockOffset(options.SiloName)), calls));
         builder.ConfigureClient(client =>
         {
-            UseClock(client.Services, new(time));
+            UseClocks(client.Services, new(time), setup);
             client.AddOutgoingGrainCallFilter(calls);
             client.Services.AddThrottleClient(o => o.Timeout = setup.Timeout);
         });
@@ -243,7 +243,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
     {
         // Orleans forces full collections whenever a silo starts. Each would scan 18 MB of empty cache for every silo of the process.
         silo.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 20_000);
-        UseClock(silo.Services, clock);
+        UseClocks(silo.Services, clock, setup);
         silo.AddIncomingGrainCallFilter(calls);
         silo.AddOutgoingGrainCallFilter(calls);
         silo.Services.AddKeyedSingleton<IGrainStorage>("throttle", setup.Storage);
@@ -266,6 +266,12 @@ public sealed class ThrottleCluster : IAsyncDisposable
     }
 
     // Silos watch one another in real time; only what belongs to the buckets stands still.
-    private static void UseClock(IServiceCollection services, TestClock clock) =>
+    private static void UseClocks(IServiceCollection services, TestClock clock, ClusterSetup setup)
+    {
         services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, clock);
+        if (setup.IsPatient)
+        {
+            PatientClock.AddTo(services);
+        }
+    }
 }

@@ -29,7 +29,7 @@ internal static class SiloServer
             values[key] = value;
         }
 
-        var server = new ServerBuilder(new SiloEngine(() => IPAddress.Loopback, hasCommonClock: virtualClock is not null));
+        var server = new ServerBuilder(PatientEngine.Around(new(() => IPAddress.Loopback, hasCommonClock: virtualClock is not null)));
         server.Bind("/no/such/folder", values);
         server.Options.VirtualClock = virtualClock;
         configure?.Invoke(server);
