@@ -32,6 +32,7 @@ public sealed class DispatcherTests(SharedCluster shared) : IClassFixture<Shared
 
         for (var i = 2; i <= 9; i++)
         {
+            await Task.WhenAll(Cluster.CatchUpAsync(Cluster.Bucket("burst", "1")), Cluster.CatchUpAsync(Cluster.Bucket("minute", "1")));
             var decision = await throttle.AcquireAsync(Of(1));
             Assert.Equal((i <= 5, 8 - Math.Min(i, 5)), (decision.IsAllowed, decision.Rules[0].Limiter.Remaining));
         }

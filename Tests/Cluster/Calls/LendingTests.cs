@@ -34,14 +34,14 @@ public sealed class LendingTests(SharedCluster shared) : IClassFixture<SharedClu
 
         for (var left = 8; left >= 0; left--)
         {
+            await CatchUpAsync();
             Assert.Equal(left, (await throttle.AcquireAsync([("user", _user)])).Remaining);
         }
 
+        await CatchUpAsync();
         var refused = await throttle.AcquireAsync([("user", _user)]);
         Assert.Equal((false, TimeSpan.FromSeconds(6)), (refused.IsAllowed, refused.RetryAfter));
-
-        // A call that comes just while the grain extends its life takes the long way.
-        Assert.InRange(Messages - before, 0, 2);
+        Assert.Equal(before, Messages);
 
         // Everybody else sees what was taken.
         Assert.Equal(0, (await Cluster.Throttle.PeekAsync(new([("user", _user)], 0))).Remaining);
@@ -71,6 +71,7 @@ public sealed class LendingTests(SharedCluster shared) : IClassFixture<SharedClu
         // Each write covers the permit that needs it and a tenth of the limit ahead.
         for (var left = 99; left >= 78; left--)
         {
+            await CatchUpAsync();
             var before = Messages;
             Assert.Equal(left, (await throttle.AcquireAsync([("user", _user)])).Remaining);
             if (Messages > before)
@@ -129,6 +130,7 @@ public sealed class LendingTests(SharedCluster shared) : IClassFixture<SharedClu
 
         Assert.False(AskDirectly(from));
         Assert.Equal(3, (await throttle.AcquireAsync([("user", _user)])).Remaining);
+        await CatchUpAsync();
         Assert.True(AskDirectly(to));
         Assert.Equal(1, (await throttle.AcquireAsync([("user", _user)])).Remaining);
     }
@@ -143,6 +145,7 @@ public sealed class LendingTests(SharedCluster shared) : IClassFixture<SharedClu
         Assert.Equal(9, (await limits[0].AskAsync(call)).Value.Remaining);
 
         var owner = Assert.Single(limits, each => each.TryAsk(call, out _));
+        await Cluster.CatchUpAsync(Cluster.Client.GetGrain<ITokenBucketGrain>(BucketGrainKey.OfInline(call.Space, call.Key)));
 
         // By other numbers, and for anything but taking, the grain is asked.
         Assert.False(owner.TryAsk(call with { Limit = new TokenBucketSpec(20, new(10, Ticks.PerSecond)) }, out _));
@@ -173,6 +176,9 @@ public sealed class LendingTests(SharedCluster shared) : IClassFixture<SharedClu
         await Cluster.PlaceAsync(silo, rule.Id, _user);
         return Cluster.ThrottleOf(silo);
     }
+
+    /// <summary>A direct call can make the grain renew the loan in the background. Meanwhile, the next call would need a message.</summary>
+    private async Task CatchUpAsync() => await Cluster.CatchUpAsync(Cluster.Bucket("fast", _user));
 
     private bool AskDirectly(InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<IOwnedBuckets>()
         .TryAcquire(new(ThrottleCluster.RulesOf(silo).Current, 0, _user, 1), out _);

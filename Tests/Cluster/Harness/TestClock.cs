@@ -9,17 +9,16 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
 {
     private readonly ConcurrentDictionary<CountedTimer, long> _dueAt = new();
     private long _offsetTicks = offset.Ticks;
-    private int _armed;
     private int _turns;
 
-    /// <summary>How many timers made by this clock wait.</summary>
-    public int Armed => Volatile.Read(ref _armed);
-
-    /// <summary>How many of them are for callers that were told their turn.</summary>
+    /// <summary>How many of the timers that wait are for callers that were told their turn.</summary>
     public int Turns => Volatile.Read(ref _turns);
 
     /// <summary>Whether a timer made by this clock waits for an instant of the common time, in ticks.</summary>
     public bool IsArmedFor(long instant) => _dueAt.Values.Contains(instant);
+
+    /// <summary>Counts the timers that wait, and that were created on a scheduler, such as that of a grain.</summary>
+    public int CountArmed(TaskScheduler creator) => _dueAt.Keys.Count(timer => timer.Creator == creator);
 
     public override long TimestampFrequency => time.TimestampFrequency;
 
@@ -45,6 +44,8 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
         private ITimer? _inner;
         private int _isArmed;
         private bool _isPeriodic;
+
+        public TaskScheduler Creator { get; } = TaskScheduler.Current;
 
         public void Start(TimeSpan dueTime, TimeSpan period)
         {
@@ -95,7 +96,6 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
 
             if (Interlocked.Exchange(ref _isArmed, isArmed ? 1 : 0) != (isArmed ? 1 : 0))
             {
-                Interlocked.Add(ref clock._armed, isArmed ? 1 : -1);
                 Interlocked.Add(ref clock._turns, state is not TimedWaiter ? 0 : isArmed ? 1 : -1);
             }
         }

@@ -161,6 +161,23 @@ public sealed class ThrottleCluster : IAsyncDisposable
         () => Calls.IsQuiet && Storage.UnderWay == 0 && Acquiring <= Calls.HeldInBuckets + CallersWithTurns,
         "every call is answered or waits for its turn");
 
+    /// <summary>Returns once a live grain has done the work that it has queued for itself, such as renewing the loan of its bucket.</summary>
+    /// <returns>The scheduler of the grain.</returns>
+    public Task<TaskScheduler> CatchUpAsync(IAddressable grain)
+    {
+        Assert.True(Host.TryGetGrainContext(grain.GetGrainId(), out var context), $"{grain.GetGrainId()} is not active.");
+        var reached = new TaskCompletionSource<TaskScheduler>(TaskCreationOptions.RunContinuationsAsynchronously);
+        context.Scheduler.QueueAction(() => reached.SetResult(TaskScheduler.Current));
+        return reached.Task;
+    }
+
+    /// <summary>Counts the timers that a live grain has set.</summary>
+    public async Task<int> CountTimersAsync(IAddressable grain)
+    {
+        var scheduler = await CatchUpAsync(grain);
+        return Silos.Sum(silo => ClockOf(silo).CountArmed(scheduler));
+    }
+
     private int Acquiring => _throttles.Values.Sum(t => t.UnderWay);
 
     private int CallersWithTurns => _throttles.Values.Sum(t => t.Clock.Turns);

@@ -1,6 +1,5 @@
 using Throttle.Client;
 using Throttle.Core;
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Tests.Cluster.Harness;
@@ -83,11 +82,10 @@ public sealed class CollectionTests : IAsyncLifetime
         for (var i = 0; i < 4; i++)
         {
             await throttle.AcquireAsync([("user", "five")]);
+            await cluster.CatchUpAsync(cluster.Bucket("long", "five"));
         }
 
-        // The grain hears of it between its calls. At this moment it has the bucket itself, so that a call may need a message.
-        Assert.InRange(cluster.Calls.SentOf(nameof(IBucketGrain.AcquireAsync)) - messages, 0, 3);
-        await cluster.Bucket("long", "five").RunAsync(new PeekOp(0));
+        Assert.Equal(messages, cluster.Calls.SentOf(nameof(IBucketGrain.AcquireAsync)));
         await Eventually.IsTrueAsync(
             async () =>
             {

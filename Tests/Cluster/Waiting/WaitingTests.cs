@@ -82,24 +82,24 @@ public sealed class WaitingTests(SharedCluster shared) : IClassFixture<SharedClu
     public async Task Timers_OnlyWhileSomebodyWaits()
     {
         await Cluster.UseAsync(Paced("leaky"), LimitBy.Concurrency("jobs", 1, "1m", "job"));
-        var before = GrainTimers();
         var held = await Cluster.Throttle.AcquireAsync([("user", "1"), ("job", "1")]);
         await Cluster.SettleAsync();
-        Assert.Equal(before, GrainTimers());
+        Assert.Equal((0, 0), await CountTimersAsync());
 
         var waiting = Cluster.Throttle.AcquireAsync(Request).AsTask();
         var inLine = Cluster.Throttle.AcquireAsync(new([("job", "1")], 1, TimeSpan.FromSeconds(30))).AsTask();
         await Cluster.SettleAsync();
-        Assert.Equal(before + 2, GrainTimers());
+        Assert.Equal((1, 1), await CountTimersAsync());
 
         await Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         await waiting.WaitAsync(Patience);
-
-        // A timer of a silo's own can end meanwhile.
-        await Eventually.IsTrueAsync(() => GrainTimers() <= before + 1, "the bucket with an empty queue has no timer");
+        await Eventually.IsTrueAsync(async () => await CountTimersAsync() == (0, 1), "the bucket with an empty queue has no timer");
         Assert.True(await Cluster.Throttle.EndLeaseAsync(held.Lease!));
         Assert.True((await inLine.WaitAsync(Patience)).IsAllowed);
-        await Eventually.IsTrueAsync(() => GrainTimers() <= before, "the bucket with an empty line has no timer");
+        await Eventually.IsTrueAsync(async () => await CountTimersAsync() == (0, 0), "the bucket with an empty line has no timer");
+
+        async Task<(int Paced, int Jobs)> CountTimersAsync() =>
+            (await Cluster.CountTimersAsync(Cluster.Bucket("a", "1")), await Cluster.CountTimersAsync(Cluster.Bucket("jobs", "1")));
     }
 
     [Fact]
@@ -130,7 +130,4 @@ public sealed class WaitingTests(SharedCluster shared) : IClassFixture<SharedClu
         "window" => LimitBy.FixedWindow("a", 1, "10s", "user"),
         _ => LimitBy.LeakyBucket("a", 1, "1/10s", "user") with { Durability = Durability.Persisted },
     };
-
-    /// <summary>Timers that go by the silos' clocks: some of the silos' own, and those of grains.</summary>
-    private int GrainTimers() => Cluster.Silos.Sum(s => ThrottleCluster.ClockOf(s).Armed);
 }
