@@ -14,6 +14,8 @@ public sealed class ClusterHarness(ThrottleCluster cluster, IThrottle throttle, 
 
     public override Task AdvanceAsync(TimeSpan duration) => cluster.AdvanceAsync(duration);
 
+    public override Task SettleAsync() => cluster.SettleAsync();
+
     public override Task SpreadOverridesAsync() => cluster.EveryoneHasOverridesAsync(Rules);
 
     public override ValueTask DisposeAsync() => ValueTask.CompletedTask;

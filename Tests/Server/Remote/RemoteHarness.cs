@@ -50,10 +50,12 @@ internal sealed class RemoteHarness : EngineHarness
 
     public override async Task AdvanceAsync(TimeSpan duration)
     {
-        // Requests start in order. So when this one is answered, those before it have reached their buckets.
-        await _remote.ReserveEachAsync([]);
+        await SettleAsync();
         _time.Advance(duration);
     }
+
+    /// <remarks>The server starts the requests of one stream in order. So when this one is answered, those before it have reached their buckets.</remarks>
+    public override async Task SettleAsync() => await _remote.ReserveEachAsync([]);
 
     public override async ValueTask DisposeAsync()
     {

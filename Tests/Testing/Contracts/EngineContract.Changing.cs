@@ -224,6 +224,7 @@ public abstract partial class EngineContract
         await using var engine = await StartAsync(LimitBy.Concurrency("jobs", 1, "60s"));
         await engine.Throttle.AcquireAsync(Wait(0));
         var waiting = engine.Throttle.AcquireAsync(Wait(50)).AsTask();
+        await engine.SettleAsync();
 
         await engine.Rules.ReplaceAsync([LimitBy.Concurrency("jobs", 2, "60s")]);
 
@@ -236,6 +237,7 @@ public abstract partial class EngineContract
         await using var engine = await StartAsync(LimitBy.Concurrency("jobs", 1, "60s"));
         await engine.Throttle.AcquireAsync(Wait(0));
         var waiting = engine.Throttle.AcquireAsync(Wait(50)).AsTask();
+        await engine.SettleAsync();
 
         await engine.Rules.ReplaceAsync([]);
 

@@ -134,6 +134,7 @@ public abstract partial class EngineContract
         using var cancel = new CancellationTokenSource();
         var waiting = engine.Throttle.AcquireAsync([("user", "1")], cost: 10, 100 * Second, cancel.Token).AsTask();
         var behind = engine.Throttle.AcquireAsync([("user", "1")], cost: 4, 100 * Second).AsTask();
+        await engine.SettleAsync();
 
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);

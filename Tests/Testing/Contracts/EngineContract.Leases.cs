@@ -27,6 +27,7 @@ public abstract partial class EngineContract
         var held = await engine.Throttle.AcquireAsync([("job", "1")]);
         var waiting = engine.Throttle.AcquireAsync(Job(60)).AsTask();
         await HoldsAsync(engine, "first", 0);
+        await engine.SettleAsync();
 
         await engine.Throttle.EndLeaseAsync(held.Lease!);
 
@@ -45,6 +46,7 @@ public abstract partial class EngineContract
         using var cancel = new CancellationTokenSource();
         var waiting = engine.Throttle.AcquireAsync(Job(60), cancel.Token).AsTask();
         await HoldsAsync(engine, "first", 0);
+        await engine.SettleAsync();
 
         await cancel.CancelAsync();
 
@@ -74,6 +76,7 @@ public abstract partial class EngineContract
         await engine.Throttle.AcquireAsync([("user", "1")]);
         var waiting = engine.Throttle.AcquireAsync(Job(30)).AsTask();
         await HoldsAsync(engine, "jobs", 0);
+        await engine.SettleAsync();
 
         Assert.False(waiting.IsCompleted);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(10));
@@ -91,6 +94,7 @@ public abstract partial class EngineContract
         using var cancel = new CancellationTokenSource();
         var waiting = engine.Throttle.AcquireAsync(Job(30), cancel.Token).AsTask();
         await HoldsAsync(engine, "jobs", 0);
+        await engine.SettleAsync();
 
         await cancel.CancelAsync();
 

@@ -133,6 +133,7 @@ public abstract partial class EngineContract
         var held = await engine.Throttle.AcquireAsync([("user", "1")]);
         var request = Identified("order-1", 1) with { MaxWait = TimeSpan.FromMinutes(1) };
         var waiting = engine.Throttle.AcquireAsync(request).AsTask();
+        await engine.SettleAsync();
         Assert.False(waiting.IsCompleted);
 
         await engine.Throttle.EndLeaseAsync(held.Lease!);

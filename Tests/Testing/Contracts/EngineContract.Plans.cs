@@ -100,6 +100,7 @@ public abstract partial class EngineContract
         await using var engine = await StartAsync(ByPlan);
         await engine.Throttle.AcquireAsync(CallerOf("free"), cost: 5);
         var waiting = engine.Throttle.AcquireAsync(CallerOf("free"), maxWait: TimeSpan.FromHours(1)).AsTask();
+        await engine.SettleAsync();
 
         Assert.False((await engine.Throttle.AcquireAsync(CallerOf("pro"))).IsAllowed);
         await engine.AdvanceAsync(TimeSpan.FromHours(1));

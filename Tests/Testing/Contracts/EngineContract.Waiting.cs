@@ -63,6 +63,7 @@ public abstract partial class EngineContract
         var first = engine.Throttle.AcquireAsync(Wait(10), cancel.Token).AsTask();
         var second = engine.Throttle.AcquireAsync(Wait(10)).AsTask();
         var third = engine.Throttle.AcquireAsync(Wait(10)).AsTask();
+        await engine.SettleAsync();
 
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
@@ -83,6 +84,7 @@ public abstract partial class EngineContract
         var cancels = Enumerable.Range(0, 6).Select(_ => new CancellationTokenSource()).ToArray();
         var waiting = cancels.Select((c, i) =>
             engine.Throttle.AcquireAsync(new([("user", "1")], 1 + (i % 3), TimeSpan.FromMinutes(1)), c.Token).AsTask()).ToArray();
+        await engine.SettleAsync();
 
         foreach (var i in new[] { 2, 0, 5, 1, 4, 3 })
         {
@@ -128,6 +130,7 @@ public abstract partial class EngineContract
         await engine.Throttle.AcquireAsync(Wait(0));
         using var cancel = new CancellationTokenSource();
         var waiting = engine.Throttle.AcquireAsync(Wait(10), cancel.Token).AsTask();
+        await engine.SettleAsync();
 
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
@@ -179,6 +182,7 @@ public abstract partial class EngineContract
         var held = await engine.Throttle.AcquireAsync(Wait(0));
         var first = engine.Throttle.AcquireAsync(Wait(60)).AsTask();
         var second = engine.Throttle.AcquireAsync(Wait(60)).AsTask();
+        await engine.SettleAsync();
 
         Assert.True(await engine.Throttle.EndLeaseAsync(held.Lease!));
         var firstHeld = await first.WaitAsync(Patience);
@@ -212,6 +216,7 @@ public abstract partial class EngineContract
         var held = await engine.Throttle.AcquireAsync(Wait(0));
         using var cancel = new CancellationTokenSource();
         var waiting = engine.Throttle.AcquireAsync(Wait(50), cancel.Token).AsTask();
+        await engine.SettleAsync();
 
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);

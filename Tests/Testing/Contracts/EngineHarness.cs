@@ -18,6 +18,9 @@ public abstract class EngineHarness : IAsyncDisposable
     /// <summary>Moves the clock and lets what comes due happen.</summary>
     public abstract Task AdvanceAsync(TimeSpan duration);
 
+    /// <summary>Returns once every call of <c>AcquireAsync</c> that has started is answered, or waits for its turn.</summary>
+    public virtual Task SettleAsync() => Task.CompletedTask;
+
     /// <summary>Returns once the overrides of <see cref="Rules"/> are in force everywhere.</summary>
     public virtual Task SpreadOverridesAsync() => Task.CompletedTask;
 
