@@ -5,7 +5,7 @@ using Throttle.Silo;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>File, environment and command line, and which of them counts. One class, because the environment is one.</summary>
-[Collection(SiloCollection.Name)]
+[Collection(EnvironmentCollection.Name)]
 public sealed class SettingsSourceTests : IDisposable
 {
     private const string Port = "THROTTLE_Cluster__SiloPort";

@@ -1,6 +1,6 @@
 namespace Throttle.Tests.Cluster.Silo;
 
-/// <summary>Tests that read or set the environment of their process: one at a time.</summary>
+/// <summary>Tests that start whole servers run one at a time.</summary>
 [CollectionDefinition(Name)]
 public sealed class SiloCollection
 {
