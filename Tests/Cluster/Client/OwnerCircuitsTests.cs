@@ -19,8 +19,10 @@ public sealed class OwnerCircuitsTests : IDisposable
     {
         var cluster = Fake.Of<IBatchGrain>(_ =>
         {
+            // The test replaces the answer as soon as it sees the count.
+            var answer = _answer.Task;
             Interlocked.Increment(ref _asked);
-            return new ValueTask<bool>(_answer.Task);
+            return new ValueTask<bool>(answer);
         });
         _circuits = new(Fake.Of<IGrainFactory>(_ => cluster), _time, NullLogger<OwnerCircuits>.Instance);
     }

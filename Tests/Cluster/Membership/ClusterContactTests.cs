@@ -36,7 +36,7 @@ public sealed class ClusterContactTests
         var (isReachable, time) = (false, new VirtualTimeProvider(DateTimeOffset.UnixEpoch));
         using var contact = await StartAsync(services, owned, time, () => isReachable || isListEmpty, () => isReachable);
 
-        await CheckUntilAsync(() => contact.LostFor > TimeSpan.Zero);
+        await CheckUntilAsync(() => contact.LostFor > TimeSpan.Zero && !owned.IsOpen);
         Assert.Equal(isListEmpty, contact.IsUnlisted);
         var (known, unknown) = (await throttle.AcquireAsync([("user", "1")]), await throttle.AcquireAsync([("user", "2")]));
         Assert.Equal((false, false), (known.IsAllowed, unknown.IsAllowed));
@@ -44,8 +44,11 @@ public sealed class ClusterContactTests
         Assert.NotNull(unknown.Error);
 
         isReachable = true;
-        await CheckUntilAsync(() => contact.LostFor is null);
-        Assert.Null((await throttle.AcquireAsync([("user", "1")])).Error);
+        await CheckUntilAsync(() => contact.LostFor is null && owned.IsOpen);
+
+        // The grain is called directly, because the short time-out of the throttle can pass on a busy machine.
+        Assert.True((await cluster.Bucket("fast", "2").AcquireAsync()).IsAllowed);
+        await Eventually.IsTrueAsync(async () => (await throttle.AcquireAsync([("user", "1")])).Error is null, "the throttle gets answers again");
 
         Task CheckUntilAsync(Func<bool> isDone) => Eventually.IsTrueAsync(
             () =>

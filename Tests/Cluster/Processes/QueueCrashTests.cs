@@ -36,20 +36,22 @@ public sealed class QueueCrashTests
     [RedisFact]
     public async Task Everything_KilledAndStartedAgain_GoesOnWithoutAnybodyAsking()
     {
-        await using var hook = new WorkHook();
+        // The queues drain in real time. Refusing their last item keeps work in each of them, however late the kill comes.
+        await using var hook = new WorkHook { RefusedId = $"{Items - 1}" };
         await using var cluster = await ProcessCluster.StartAsync($$"""
             version: 1
             rules:
               - id: mail
                 key: [user]
                 limit: { algorithm: queue, capacity: 100, drain: 5/s }
-                deliver: { url: "{{hook.Url}}", timeout: 5s, attempts: 10, backoff: 100ms }
+                deliver: { url: "{{hook.Url}}", timeout: 5s, attempts: 100, backoff: 100ms }
             """);
         await Task.WhenAll(Enumerable.Range(0, Keys).Select(key => EnqueueAllAsync(cluster, key, 0, Items)));
         await CameAsync(hook, 3);
 
         await Task.WhenAll(cluster.Silos.Select(silo => silo.KillAsync()));
-        Assert.All(Enumerable.Range(0, Keys), key => Assert.InRange(hook.Of($"{key}").Count, 1, Items - 1));
+        Assert.All(Enumerable.Range(0, Keys), key => Assert.InRange(hook.Of($"{key}").Distinct().Count(), 1, Items - 1));
+        hook.RefusedId = null;
         await Task.WhenAll(cluster.Silos.Select(silo => silo.StartAsync()));
         await CameAsync(hook, Items);
 

@@ -2,13 +2,14 @@ using System.Net;
 
 namespace Throttle.Tests.Cluster.Processes;
 
-/// <summary>Somebody's server that work is posted to; it takes everything, and remembers in which order.</summary>
+/// <summary>Somebody's server that work is posted to; it remembers the order of the work that it takes.</summary>
 internal sealed class WorkHook : IAsyncDisposable
 {
     private readonly HttpListener _listener = new();
     private readonly Lock _gate = new();
     private readonly List<(string Key, string Id)> _got = [];
     private readonly Task _serving;
+    private volatile string? _refusedId;
 
     public WorkHook()
     {
@@ -19,6 +20,13 @@ internal sealed class WorkHook : IAsyncDisposable
     }
 
     public string Url { get; }
+
+    /// <summary>The id of work that gets the status 503 and is not remembered; null for none.</summary>
+    public string? RefusedId
+    {
+        get => _refusedId;
+        set => _refusedId = value;
+    }
 
     /// <summary>Deliveries of a key in the order in which they came.</summary>
     public IReadOnlyList<string> Of(string key)
@@ -43,12 +51,17 @@ internal sealed class WorkHook : IAsyncDisposable
             while (true)
             {
                 var context = await _listener.GetContextAsync();
-                lock (_gate)
+                var (key, id) = (context.Request.Headers["Throttle-Key"]!, context.Request.Headers["Throttle-Id"]!);
+                var isTaken = id != RefusedId;
+                if (isTaken)
                 {
-                    _got.Add((context.Request.Headers["Throttle-Key"]!, context.Request.Headers["Throttle-Id"]!));
+                    lock (_gate)
+                    {
+                        _got.Add((key, id));
+                    }
                 }
 
-                context.Response.StatusCode = (int)HttpStatusCode.NoContent;
+                context.Response.StatusCode = (int)(isTaken ? HttpStatusCode.NoContent : HttpStatusCode.ServiceUnavailable);
                 context.Response.Close();
             }
         }

@@ -64,7 +64,32 @@ public sealed class SiloCommandTests
     }
 
     [Fact]
-    public async Task Primary_NotThere_IsWaitedForAndThenAnError()
+    public async Task Primary_NotThere_IsWaitedFor()
+    {
+        var primary = $"127.0.0.1:{FreePorts.Take()}";
+        var said = new StringWriter();
+        var error = TextWriter.Synchronized(said);
+        using var enough = new CancellationTokenSource();
+        string[] args = ["--primary", primary, "--urls", "http://127.0.0.1:0", "--redis-port", "0", "--silo-port", $"{FreePorts.Take()}"];
+
+        var running = ServeCommand.RunAsync(args, TextWriter.Null, error, enough.Token, new SiloEngine());
+
+        await Eventually.IsTrueAsync(() => HasSaid($"Waiting for the primary silo at {primary}."), "the silo says that it waits");
+        Assert.False(running.IsCompleted);
+        await enough.CancelAsync();
+        await running;
+
+        bool HasSaid(string text)
+        {
+            lock (error)
+            {
+                return said.ToString().Contains(text, StringComparison.Ordinal);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Primary_NotThereInTime_IsAnError()
     {
         var primary = $"127.0.0.1:{FreePorts.Take()}";
         var (code, output, error) = await RunAsync(
@@ -72,7 +97,6 @@ public sealed class SiloCommandTests
             "--silo-port", $"{FreePorts.Take()}", "--gateway-port", $"{FreePorts.Take()}");
         Assert.Equal(1, code);
         Assert.Equal("", output);
-        Assert.Contains($"Waiting for the primary silo at {primary}.", error, StringComparison.Ordinal);
         Assert.Contains($"throttle: No silo answers at {primary} within 1s;", error, StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", error, StringComparison.Ordinal);
     }

@@ -39,8 +39,16 @@ public sealed class SiloNodeTests
 
         Assert.Equal(Enumerable.Repeat(200, 20).Concat(Enumerable.Repeat(429, 5)), statuses);
         Assert.Contains("\"status\":\"ready\"", await client.GetStringAsync("/health/ready"), StringComparison.Ordinal);
-        using var rules = JsonDocument.Parse(await client.GetStringAsync("/v1/rules"));
-        var shown = Assert.Single(rules.RootElement.GetProperty("nodes").EnumerateArray());
+
+        // The endpoint waits only a second for the version of each silo.
+        var shown = default(JsonElement);
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                shown = Assert.Single(JsonElement.Parse(await client.GetStringAsync("/v1/rules")).GetProperty("nodes").EnumerateArray());
+                return shown.TryGetProperty("version", out var version) && version.ValueKind == JsonValueKind.Number;
+            },
+            "the silo reports its version");
         Assert.Equal(node.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.ToParsableString(), shown.GetProperty("node").GetString());
         Assert.Equal(1, shown.GetProperty("version").GetInt64());
         using var dashboard = await client.GetAsync("/dashboard");
