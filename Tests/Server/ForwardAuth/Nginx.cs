@@ -34,36 +34,25 @@ internal sealed class Nginx : IAsyncDisposable
     /// <summary>Starts it with a server that listens on port 80, which is replaced, and waits until it answers.</summary>
     public static async Task<Nginx> StartAsync(string configuration)
     {
-        while (true)
+        var folder = Directory.CreateTempSubdirectory("throttle-nginx-").FullName;
+        var port = FreePorts.Take();
+        var server = configuration.Replace("listen 80", $"listen 127.0.0.1:{port}", StringComparison.Ordinal);
+        var paths = string.Concat(new[] { "client_body", "proxy", "fastcgi", "uwsgi", "scgi" }.Select(name => $"{name}_temp_path {folder}/{name};\n"));
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "nginx.conf"),
+            $"daemon off;\nmaster_process off;\npid {folder}/pid;\nerror_log stderr;\nevents {{ }}\nhttp {{\naccess_log off;\n{paths}{server}}}\n");
+        var process = TestProcess.Start(Program!, "-p", folder, "-c", Path.Combine(folder, "nginx.conf"));
+        var nginx = new Nginx(process, folder, port);
+        try
         {
-            var folder = Directory.CreateTempSubdirectory("throttle-nginx-").FullName;
-            var port = FreePorts.Take();
-            var server = configuration.Replace("listen 80", $"listen 127.0.0.1:{port}", StringComparison.Ordinal);
-            var paths = string.Concat(new[] { "client_body", "proxy", "fastcgi", "uwsgi", "scgi" }.Select(name => $"{name}_temp_path {folder}/{name};\n"));
-            await File.WriteAllTextAsync(
-                Path.Combine(folder, "nginx.conf"),
-                $"daemon off;\nmaster_process off;\npid {folder}/pid;\nerror_log stderr;\nevents {{ }}\nhttp {{\naccess_log off;\n{paths}{server}}}\n");
-            var process = TestProcess.Start(Program!, "-p", folder, "-c", Path.Combine(folder, "nginx.conf"));
-            var nginx = new Nginx(process, folder, port);
-            try
-            {
-                await Eventually.IsTrueAsync(() => process.HasExited || IsOpen(port), $"nginx listens on port {port}");
-                if (!process.HasExited)
-                {
-                    return nginx;
-                }
-
-                // Another process took the port first. Anything else is a fault.
-                await process.WaitForExitAsync();
-                Assert.Contains("Address already in use", process.Error, StringComparison.Ordinal);
-            }
-            catch
-            {
-                await nginx.DisposeAsync();
-                throw;
-            }
-
+            await Eventually.IsTrueAsync(() => process.HasExited || IsOpen(port), $"nginx listens on port {port}");
+            Assert.False(process.HasExited, $"nginx has ended. It printed:\n{process.Printed}");
+            return nginx;
+        }
+        catch
+        {
             await nginx.DisposeAsync();
+            throw;
         }
     }
 

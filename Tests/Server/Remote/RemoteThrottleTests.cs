@@ -27,7 +27,7 @@ public sealed class RemoteThrottleTests
     [InlineData(OnError.Deny)]
     public async Task Server_ThatIsGone_LeavesTheDecisionToOnError(OnError onError)
     {
-        var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
+        var node = await StartAsync(FreePorts.Take());
         using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { Timeout = TimeSpan.FromMinutes(1), OnError = onError });
         ThrottleRequest strict = new([("card", "1")]) { Rule = "strict" };
         Assert.True((await throttle.AcquireAsync(strict)).IsAllowed);
@@ -45,14 +45,14 @@ public sealed class RemoteThrottleTests
     [Fact]
     public async Task Server_ThatComesBack_IsUsedAgain()
     {
-        var first = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
+        var first = await StartAsync(FreePorts.Take());
         var address = RemoteHarness.AddressOf(first.Node);
         using var throttle = new RemoteThrottle(address, new() { Timeout = TimeSpan.FromMinutes(1) });
         Assert.Null((await throttle.AcquireAsync([("user", "1")])).Error);
         await first.DisposeAsync();
         Assert.NotNull((await throttle.AcquireAsync([("user", "1")])).Error);
 
-        await using var second = await TestNode.StartAsync(Rules, server => server.Get<GrpcOptions>().EndPoint = IPEndPoint.Parse(address.Authority));
+        await using var second = await StartAsync(address.Port);
 
         await Eventually.IsTrueAsync(async () => (await throttle.AcquireAsync([("user", "1")])).Error is null, "the new server answers");
     }
@@ -119,4 +119,8 @@ public sealed class RemoteThrottleTests
         ApprovedMessages.Expect("other operation", (await Assert.ThrowsAsync<NotSupportedException>(
             async () => await throttle.RunAsync("per-user", "1", new ChargeOp(1)))).Message);
     }
+
+    /// <summary>Starts a node on a fixed port. After a stop, the system could give a port of its own choice to the server of another test.</summary>
+    private static Task<TestNode> StartAsync(int port) =>
+        TestNode.StartAsync(Rules, server => server.Get<GrpcOptions>().EndPoint = new(IPAddress.Loopback, port));
 }

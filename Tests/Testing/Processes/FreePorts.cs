@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
@@ -12,16 +13,18 @@ public static class FreePorts
     private const int First = 10_000;
     private const int Count = 20_000;
 
+    private static readonly ConcurrentBag<Socket> Claims = [];
+
     // Suites run side by side: each process begins elsewhere, and gives no port twice.
     private static int _given = Environment.ProcessId * 397 % Count;
 
-    /// <summary>A port on which nobody listens.</summary>
+    /// <summary>A port on which nobody listens, and that no other test process gets.</summary>
     public static int Take()
     {
         for (var tries = 0; tries < Count; tries++)
         {
             var port = First + (int)((uint)Interlocked.Increment(ref _given) % Count);
-            if (IsFree(port))
+            if (TryClaim(port))
             {
                 return port;
             }
@@ -30,16 +33,27 @@ public static class FreePorts
         throw new InvalidOperationException($"None of the ports {First} to {First + Count - 1} is free.");
     }
 
-    private static bool IsFree(int port)
+    /// <summary>
+    /// Claims a port until this process ends, by binding the UDP port with the same number. The TCP port stays free for the server, and other test
+    /// processes pass it over, also before the server listens and while it restarts.
+    /// </summary>
+    private static bool TryClaim(int port)
     {
-        using var listener = new TcpListener(IPAddress.Loopback, port);
+        var address = new IPEndPoint(IPAddress.Loopback, port);
+        var claim = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         try
         {
-            listener.Start();
+            claim.Bind(address);
+
+            // The probe does not listen. A child process that starts now has a copy of it for a moment, which would then block the server.
+            using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            probe.Bind(address);
+            Claims.Add(claim);
             return true;
         }
         catch (SocketException)
         {
+            claim.Dispose();
             return false;
         }
     }
