@@ -22,6 +22,9 @@ namespace Throttle.Server.Http;
 /// <param name="isBehind">Tells when the server is asked for more than it can do.</param>
 internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
 {
+    /// <summary>Enough requests to keep the processors busy. More would only wait for one another.</summary>
+    public const int FewRequests = 32;
+
     private const string MeterName = "Throttle.Http";
 
     // The most that a client can send ahead of its requests. The default of 1 MiB would take 10 GiB for 10,000 connections.
@@ -29,9 +32,6 @@ internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
 
     // A gRPC call does not tell the size of its message before it sends it. Most messages are much smaller.
     private const int MessageBytes = 16 * 1024;
-
-    // Enough requests to keep the processors busy. More would only wait for one another.
-    private const int FewRequests = 32;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 

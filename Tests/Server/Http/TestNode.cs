@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Throttle.Server;
 using Throttle.Server.Grpc;
+using Throttle.Server.Http;
 using Throttle.Server.Local;
 using Throttle.Server.Redis;
 
@@ -59,7 +60,9 @@ internal sealed class TestNode : IAsyncDisposable
         return server;
     }
 
-    public HttpClient NewClient() => new() { BaseAddress = Address, Timeout = TimeSpan.FromSeconds(60) };
+    /// <summary>Creates a client that sends only as many requests at once as the server never sheds, however busy the machine is.</summary>
+    public HttpClient NewClient() =>
+        new(new SocketsHttpHandler { MaxConnectionsPerServer = HttpRoom.FewRequests }) { BaseAddress = Address, Timeout = TimeSpan.FromSeconds(60) };
 
     public Task<HttpResponseMessage> PostAsync(string path, string body, string contentType = "application/json") =>
         SendAsync(HttpMethod.Post, path, body, contentType);
