@@ -28,7 +28,9 @@ public sealed class OutgoingCallTests
         await Assert.ThrowsAsync<RpcException>(async () => await client.SayAsync(new()));
         Assert.Equal(0, (await throttle.InspectAsync("own", ""))!.Value.Limiter.Remaining);
 
+        var timers = app.Clock.TimerCount;
         var held = client.SayAsync(new() { Text = "held" });
+        await Eventually.IsTrueAsync(() => app.Clock.TimerCount > timers, "the handler holds the call back");
         app.Clock.Advance((10 * Second) - TimeSpan.FromTicks(1));
         Assert.Equal(2, sent!.Count);
         app.Clock.Advance(TimeSpan.FromTicks(1) + (30 * Second));

@@ -57,7 +57,7 @@ public sealed class LibraryExampleTests
     [Fact]
     public async Task Hold_SettledAtLess_ChargesWhatWasUsed()
     {
-        await using var throttle = new LocalThrottle(LimitBy.TokenBucket("tokens", 1000, "1000/h", "user"));
+        await using var throttle = new LocalThrottle(LimitBy.TokenBucket("tokens", 1000, "1/d", "user"));
 
         // snippet: hold
         // using Throttle.Core;

@@ -141,13 +141,14 @@ public sealed class StressTests
     private static async Task DrainAsync(VirtualTimeProvider time, LocalThrottle throttle, Calls calls)
     {
         // Those whose rule changed ask again, on threads of the pool.
-        for (var i = 0; i < 2_000 && calls.All.Any(t => !t.IsCompleted); i++)
-        {
-            time.Advance(TimeSpan.FromMinutes(1));
-            await Task.WhenAny(Task.WhenAll(calls.All), Task.Run(() => { }));
-        }
+        await Eventually.IsTrueAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromMinutes(1));
+                return calls.All.All(t => t.IsCompleted);
+            },
+            "every call is answered");
 
-        Assert.True(calls.All.All(t => t.IsCompleted), $"{calls.All.Count(t => !t.IsCompleted)} calls were never answered.");
         await Task.WhenAll(calls.Uncancelled);
         Assert.DoesNotContain(calls.Asked, t => t.IsFaulted);
         time.Advance(TimeSpan.FromDays(1));

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Throttle.Core.Local;
 
 namespace Throttle.Tests.Server.Http;
 
@@ -80,11 +81,11 @@ public sealed class DemoTests
             """);
         var download = await Download.StartAsync(node, "/demo/stream?items=100000000&user=1");
         await download.HasComeAsync(1_024);
+        var engine = Assert.IsType<LocalThrottle>(node.Node.Throttle);
+        await Eventually.IsTrueAsync(() => engine.WaiterCount == 1, "the stream waits for permits");
 
         download.Dispose();
-        await Eventually.IsTrueAsync(
-            async () => (await node.Client.GetStringAsync("/metrics")).Contains("throttle_waiters{} 0", StringComparison.Ordinal),
-            "nobody waits any more");
+        await Eventually.IsTrueAsync(() => engine.WaiterCount == 0, "nobody waits any more");
         await node.AdvanceAsync("1s");
 
         Assert.Contains("\"remaining\":1024,", await node.Client.GetStringAsync("/v1/buckets/download-bytes/1"), StringComparison.Ordinal);

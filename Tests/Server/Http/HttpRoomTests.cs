@@ -115,9 +115,13 @@ public sealed class HttpRoomTests
         const int Most = 16 * 1024 * 1024;
         await using var node = await TestNode.StartAsync(configure: server => server.Options.MaxBodyMemory = Most);
         using var large = await ConnectAsync(node);
-        await SendAsync(large, $"PUT /v1/rules HTTP/1.1\r\nHost: {node.Address.Authority}\r\nContent-Length: {Most}\r\n\r\n");
+        await SendAsync(large, $"PUT /v1/rules HTTP/1.1\r\nHost: {node.Address.Authority}\r\nContent-Length: {Most}\r\nExpect: 100-continue\r\n\r\n");
+        Assert.StartsWith("HTTP/1.1 100 ", await ReadAsync(large), StringComparison.Ordinal);
 
-        await Eventually.IsTrueAsync(async () => (await node.AskAsync(Ask)).Status == 503, "the server has begun to read the large body");
+        // Kestrel gives up a body that has averaged less than 240 bytes a second. This part of it lasts for minutes.
+        await SendAsync(large, new string(' ', 60_000));
+
+        Assert.Equal(503, (await node.AskAsync(Ask)).Status);
 
         using var rules = await node.Client.GetAsync(new Uri("/v1/rules", UriKind.Relative));
         Assert.Equal(HttpStatusCode.OK, rules.StatusCode);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
+using System.Text.Json;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
@@ -219,16 +220,13 @@ public sealed class WebhookTests
             Assert.Equal(202, (int)response.StatusCode);
         }
 
-        for (var i = 1; i <= 3; i++)
+        // The clock must stand still during a delivery, because the time-out of the attempt runs on it.
+        for (var left = 2; left >= 0; left--)
         {
-            var count = i;
             await Eventually.IsTrueAsync(
-                async () =>
-                {
-                    await node.AdvanceAsync("1s");
-                    return hook.Calls.Count >= count;
-                },
-                $"item {i} is delivered");
+                async () => JsonElement.Parse(await node.Client.GetStringAsync("/v1/queues/mail/42")).GetProperty("length").GetInt32() == left,
+                $"{left} items are left");
+            await node.AdvanceAsync("1s");
         }
 
         var ids = new HashSet<string>(StringComparer.Ordinal);
