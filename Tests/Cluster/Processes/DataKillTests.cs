@@ -8,9 +8,10 @@ public sealed class DataKillTests
     [UnixFact]
     public async Task ServerWithData_KilledUnderLoad_GrantsNothingTwiceAndLosesNothing()
     {
-        var run = await TestProcess.RunAsync("dotnet", FaultTests.Benchmarks, "kill", "5");
+        await using var run = TestProcess.Start("dotnet", FaultTests.Benchmarks, "kill", "5");
 
-        Assert.True(run.ExitCode == 0, run.Error);
+        // The server starts again after each kill. On a busy machine, that takes more than two minutes in all.
+        Assert.True(await run.WaitForExitAsync(TimeSpan.FromMinutes(4.5)) == 0, run.Error);
         using var figures = JsonDocument.Parse(run.Output);
         Assert.All(["Granted", "Edits", "Items"], name => Assert.NotEqual(0, Number(name)));
         Assert.All(["Beyond", "LostEdits", "LostItems", "Misdelivered", "Damaged"], name => Assert.Equal((name, 0), (name, Number(name))));

@@ -141,17 +141,20 @@ public sealed class TestProcess : IAsyncDisposable
 
     /// <summary>Waits until it has ended and everything that it printed is read.</summary>
     /// <returns>The exit code.</returns>
-    public async Task<int> WaitForExitAsync()
+    public Task<int> WaitForExitAsync() => WaitForExitAsync(Patience);
+
+    /// <summary>The same for a program that may need more than the usual time.</summary>
+    public async Task<int> WaitForExitAsync(TimeSpan longest)
     {
         try
         {
-            using var patience = new CancellationTokenSource(Patience);
+            using var patience = new CancellationTokenSource(longest);
             await _process.WaitForExitAsync(patience.Token);
             await _reading.WaitAsync(patience.Token);
         }
         catch (OperationCanceledException)
         {
-            Assert.Fail($"{_name} should have ended within {Patience}. It printed:\n{Printed}");
+            Assert.Fail($"{_name} should have ended within {longest}. It printed:\n{Printed}");
         }
 
         return _process.ExitCode;
