@@ -107,9 +107,6 @@ public sealed class VirtualTimeProvider : TimeProvider
         {
             timer.Fire();
         }
-
-        // A callback may have moved the clock further.
-        Volatile.Write(ref _now, Math.Max(_now, end));
     }
 
     private VirtualTimer? TakeDue(long end)
@@ -118,6 +115,8 @@ public sealed class VirtualTimeProvider : TimeProvider
         {
             if (_timers.Min is not { } first || first.Due > end)
             {
+                // The move ends under the lock, so that no thread can still set a timer by the old time. A callback may have moved the clock further.
+                Volatile.Write(ref _now, Math.Max(_now, end));
                 return null;
             }
 

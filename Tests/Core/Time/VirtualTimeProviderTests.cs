@@ -303,6 +303,40 @@ public sealed class VirtualTimeProviderTests
         await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Timeout.InfiniteTimeSpan, clock, source.Token));
     }
 
+    /// <summary><see cref="TimerDelay"/> relies on this: a caller that reads the same time before and after setting a timer need not set it again.</summary>
+    [Fact]
+    public async Task Timer_SetWhileAnotherThreadMovesPastIt_FiresInThatMoveOrSeesTheNewTime()
+    {
+        var clock = new VirtualTimeProvider(Start);
+        var (firedAt, isOver) = (0L, false);
+        using var timer = clock.CreateTimer(_ => Volatile.Write(ref firedAt, clock.GetTimestamp()), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        var moving = Task.Factory.StartNew(Move, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        var late = 0;
+        for (var i = 0; i < 200_000; i++)
+        {
+            var now = clock.GetTimestamp();
+            timer.Change(TimeSpan.FromTicks(1), Timeout.InfiniteTimeSpan);
+            var isSetInTime = clock.GetTimestamp() == now;
+
+            // The timer has fired after this move at the latest.
+            clock.Advance(TimeSpan.FromTicks(10));
+            late += isSetInTime && Volatile.Read(ref firedAt) != now + 1 ? 1 : 0;
+        }
+
+        Volatile.Write(ref isOver, true);
+        await moving;
+        Assert.Equal(0, late);
+
+        void Move()
+        {
+            while (!Volatile.Read(ref isOver))
+            {
+                clock.Advance(TimeSpan.FromTicks(10));
+            }
+        }
+    }
+
     [Fact]
     public void Advance_FromManyThreads_AddsUpAndFiresEachTimerOnce()
     {
