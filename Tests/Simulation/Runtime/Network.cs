@@ -40,7 +40,7 @@ internal sealed class Network(Cluster cluster)
     public void CutOff(string region, bool isCutOff) => _ = isCutOff ? _cutRegions.Add(region) : _cutRegions.Remove(region);
 
     /// <summary>Whether a silo reaches storage and the list of members. Some silos that are cut off from the others still do.</summary>
-    public bool ReachesStorage(Silo silo) => !IsCutOff(silo) || Fate.Mix(2, $"{silo.Address}") % 2 == 0;
+    public bool ReachesStorage(Silo silo) => !IsCutOff(silo) || silo.KeepsStorage || Fate.Mix(2, $"{silo.Address}") % 2 == 0;
 
     /// <summary>Whether two processes can reach each other.</summary>
     public bool AreConnected(Node one, Node other) =>

@@ -33,6 +33,9 @@ internal sealed class Silo : Node, IGrainContextAccessor
 
     IGrainContext IGrainContextAccessor.GrainContext => Creating!;
 
+    /// <summary>Whether the silo is certain to reach storage while it is cut off from the others.</summary>
+    public bool KeepsStorage { get; set; }
+
     /// <summary>The grains that have an activation here.</summary>
     public GrainId[] Activated => [.. _activations.Keys];
 

@@ -47,17 +47,19 @@ internal sealed class SecondOwner
         }
     }
 
-    /// <summary>The silo is cut off. Both sides spend from the same balances during the time in which the others can declare it dead.</summary>
+    /// <summary>The silo is cut off, but can write. Both sides spend from the same balances at the time when the others declare it dead.</summary>
     public IEnumerable<Step> DuringACut()
     {
-        yield return new CutOffSilo(_at, _silo, _length);
+        yield return new CutOffSilo(_at, _silo, _length) { KeepsStorage = true };
         var number = FirstPurchase;
         foreach (var key in Keys)
         {
             yield return new Buy(_at - (100 * Millisecond), _silo, key, number++, Price: 2, Settled: null);
             for (var at = _at + (9 * Second); at < _at + (14 * Second); at += 200 * Millisecond)
             {
+                // The first purchase meets the other side's write and fails. The second shows whether the silo goes on with its own state.
                 yield return new Buy(at, _silo, key, number++, Price: 2, Settled: null);
+                yield return new Buy(at + (10 * Millisecond), _silo, key, number++, Price: 2, Settled: null);
                 yield return new Buy(at + (100 * Millisecond), _other, key, number++, Price: 3, Settled: null);
             }
         }
