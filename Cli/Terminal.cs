@@ -1,6 +1,7 @@
-using System.Text;
 using Spectre.Console;
 using Throttle.Cli.Piping;
+using Throttle.Core.Text;
+using Throttle.Server.Hosting;
 using Throttle.Server.RuleFiles;
 
 namespace Throttle.Cli;
@@ -75,34 +76,17 @@ internal sealed class Terminal
     {
         try
         {
-            if (!string.Equals(path, "-", StringComparison.Ordinal))
-            {
-                return ReadText(File.OpenRead(path), path);
-            }
-
-            return ReadText(OpenInput(), path);
+            using var stream = path is "-" ? OpenInput() : File.OpenRead(path);
+            return SavedText.Read(stream, RuleFileReader.MaxBytes)
+                ?? throw new CliException($"'{path}' is too large: a rule file has at most {RuleFileReader.MaxBytes} bytes.");
+        }
+        catch (InvalidTextException e)
+        {
+            throw new CliException(Errors.OfFile(path, [e.Message]));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CliException(FileError.Describe(path, e));
         }
-    }
-
-    /// <summary>The text, unless it is longer than a rule file may be: a device may never end.</summary>
-    private static string ReadText(Stream stream, string path)
-    {
-        using var reader = new StreamReader(stream, Encoding.UTF8);
-        var text = new StringBuilder();
-        var piece = new char[1 << 16];
-        while (reader.Read(piece) is > 0 and var read)
-        {
-            text.Append(piece, 0, read);
-            if (text.Length > RuleFileReader.MaxBytes)
-            {
-                throw new CliException($"'{path}' is too large: a rule file has at most {RuleFileReader.MaxBytes} bytes.");
-            }
-        }
-
-        return text.ToString();
     }
 }

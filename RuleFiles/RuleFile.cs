@@ -1,7 +1,7 @@
 using System.Globalization;
-using System.Text;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.RuleFiles;
 
@@ -245,7 +245,7 @@ public sealed partial class RuleFile : IRules, IAsyncDisposable
     {
         var text = old.TryText();
         var edited = text is null ? null : RuleFileEdit.Apply(text, rules);
-        var bytes = ToBytes(edited ?? RuleFileWriter.Write(rules));
+        var bytes = ToBytes(edited ?? RuleFileWriter.Write(rules), text is null ? [] : old.Bytes);
         KeptPath = null;
         if (old.Bytes is { Length: > 0 } lost && (_hasRulesNotInForce || (edited is null && (text is null || RuleFileEdit.HasComments(text)))))
         {
@@ -256,9 +256,9 @@ public sealed partial class RuleFile : IRules, IAsyncDisposable
         return bytes;
     }
 
-    private static byte[] ToBytes(string text)
+    private static byte[] ToBytes(string text, ReadOnlySpan<byte> old)
     {
-        var bytes = Encoding.UTF8.GetBytes(text);
+        var bytes = SavedText.Encode(text, old);
         return bytes.Length <= RuleFileReader.MaxBytes
             ? bytes
             : throw new InvalidRulesException(

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using System.Text;
 using Throttle.Core.Rules;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.RuleFiles;
 
@@ -10,8 +10,6 @@ namespace Throttle.Server.RuleFiles;
 /// <param name="Error">The error, or null.</param>
 internal sealed record RuleFileContent(string Mark, byte[]? Bytes, IOException? Error)
 {
-    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <summary>Whether the content came from a pipe or a device, which can be read only once.</summary>
     public bool IsPipe { get; private init; }
 
@@ -113,7 +111,7 @@ internal sealed record RuleFileContent(string Mark, byte[]? Bytes, IOException? 
     public IReadOnlyList<Rule> Parse() => RuleFileReader.Read(Text());
 
     /// <summary>Returns the text.</summary>
-    /// <exception cref="InvalidRulesException">The content is not valid UTF-8.</exception>
+    /// <exception cref="InvalidRulesException">The content is not valid text.</exception>
     /// <exception cref="IOException">The file could not be read.</exception>
     public string Text()
     {
@@ -122,19 +120,13 @@ internal sealed record RuleFileContent(string Mark, byte[]? Bytes, IOException? 
             throw Error!;
         }
 
-        if (Bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] or [0, not 0, ..] or [not 0, 0, ..])
-        {
-            throw new InvalidRulesException([new RuleFault("", "The file is UTF-16 text; save it as UTF-8.", 1)]);
-        }
-
         try
         {
-            return Utf8.GetString(Bytes);
+            return SavedText.Decode(Bytes);
         }
-        catch (DecoderFallbackException e)
+        catch (InvalidTextException e)
         {
-            var line = 1 + Bytes.AsSpan(0, Math.Max(0, e.Index)).Count((byte)'\n');
-            throw new InvalidRulesException([new RuleFault("", "The file is not valid UTF-8.", line)]);
+            throw new InvalidRulesException([new RuleFault("", e.Reason, e.Line)]);
         }
     }
 

@@ -50,6 +50,7 @@ internal sealed class ReplayReport(IAnsiConsole console, ReplayOptions options)
         LineIf(totals.WaitsIgnored, "asked without waiting, because of a concurrency rule");
         LineIf(lines.Sorted.OutOfOrder, "out of order, sorted");
         LineIf(totals.CutOff, "cut off after the request, which counts");
+        LineIf(lines.WithStrayBytes, "with bytes that are not UTF-8");
         LineIf(lines.Skipped, "without a request, such as headers and comments");
         LineIf(lines.Blank, "blank");
         if (lines.EndsEarly)

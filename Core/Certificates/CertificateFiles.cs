@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Throttle.Core.Text;
 
 namespace Throttle.Core.Certificates;
 
@@ -114,22 +115,26 @@ public sealed class CertificateFiles
         }
     }
 
+    /// <summary>Tools write names in any encoding between the blocks of a PEM file, where they have no effect.</summary>
+    private static string ReadPem(string path) => SavedText.DecodeLoosely(File.ReadAllBytes(path));
+
     private LoadedCertificate Read()
     {
         try
         {
             var chain = new X509Certificate2Collection();
-            chain.ImportFromPemFile(_files[0]);
+            var certificate = ReadPem(_files[0]);
+            chain.ImportFromPem(certificate);
             X509Certificate2Collection? authorities = null;
             if (_files.Length > 2)
             {
                 authorities = [];
-                authorities.ImportFromPemFile(_files[2]);
+                authorities.ImportFromPem(ReadPem(_files[2]));
             }
 
             return authorities is { Count: 0 }
                 ? throw new IOException($"'{_files[2]}' contains no certificate in the PEM format.")
-                : new(X509Certificate2.CreateFromPemFile(_files[0], _files[1]), chain, authorities);
+                : new(X509Certificate2.CreateFromPem(certificate, ReadPem(_files[1])), chain, authorities);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Throttle.Core.Text;
 using Throttle.Server.RuleFiles;
 
 namespace Throttle.Server.Access;
@@ -65,9 +66,9 @@ public sealed record TokenList(IReadOnlyList<AccessToken> Tokens)
         TokenList list;
         try
         {
-            list = JsonSerializer.Deserialize(content.Bytes, TokenJson.Default.TokenList) ?? new([]);
+            list = JsonSerializer.Deserialize(SavedText.Decode(content.Bytes), TokenJson.Default.TokenList) ?? new([]);
         }
-        catch (JsonException e)
+        catch (Exception e) when (e is JsonException or InvalidTextException)
         {
             throw new IOException($"The {What} '{path}' has a fault: {e.Message}", e);
         }

@@ -1,3 +1,5 @@
+using Throttle.Core.Text;
+
 namespace Throttle.Server.Hosting;
 
 /// <summary>Reads the admin token from a file. A token on the command line would appear in lists of processes.</summary>
@@ -13,10 +15,12 @@ public static class AdminTokenFile
     {
         try
         {
-            var file = new FileInfo(path);
-            return file.Exists && file.Length > MaxBytes
-                ? throw new ArgumentException($"The admin token file '{path}' has {file.Length} bytes; it must contain only the token.", nameof(path))
-                : AdminTokens.Check(File.ReadAllText(path).Trim(), $"token in the admin token file '{path}'");
+            using var file = File.OpenRead(path);
+            return SavedText.Read(file, MaxBytes) is { } text
+                ? AdminTokens.Check(text.Trim(), $"token in the admin token file '{path}'")
+                : throw new ArgumentException(
+                    $"The admin token file '{path}' has {(file.CanSeek && file.Length > 0 ? file.Length : "too many")} bytes; it must contain only the token.",
+                    nameof(path));
         }
         catch (UnauthorizedAccessException e)
         {

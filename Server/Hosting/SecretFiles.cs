@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Hosting;
 
@@ -9,19 +10,22 @@ internal static class SecretFiles
     public const string Suffix = "File";
 
     private const int MaxLength = 10_000;
+    private const int MaxBytes = SavedText.MarkBytes + (4 * MaxLength);
 
     /// <summary>Returns the only line of a stream, without surrounding white space.</summary>
     /// <exception cref="IOException">The stream has no such line. The message does not repeat the content.</exception>
     public static string Read(Stream stream)
     {
-        using var reader = new StreamReader(stream);
-        var buffer = new char[MaxLength + 1];
-        var length = reader.ReadBlock(buffer);
-        var text = new string(buffer, 0, length).Trim();
-        return length > MaxLength ? throw new IOException($"The file has more than {MaxLength} characters; it must contain only the secret.")
-            : text.Length == 0 ? throw new IOException("The file is empty.")
-            : text.Any(c => char.IsControl(c) || c == '\uFFFD') ? throw new IOException("The file must contain one line of UTF-8 text.")
-            : text;
+        using (stream)
+        {
+            return SavedText.Read(stream, MaxBytes)?.Trim() switch
+            {
+                null or { Length: > MaxLength } => throw new IOException($"The file has more than {MaxLength} characters; it must contain only the secret."),
+                "" => throw new IOException("The file is empty."),
+                var text when text.Any(c => char.IsControl(c) || c == '\uFFFD') => throw new IOException("The file must contain one line of text."),
+                var text => text,
+            };
+        }
     }
 
     /// <summary>Sets a key to the content of the file that another key names, if it names one.</summary>

@@ -1,5 +1,8 @@
+using System.Text;
+using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using Throttle.Core;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Hosting;
 
@@ -67,13 +70,19 @@ public static class ServerConfiguration
 
     private static IConfigurationRoot ReadFile(string path)
     {
+        var bytes = File.Exists(path) ? File.ReadAllBytes(path) : "{}"u8.ToArray();
+        _ = SavedText.DecodeValidStart(bytes, out var invalid);
         try
         {
-            return new ConfigurationBuilder().AddJsonFile(Path.GetFullPath(path), optional: true, reloadOnChange: false).Build();
+            using var utf8 = new MemoryStream(Encoding.UTF8.GetBytes(SavedText.DecodeLoosely(bytes)));
+            var file = new ConfigurationBuilder().AddJsonStream(utf8).Build();
+
+            // An invalid byte in a comment changes no setting.
+            return invalid is null || file.AsEnumerable().All(pair => Ascii.IsValid(pair.Key + pair.Value)) ? file : throw invalid;
         }
-        catch (InvalidDataException e)
+        catch (Exception e) when (e is JsonException or FormatException or InvalidTextException)
         {
-            throw new ServerStartException([$"'{path}' cannot be read: {Errors.FirstLine(e.InnerException ?? e)}"], e);
+            throw new ServerStartException([$"'{path}' cannot be read: {Errors.FirstLine(invalid ?? e)}"], e);
         }
     }
 }

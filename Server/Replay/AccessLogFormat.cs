@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Replay;
 
@@ -58,7 +59,7 @@ internal sealed class AccessLogFormat(bool hasHost, RequestForm form) : IReplayF
             return false;
         }
 
-        if (hasHost && !request.TryAdd(Host, Encoding.UTF8.GetString(line.Host), out fault))
+        if (hasHost && !request.TryAdd(Host, SavedText.DecodePiece(line.Host), out fault))
         {
             return false;
         }

@@ -1,6 +1,8 @@
+using Throttle.Core.Text;
+
 namespace Throttle.Server.Replay;
 
-/// <summary>Recognizes files that are not UTF-8 text by their first bytes.</summary>
+/// <summary>Recognizes files that cannot be read as text by their first bytes.</summary>
 internal static class FileKinds
 {
     /// <summary>How many bytes <see cref="Describe"/> looks at.</summary>
@@ -23,7 +25,7 @@ internal static class FileKinds
             [0x04, 0x22, 0x4D, 0x18, ..] => Packed("lz4", $"lz4 -dc{file}"),
             [0x1F, 0x9D, ..] => Packed("compress (.Z)", $"gzip -dc{file}"),
             [(byte)'P', (byte)'K', 3, 4, ..] => Packed("zip", path is "-" ? "funzip" : $"unzip -p{file}"),
-            [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] => Wide("UTF-16", file),
+            _ when SavedText.IsWide(head) => null,
             [not 0, 0, not 0, 0, ..] => Wide("UTF-16LE", file),
             [0, not 0, 0, not 0, ..] => Wide("UTF-16BE", file),
             _ => null,
@@ -33,5 +35,5 @@ internal static class FileKinds
     private static string Packed(string kind, string command) => $"is compressed with {kind}, which is not read; use: {command} | throttle replay … -";
 
     private static string Wide(string encoding, string file) =>
-        $"is written in {encoding}, and UTF-8 is read; use: iconv -f {encoding} -t UTF-8{file} | throttle replay … -";
+        $"is written in {encoding} without a byte order mark; use: iconv -f {encoding} -t UTF-8{file} | throttle replay … -";
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Replay;
 
@@ -32,13 +33,13 @@ internal static class LineText
 
     /// <summary>
     /// The text that a web server wrote with escapes: <c>\"</c>, <c>\\</c>, <c>\n</c>, <c>\t</c> and the like, and
-    /// <c>\xhh</c> for a byte. An escape it would not write stays as it is. Bytes that are not UTF-8 become U+FFFD.
+    /// <c>\xhh</c> for a byte. An escape it would not write stays as it is. Bytes that are not UTF-8 are read as Latin-1.
     /// </summary>
     public static string Unescape(ReadOnlySpan<byte> text)
     {
         if (!text.Contains((byte)'\\'))
         {
-            return Encoding.UTF8.GetString(text);
+            return SavedText.DecodePiece(text);
         }
 
         var buffer = ArrayPool<byte>.Shared.Rent(text.Length);
@@ -55,7 +56,7 @@ internal static class LineText
             buffer[count++] = value;
         }
 
-        var result = Encoding.UTF8.GetString(buffer.AsSpan(0, count));
+        var result = SavedText.DecodePiece(buffer.AsSpan(0, count));
         ArrayPool<byte>.Shared.Return(buffer);
         return result;
     }

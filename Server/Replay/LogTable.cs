@@ -1,7 +1,6 @@
 using System.Buffers;
-using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Replay;
 
@@ -25,7 +24,7 @@ internal sealed class LogTable
 
     /// <summary>Reads the directive <c>#Fields</c>; null for another line.</summary>
     public static LogTable? OfDirective(ReadOnlySpan<byte> line) => line.StartsWith("#Fields:"u8)
-        ? new(JsonLog.W3c, [.. TextOf(line["#Fields:".Length..]).Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)], ' ')
+        ? new(JsonLog.W3c, [.. SavedText.DecodePiece(line["#Fields:".Length..]).Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)], ' ')
         : null;
 
     /// <summary>Reads a CSV header; null unless the line names a column with the time, and another one.</summary>
@@ -33,7 +32,7 @@ internal sealed class LogTable
     /// <param name="time">The user's name for the column with the time, or null.</param>
     public static LogTable? OfHeader(ReadOnlySpan<byte> line, string? time)
     {
-        var text = TextOf(line);
+        var text = SavedText.DecodePiece(line);
         return text.AsSpan().TrimStart() is ['{', ..] ? null : Separators
             .Select(separator => new LogTable(JsonLog.Csv, new CellReader(separator).Read(text) ?? [], separator))
             .Where(table => table._names.Count(name => name.Any(char.IsLetter)) > 1
@@ -48,7 +47,7 @@ internal sealed class LogTable
     /// <exception cref="FormatException">The row does not fit the header.</exception>
     public ReadOnlySpan<byte> Read(ReadOnlySpan<byte> line)
     {
-        var cells = _separator == ' ' ? SplitW3c(TextOf(line)) : _cells.Read(TextOf(line));
+        var cells = _separator == ' ' ? SplitW3c(SavedText.DecodePiece(line)) : _cells.Read(SavedText.DecodePiece(line));
         if (cells is null || cells.TrueForAll(cell => cell.Length == 0) || cells.SequenceEqual(_names))
         {
             return default;
@@ -73,9 +72,6 @@ internal sealed class LogTable
 
         return _json.WrittenCount <= LineReader.MaxLineBytes ? _json.WrittenSpan : throw new FormatException($"the row and its names are longer than {LineReader.MaxLineBytes} bytes");
     }
-
-    /// <summary>Spreadsheets and IIS can write the code page of Windows. Latin-1 at least keeps different values apart.</summary>
-    private static string TextOf(ReadOnlySpan<byte> line) => (Utf8.IsValid(line) ? Encoding.UTF8 : Encoding.Latin1).GetString(line);
 
     /// <summary>CloudFront separates by tabs and percent-encodes values. IIS writes a plus for a blank. Other servers quote.</summary>
     private List<string> SplitW3c(string line)

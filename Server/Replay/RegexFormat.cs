@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using System.Text.RegularExpressions;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Replay;
 
@@ -35,7 +35,7 @@ internal sealed partial class RegexFormat(string name, Regex regex, RequestForm 
 
     private string? Fill(RecordedRequest request, ReadOnlySpan<byte> line)
     {
-        if (regex.Match(Encoding.UTF8.GetString(line)) is not { Success: true } match)
+        if (regex.Match(SavedText.DecodePiece(line)) is not { Success: true } match)
         {
             return $"the line does not have the fields of the format {name}";
         }

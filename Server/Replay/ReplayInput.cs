@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Throttle.Core.Text;
 using Throttle.Server.RuleFiles;
 
 namespace Throttle.Server.Replay;
@@ -83,15 +84,15 @@ public sealed class ReplayInput : IDisposable
     /// <summary>A file is told by its first bytes, whatever its name.</summary>
     private static ReplayInput From(PeekStream raw, string path, long? length, long maxUnpackedBytes = long.MaxValue)
     {
-        if (!FileKinds.IsGzip(Checked(raw, path)))
+        var head = Checked(raw, path);
+        if (!FileKinds.IsGzip(head))
         {
-            return new ReplayInput(raw, raw, null, length);
+            return new ReplayInput(raw, SavedText.AsUtf8(raw, head), null, length);
         }
 
         var unpacked = new UnpackedStream(new GZipStream(raw, CompressionMode.Decompress, leaveOpen: true), raw, maxUnpackedBytes);
         var text = new PeekStream(unpacked);
-        Checked(text, path);
-        return new ReplayInput(raw, text, unpacked, length);
+        return new ReplayInput(raw, SavedText.AsUtf8(text, Checked(text, path)), unpacked, length);
     }
 
     private static ReadOnlySpan<byte> Checked(PeekStream stream, string path)

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 
 namespace Throttle.Server.Replay;
 
@@ -37,6 +38,8 @@ public sealed partial class ReplayLines
             }
             else
             {
+                WithStrayBytes += Utf8.IsValid(line) ? 0 : 1;
+
                 // Files that were joined have a byte order mark each.
                 AddLine(line.StartsWith(Encoding.UTF8.Preamble) ? line[Encoding.UTF8.Preamble.Length..] : line);
             }

@@ -36,6 +36,9 @@ public sealed partial class ReplayLines : IDisposable
     /// <summary>How many lines are no requests by their format: headers, comments, and a proxy's own messages.</summary>
     public long Skipped { get; private set; }
 
+    /// <summary>How many lines have bytes that are not UTF-8.</summary>
+    internal long WithStrayBytes { get; private set; }
+
     /// <summary>Returns the signs that the recording was misread.</summary>
     internal IEnumerable<string> Warnings()
     {

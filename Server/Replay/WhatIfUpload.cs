@@ -49,8 +49,10 @@ internal sealed record WhatIfUpload(Stream Log, string LogName, string Rules)
             }
             else if (rules is null && file?.Name.ToLowerInvariant() is "rules")
             {
-                using var text = new StreamReader(await BufferAsync(file, ApiLimits.MaxRulesBodyBytes, response, cancellationToken).ConfigureAwait(false));
-                rules = await text.ReadToEndAsync(cancellationToken).ConfigureAwait(false);
+                var content = await BufferAsync(file, ApiLimits.MaxRulesBodyBytes, response, cancellationToken).ConfigureAwait(false);
+                var bytes = new byte[content.Length];
+                await content.ReadExactlyAsync(bytes, cancellationToken).ConfigureAwait(false);
+                rules = RuleBody.Decode(bytes);
             }
         }
 

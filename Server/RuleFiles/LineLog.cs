@@ -1,6 +1,6 @@
-using System.Text;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Failures;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.RuleFiles;
 
@@ -99,19 +99,21 @@ internal sealed partial class LineLog(string path, int maxLines, ILogger log)
         var lines = 0;
         try
         {
-            var text = File.Exists(file) ? File.ReadAllText(file, Encoding.UTF8) : "";
+            var bytes = File.Exists(file) ? File.ReadAllBytes(file) : [];
+            var text = SavedText.DecodeValidStart(bytes, out var invalid);
             foreach (var line in text.Split('\n')[..^1])
             {
                 read(line, lines == 0);
                 lines++;
             }
 
-            if (!text.EndsWith('\n') && text.Length > 0)
+            if (invalid is not null || (!text.EndsWith('\n') && text.Length > 0))
             {
-                throw new FormatException("the line is incomplete.");
+                throw new FormatException(invalid?.Reason ?? "the line is incomplete.");
             }
 
-            return lines;
+            // New lines are UTF-8, so they cannot follow lines that an editor has saved otherwise.
+            return SavedText.IsWide(bytes) ? maxLines : lines;
         }
         catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Webhooks;
 
@@ -40,7 +41,11 @@ public sealed class WebhookSecret
     {
         try
         {
-            return Parse(File.ReadAllText(path));
+            return Parse(SavedText.Decode(File.ReadAllBytes(path)));
+        }
+        catch (InvalidTextException e)
+        {
+            throw new ArgumentException($"The file '{path}' has a fault: {e.Message}");
         }
         catch (FormatException)
         {

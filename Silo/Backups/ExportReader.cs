@@ -2,11 +2,12 @@ using System.IO.Compression;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using Throttle.Core.Text;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Silo.Backups;
 
-/// <summary>Reads and checks an export. It may be compressed with gzip, or be in UTF-16, as a redirection in Windows PowerShell writes it.</summary>
+/// <summary>Reads and checks an export. It may be compressed with gzip, and be in any encoding of <see cref="SavedText"/>.</summary>
 internal static class ExportReader
 {
     private const string NoExport = "it does not begin like a file of 'throttle export'.";
@@ -15,8 +16,16 @@ internal static class ExportReader
     /// <exception cref="InvalidDataException">The file is damaged or incomplete. The message continues a sentence.</exception>
     public static async IAsyncEnumerable<RawRecord> ReadAsync(Stream file, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var decoded = Decode(file);
-        await using var lines = JsonSerializer.DeserializeAsyncEnumerable(decoded ?? file, ExportJson.Default.ExportLine, topLevelValues: true, cancellationToken)
+        await using var unpacked = Unpack(file);
+        var (start, source) = (StartOf(file), unpacked ?? file);
+        await using var transcoded = SavedText.IsWide(start) ? SavedText.AsUtf8(source, start, leaveOpen: true) : null;
+        if (transcoded is null && unpacked is null && start is not [(byte)'{' or 0xEF or (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n', ..])
+        {
+            throw new InvalidDataException(NoExport);
+        }
+
+        await using var lines = JsonSerializer
+            .DeserializeAsyncEnumerable(transcoded ?? source, ExportJson.Default.ExportLine, topLevelValues: true, cancellationToken)
             .GetAsyncEnumerator(cancellationToken);
         var head = await NextAsync(lines).ConfigureAwait(false);
         if (head is not { Format: ExportLine.FormatName, Version: ExportLine.LatestVersion })
@@ -44,19 +53,23 @@ internal static class ExportReader
         }
     }
 
-    private static Stream? Decode(Stream file)
+    /// <summary>Goes to the start of a file. Returns its content if it is compressed, and otherwise null.</summary>
+    private static GZipStream? Unpack(Stream file)
     {
         file.Position = 0;
-        var start = (file.ReadByte(), file.ReadByte());
+        var isGzip = (file.ReadByte(), file.ReadByte()) is (0x1F, 0x8B);
         file.Position = 0;
-        return start switch
-        {
-            (0x1F, 0x8B) => new GZipStream(file, CompressionMode.Decompress, leaveOpen: true),
-            (0xFF, 0xFE) => Encoding.CreateTranscodingStream(file, Encoding.Unicode, Encoding.UTF8, leaveOpen: true),
-            (0xFE, 0xFF) => Encoding.CreateTranscodingStream(file, Encoding.BigEndianUnicode, Encoding.UTF8, leaveOpen: true),
-            ('{' or 0xEF or ' ' or '\t' or '\r' or '\n', _) => null,
-            _ => throw new InvalidDataException(NoExport),
-        };
+        return isGzip ? new GZipStream(file, CompressionMode.Decompress, leaveOpen: true) : null;
+    }
+
+    /// <summary>Returns the first bytes of the text, and goes back to the start of the file.</summary>
+    private static byte[] StartOf(Stream file)
+    {
+        using var unpacked = Unpack(file);
+        var start = new byte[SavedText.MarkBytes];
+        var length = (unpacked ?? file).ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
+        file.Position = 0;
+        return start[..length];
     }
 
     private static async ValueTask<ExportLine?> NextAsync(IAsyncEnumerator<ExportLine?> lines)
@@ -64,6 +77,10 @@ internal static class ExportReader
         try
         {
             return await lines.MoveNextAsync().ConfigureAwait(false) ? lines.Current ?? new() : null;
+        }
+        catch (JsonException e) when (e.GetBaseException() is DecoderFallbackException)
+        {
+            throw new InvalidDataException(new InvalidTextException((e.LineNumber ?? 0) + 1, "is not valid UTF-8").Message, e);
         }
         catch (JsonException e)
         {

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 using Throttle.Core.Rules;
+using Throttle.Core.Text;
 using Throttle.Server.RuleFiles;
 
 namespace Throttle.Server.Http;
@@ -15,7 +16,6 @@ internal static class RuleBody
     public const string Yaml = "application/yaml";
 
     private static readonly string[] YamlTypes = [Yaml, "application/x-yaml", "text/yaml", "text/x-yaml"];
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     public static ValueTask<IReadOnlyList<Rule>> ReadSetAsync(HttpContext context) =>
         ReadAsync(context, RuleFileReader.Read);
@@ -34,6 +34,20 @@ internal static class RuleBody
 
     public static ValueTask<KeyOverride> ReadOverrideAsync(HttpContext context, string rule, string key, string author, string? algorithm) =>
         ReadAsync(context, text => RuleFileReader.ReadOverride(text, rule, key, author, algorithm));
+
+    /// <summary>Returns the text of a rule file that a caller has sent.</summary>
+    /// <exception cref="ApiProblemException">The bytes are not valid text.</exception>
+    public static string Decode(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            return SavedText.Decode(bytes);
+        }
+        catch (InvalidTextException e)
+        {
+            throw new ApiProblemException(400, "not-unicode", $"The body has a fault: {e.Message}");
+        }
+    }
 
     /// <summary>Whether the caller prefers YAML.</summary>
     public static bool WantsYaml(HttpRequest request)
@@ -64,17 +78,14 @@ internal static class RuleBody
     private static ValueTask<T> ReadAsync<T>(HttpContext context, Func<string, T> read)
     {
         var isJson = IsJson(context.Request.ContentType);
-        return RequestBody.ReadAsync(
-            context,
-            ApiLimits.MaxRulesBodyBytes,
-            utf8 => isJson ?? IsJson(utf8) ? RequestBody.ParseJson(utf8, json => read(Decode(AsForm(json)))) : read(Decode(utf8)));
-    }
-
-    /// <summary>Whether a body looks like JSON, if the content type does not tell. A YAML rule file starts with a name.</summary>
-    private static bool IsJson(ReadOnlySpan<byte> utf8)
-    {
-        var text = utf8.StartsWith(Encoding.UTF8.Preamble) ? utf8[Encoding.UTF8.Preamble.Length..] : utf8;
-        return text.TrimStart(" \t\r\n"u8) is [(byte)'{', ..];
+        return RequestBody.ReadAsync(context, ApiLimits.MaxRulesBodyBytes, bytes =>
+        {
+            // If the content type does not tell, the text does: a YAML rule file starts with a name.
+            var text = Decode(bytes);
+            return isJson ?? text.AsSpan().TrimStart(" \t\r\n") is ['{', ..]
+                ? RequestBody.ParseJson(Encoding.UTF8.GetBytes(text), json => read(Encoding.UTF8.GetString(AsForm(json))))
+                : read(text);
+        });
     }
 
     /// <summary>True for the content type of JSON, false for that of YAML, null for any other, such as the form type that a plain <c>curl -d</c> sends.</summary>
@@ -94,18 +105,6 @@ internal static class RuleBody
         }
 
         return null;
-    }
-
-    private static string Decode(ReadOnlySpan<byte> utf8)
-    {
-        try
-        {
-            return StrictUtf8.GetString(utf8.StartsWith(Encoding.UTF8.Preamble) ? utf8[Encoding.UTF8.Preamble.Length..] : utf8);
-        }
-        catch (DecoderFallbackException)
-        {
-            throw new ApiProblemException(400, "not-unicode", "The body contains text that is not valid Unicode; send UTF-8.");
-        }
     }
 
     /// <summary>

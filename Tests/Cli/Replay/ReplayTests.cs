@@ -344,8 +344,6 @@ public sealed class ReplayTests : IDisposable
     [InlineData("04224D186440", "lz4", "lz4 -dc")]
     [InlineData("1F9D9048CAB0", "compress (.Z)", "gzip -dc")]
     [InlineData("504B03041400", "zip", "unzip -p")]
-    [InlineData("FFFE7B002200", "UTF-16", "iconv -f UTF-16 -t UTF-8")]
-    [InlineData("FEFF007B0022", "UTF-16", "iconv -f UTF-16 -t UTF-8")]
     [InlineData("7B0022006100", "UTF-16LE", "iconv -f UTF-16LE -t UTF-8")]
     [InlineData("007B00220061", "UTF-16BE", "iconv -f UTF-16BE -t UTF-8")]
     public async Task Replay_OtherKindsOfFiles_AreNamedWithTheCommandThatReadsThem(string head, string kind, string command)

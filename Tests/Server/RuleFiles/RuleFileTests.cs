@@ -46,7 +46,8 @@ public sealed class RuleFileTests : IDisposable
         Assert.Equal(2, Assert.Single(error.Faults).Line);
         await File.WriteAllBytesAsync(FilePath, [(byte)'#', (byte)'\n', 0xC3, 0x28]);
         error = await Assert.ThrowsAsync<InvalidRulesException>(() => RuleFile.OpenAsync(FilePath, Unwatched));
-        Assert.Equal("line 2: The file is not valid UTF-8.", error.Message);
+        Assert.Equal(2, Assert.Single(error.Faults).Line);
+        ApprovedMessages.Expect("not UTF-8", error.Message);
     }
 
     [Fact]
@@ -156,14 +157,11 @@ public sealed class RuleFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("utf-16", true)]
-    [InlineData("utf-16", false)]
-    [InlineData("utf-16BE", true)]
-    [InlineData("utf-16BE", false)]
-    public async Task Open_Utf16_IsToldSo(string name, bool hasMark)
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public async Task Open_Utf16WithoutAMark_IsToldSo(string name)
     {
-        var encoding = Encoding.GetEncoding(name);
-        await File.WriteAllBytesAsync(FilePath, [.. hasMark ? encoding.GetPreamble() : [], .. encoding.GetBytes("version: 1\nrules: []\n")]);
+        await File.WriteAllBytesAsync(FilePath, Encoding.GetEncoding(name).GetBytes("version: 1\nrules: []\n"));
 
         var error = await Assert.ThrowsAsync<InvalidRulesException>(() => RuleFile.OpenAsync(FilePath, Unwatched));
 
