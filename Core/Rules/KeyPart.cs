@@ -125,7 +125,8 @@ public sealed class KeyPart : IEquatable<KeyPart>
 
     /// <summary>Explains why no address gives this normalized value, if the value is a block of addresses; otherwise null.</summary>
     internal string? ObstacleFor(string value) =>
-        _isAddress && AddressBlock.LooksLikeBlock(value) && Normalize(value[..value.IndexOf('/', StringComparison.Ordinal)]) is var made && made != value
+        _isAddress && AddressBlock.LooksLikeBlock(value)
+        && NormalizeAddress(value[..value.IndexOf('/', StringComparison.Ordinal)], translates: false) is var made && made != value
             ? $"the key part {this} never makes the block {value}; use a key such as {made}, a pattern, or a rule that matches the block"
             : null;
 
@@ -180,7 +181,7 @@ public sealed class KeyPart : IEquatable<KeyPart>
     private static bool TryRead(string text, out int length) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out length) && length is >= 1 and <= 128 && text[0] != '0';
 
-    private string NormalizeAddress(string value)
+    private string NormalizeAddress(string value, bool translates = true)
     {
         if (!TakesBlock)
         {
@@ -193,8 +194,12 @@ public sealed class KeyPart : IEquatable<KeyPart>
             return value;
         }
 
+        // The network of a translated address is that of the gateway, which all its clients share. Whole addresses are apart already.
+        var findsClient = slash < 0 && translates && (_v4 < 32 || _v6 < 128);
+        address = findsClient ? address.Untranslated() : address;
+
         // A value is only treated as a finished block if it has the length that this key uses.
-        var length = address.IsV4 ? _v4 ?? 32 : _v6 ?? 128;
+        var length = address.IsV4 ? _v4 ?? 32 : findsClient && address.IsLocalNat64 ? 128 : _v6 ?? 128;
         if (slash >= 0 && (length == address.PrefixLength || !value.AsSpan(slash + 1).SequenceEqual(length.ToString(CultureInfo.InvariantCulture))))
         {
             return value;

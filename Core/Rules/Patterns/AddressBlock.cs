@@ -15,6 +15,16 @@ internal readonly record struct AddressBlock(UInt128 Bits, int PrefixLength, boo
     /// <summary>Returns the block with this prefix length that contains the address.</summary>
     public AddressBlock Widen(int prefixLength) => this with { Bits = Bits & Mask(prefixLength, IsV4), PrefixLength = prefixLength };
 
+    /// <summary>Whether a NAT64 gateway made this address with the local prefix 64:ff9b:1::/48, in which the IPv4 address has no fixed place.</summary>
+    public bool IsLocalNat64 => !IsV4 && Bits >> 80 == 0x0064_FF9B_0001;
+
+    /// <summary>Returns the IPv4 client behind an address of NAT64 (64:ff9b::/96), SIIT (::ffff:0:0:0/96) or Teredo (2001::/32); else this address.</summary>
+    public AddressBlock Untranslated() =>
+        IsV4 ? this
+        : Bits >> 32 == (UInt128)0x0064_FF9B << 64 || Bits >> 32 == 0xFFFF_0000 ? new(Bits & uint.MaxValue, 32, IsV4: true)
+        : Bits >> 96 == 0x2001_0000 ? new(~Bits & uint.MaxValue, 32, IsV4: true)
+        : this;
+
     /// <summary>Whether an address is in the block.</summary>
     public bool Contains(in AddressBlock address) => address.IsV4 == IsV4 && (address.Bits & Mask(PrefixLength, IsV4)) == Bits;
 
