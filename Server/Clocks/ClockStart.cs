@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
+using Throttle.Core.Time;
 
 namespace Throttle.Server.Clocks;
 
@@ -11,7 +12,7 @@ public sealed record ClockStart(DateTimeOffset Instant)
     /// <summary>Reads an ISO time, a date, or decimal seconds since 1970.</summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out ClockStart? start)
     {
-        var utf8 = Encoding.UTF8.GetBytes(text);
+        var utf8 = Encoding.UTF8.GetBytes(LeapSecond.Fold(text));
         var isDate = DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out var date);
         long at = 0;
         var isRead = isDate || DecimalSeconds.TryParse(utf8, out at) || IsoTime.TryParse(utf8, out at);

@@ -132,11 +132,12 @@ internal readonly ref struct AccessLogLine
         return true;
     }
 
-    /// <summary>Servers can be told to write ISO 8601, or fractions of a second.</summary>
+    /// <summary>Servers can be told to write ISO 8601, or fractions of a second. A leap second is read here, too.</summary>
     private static bool TryParseOtherTime(ReadOnlySpan<byte> time, out long at)
     {
         at = 0;
-        return (time is [_, _, _, _, (byte)'-', ..] || time.Contains((byte)'.')) && RecordedTime.TryParse(Encoding.UTF8.GetString(time), out at);
+        return (time is [_, _, _, _, (byte)'-', ..] || time.Contains((byte)'.') || time.IndexOf(":60"u8) >= 0)
+            && RecordedTime.TryParse(Encoding.UTF8.GetString(time), out at);
     }
 
     /// <summary>Reads what follows the time.</summary>

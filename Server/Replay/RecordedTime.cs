@@ -29,7 +29,8 @@ internal static partial class RecordedTime
     {
         var utf8 = Encoding.UTF8.GetBytes(text);
         return LogTime.TryParse(utf8, out at) || IsoTime.TryParse(utf8, out at)
-            || (text.Length <= MaxLength && Parts().Match(IsCompact(text) ? text.Insert(8, "T") : text.Trim()) is { Success: true } parts && TryJoin(parts.Groups, out at));
+            || (text.Length <= MaxLength && Parts().Match(LeapSecond.Fold(IsCompact(text) ? text.Insert(8, "T") : text.Trim())) is { Success: true } parts
+                && TryJoin(parts.Groups, out at));
     }
 
     /// <summary>Whether the text is a time of day, whose date is in another field.</summary>

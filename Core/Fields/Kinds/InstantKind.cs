@@ -29,7 +29,8 @@ internal sealed class InstantKind : FieldKind<DateTimeOffset?>
             return standIn;
         }
 
-        if (DateTimeOffset.TryParseExact(text, Forms, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var instant))
+        const DateTimeStyles inUtc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
+        if (DateTimeOffset.TryParseExact(LeapSecond.Fold(text), Forms, CultureInfo.InvariantCulture, inUtc, out var instant))
         {
             return instant;
         }

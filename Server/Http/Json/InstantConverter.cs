@@ -16,7 +16,8 @@ internal sealed partial class InstantConverter() : ValueConverter<DateTimeOffset
         {
             return reader.GetString() is { } text
                 && Iso8601().IsMatch(text)
-                && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out value);
+                && DateTimeOffset.TryParse(
+                    LeapSecond.Fold(text), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out value);
         }
 
         if (reader.TokenType != JsonTokenType.Number
