@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Throttle.Core.Text;
 using Throttle.Core.Time;
 
 namespace Throttle.Cli;
@@ -45,7 +46,7 @@ internal static class CommonOptions
             CustomParser = result =>
             {
                 var text = result.Tokens.Count == 0 ? "" : result.Tokens[0].Value;
-                if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+                if ((WholeNumbers.TryParse(text, out var number) || long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number))
                     && number >= min
                     && number <= max)
                 {

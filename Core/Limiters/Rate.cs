@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Throttle.Core.Text;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Limiters;
@@ -75,7 +76,8 @@ public readonly record struct Rate(long Permits, long PeriodTicks)
     {
         error = null;
         var amount = text.AsSpan(0, slash);
-        if (amount.ContainsAnyExceptInRange('0', '9'))
+        var isNumber = WholeNumbers.TryParse(amount, out permits);
+        if (!isNumber && amount.ContainsAnyExceptInRange('0', '9'))
         {
             // Only texts that end in B can be meant as sizes. For others, a message about sizes would not help.
             permits = 0;
@@ -85,8 +87,7 @@ public readonly record struct Rate(long Permits, long PeriodTicks)
             return error is null;
         }
 
-        if (!long.TryParse(amount, NumberStyles.None, CultureInfo.InvariantCulture, out permits)
-            || permits is < 1 or > Limits.MaxPermits)
+        if (!isNumber || permits is < 1 or > Limits.MaxPermits)
         {
             error = $"'{ShownText.Of(text)}' is out of range; use 1 to {Limits.MaxPermits} permits per period.";
         }

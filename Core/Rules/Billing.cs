@@ -1,5 +1,5 @@
-using System.Globalization;
 using Throttle.Core.Limiters;
+using Throttle.Core.Text;
 
 namespace Throttle.Core.Rules;
 
@@ -32,9 +32,9 @@ internal static class Billing
     /// <exception cref="ArgumentException">The day or the time zone is invalid.</exception>
     public static BillingCycle Read(string ruleId, FixedWindowSpec billed, in Attributes attributes)
     {
-        var (day, zone) = (0, (TimeZoneInfo?)null);
+        var (day, zone) = (0L, (TimeZoneInfo?)null);
         if (attributes.Find(billed.BillingDayBy!) is { Length: > 0 } text
-            && !(int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out day) && day is >= 1 and <= BillingCycle.LastDay))
+            && !(WholeNumbers.TryParse(text, out day) && day is >= 1 and <= BillingCycle.LastDay))
         {
             throw new ArgumentException(
                 $"Rule '{ruleId}': the billing day '{billed.BillingDayBy}' is '{ShownText.Of(text)}'; use 1 to {BillingCycle.LastDay}.", nameof(attributes));
@@ -46,7 +46,7 @@ internal static class Billing
                 $"Rule '{ruleId}': the time zone '{by}' is '{ShownText.Of(name)}'; use an IANA name such as UTC or Europe/Berlin.", nameof(attributes));
         }
 
-        return new(day, zone);
+        return new((int)day, zone);
     }
 
     private static IEnumerable<FixedWindowSpec> MonthsOf(Rule rule) => rule.AllLimits.OfType<FixedWindowSpec>().Where(limit => limit.Calendar == CalendarUnit.Month);

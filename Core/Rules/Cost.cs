@@ -1,5 +1,6 @@
 using System.Globalization;
 using Throttle.Core.Limiters;
+using Throttle.Core.Text;
 
 namespace Throttle.Core.Rules;
 
@@ -48,5 +49,5 @@ public readonly record struct Cost(long Permits, ValueList<CostTerm>? Terms = nu
         : string.Join(" + ", Terms.Select(term => term.ToString()).Concat(Permits == 0 ? [] : [Permits.ToString(CultureInfo.InvariantCulture)]));
 
     private static long? ReadNumber(string text) =>
-        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= Limits.MaxPermits ? number : null;
+        WholeNumbers.TryParse(text, out var number) && number <= Limits.MaxPermits ? number : null;
 }

@@ -1,6 +1,6 @@
 using System.ComponentModel;
-using System.Globalization;
 using Throttle.Core.Limiters;
+using Throttle.Core.Text;
 
 namespace Throttle.Core.Rules;
 
@@ -173,7 +173,7 @@ public static class RuleExtensions
     private static long ValueOf(Rule rule, in Attributes attributes, string name)
     {
         var text = Need(rule, attributes, name);
-        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value)
+        return WholeNumbers.TryParse(text, out var value)
             && value <= Limits.MaxPermits
             ? value
             : throw new ArgumentException(

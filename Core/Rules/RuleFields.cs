@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules.Fields;
+using Throttle.Core.Text;
 
 namespace Throttle.Core.Rules;
 
@@ -73,7 +74,7 @@ public static class RuleFields
 
         var file = new MapReader(map, "", faults);
         var version = file.Text("version", file.Need("version", "write version: 1"));
-        if (version is not (null or "1"))
+        if (version is not null && !(WholeNumbers.TryParse(version, out var number) && number == 1))
         {
             file.Fault("version", $"'version' is '{ShownText.Of(version)}'; this build reads version 1.");
         }

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Globalization;
 using Throttle.Core;
 using Throttle.Core.Fields;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Envoy;
 
@@ -112,7 +113,7 @@ internal sealed class EnvoyFields
             return 0;
         }
 
-        if (CountOf(text) is { } count)
+        if ((WholeNumbers.TryParse(text, out var whole) && whole <= uint.MaxValue ? (uint)whole : CountOf(text)) is { } count)
         {
             return count;
         }

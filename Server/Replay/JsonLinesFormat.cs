@@ -6,6 +6,7 @@ using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 using Throttle.Server.Clocks;
+using Throttle.Server.Http;
 
 namespace Throttle.Server.Replay;
 
@@ -179,11 +180,8 @@ internal sealed class JsonLinesFormat : IReplayFormat
 
         /// <summary>1.0 and 1e3 are whole numbers too.</summary>
         private static long ReadCost(ref Utf8JsonReader reader) =>
-            reader.TokenType == JsonTokenType.Number
-            && reader.TryGetDecimal(out var cost)
-            && cost is >= 0 and <= Limits.MaxPermits
-            && cost == decimal.Truncate(cost)
-                ? (long)cost
+            WholeNumberConverter.TryReadNumber(ref reader, out var cost) && cost is >= 0 and <= Limits.MaxPermits
+                ? cost
                 : throw Invalid(ref reader, "cost", $"a whole number from 0 to {Limits.MaxPermits}");
 
         private static ReplayOp ReadOp(ref Utf8JsonReader reader) =>

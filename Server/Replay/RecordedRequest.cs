@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Replay;
 
@@ -57,6 +59,8 @@ internal sealed class RecordedRequest(RequestForm form)
             PartKind.Target => AddTarget(value),
             PartKind.DecodedPath => SetDecodedPath(value),
             PartKind.Line => AddLine(value),
+            _ when field.Attribute is "status" && value.Contains('.', StringComparison.Ordinal) && WholeNumbers.TryParse(value, out var status) =>
+                Add(field.Attribute, status.ToString(CultureInfo.InvariantCulture)),
             _ => Add(field.Attribute, value),
         };
         return fault is null;

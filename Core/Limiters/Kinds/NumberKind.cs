@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
+using Throttle.Core.Text;
 
 namespace Throttle.Core.Limiters;
 
@@ -52,6 +53,11 @@ internal sealed class NumberKind(long min, long max, bool isPermits = false) : F
     /// </summary>
     public static long? Parse(MapReader from, string name, string text)
     {
+        if (WholeNumbers.TryParse(text, out var whole))
+        {
+            return whole;
+        }
+
         var digits = text.AsSpan().TrimStart("+-");
         var isWhole = !digits.IsEmpty && !digits.ContainsAnyExceptInRange('0', '9') && text.Length - digits.Length <= 1;
         if (!isWhole)

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
+using Throttle.Core.Text;
 
 namespace Throttle.Core.Rules.Fields;
 
@@ -17,6 +18,7 @@ internal sealed class CostKind : FieldKind<Cost>
 
     public override Cost Read(MapReader from, string name, FieldNode node, Cost standIn) =>
         from.Text(name, node) is not { } text ? standIn
+        : WholeNumbers.TryParse(text, out var permits) ? new Cost(permits)
         : LooksLikeNumber(text) && text.IndexOfAny(Signs, 1) < 0 ? new Cost(NumberKind.Parse(from, name, text) ?? 1)
         : Cost.Parse(text);
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
+using Throttle.Core.Text;
 
 namespace Throttle.Core.Rules.Fields;
 
@@ -27,7 +28,7 @@ internal sealed class PrefetchKind : FieldKind<Prefetch>
                 return Prefetch.Auto;
             case Off:
                 return Prefetch.Off;
-            case var text when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var permits) && permits is > 0 and <= Limits.MaxPermits:
+            case var text when WholeNumbers.TryParse(text, out var permits) && permits is > 0 and <= Limits.MaxPermits:
                 return new(permits);
             case var text:
                 from.Fault(name, $"'{name}' is '{ShownText.Of(text)}'; {Advice}.{Nearest.Hint(text, [Auto, Off])}");

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Http;
 
@@ -19,8 +20,9 @@ internal sealed class WholeNumberConverter() : ValueConverter<long>("a whole num
             return true;
         }
 
-        var isWhole = reader.TryGetDecimal(out var given) && decimal.Truncate(given) == given && given is >= long.MinValue and <= long.MaxValue;
-        number = isWhole ? (long)given : 0;
+        var text = FieldReader.RawText(ref reader);
+        var isWhole = WholeNumbers.TryParseJson(text.AsSpan().TrimStart('-'), out number);
+        number = text[0] == '-' ? -number : number;
         return isWhole;
     }
 

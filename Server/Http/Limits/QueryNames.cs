@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Http;
 
@@ -27,7 +28,7 @@ internal static class QueryNames
     /// <exception cref="ApiProblemException">The text is another one.</exception>
     public static long? Number(string name, string? text, long min, long max) =>
         text is null ? null
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max ? number
+        : WholeNumbers.TryParse(text, out var number) && number >= min && number <= max ? number
         : throw new ApiProblemException(ApiProblem.InvalidField(
             name, $"'{text}'", string.Create(CultureInfo.InvariantCulture, $"a whole number, {min} to {max}")));
 
