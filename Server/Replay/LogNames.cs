@@ -83,7 +83,7 @@ internal static class LogNames
     private static readonly FrozenDictionary<string, LogField> AlbFields = new Dictionary<string, LogField>(StringComparer.Ordinal)
     {
         ["time"] = RoughAt,
-        ["client"] = Ip,
+        ["client"] = new(PartKind.EndPoint, "ip"),
         ["elb_status_code"] = Status,
         ["sent_bytes"] = Bytes,
         ["request"] = Line,

@@ -9,6 +9,9 @@ internal enum PartKind
     /// <summary>The client's address, perhaps with a port.</summary>
     Ip,
 
+    /// <summary>The client's address, always with a port. An IPv6 address may lack its brackets.</summary>
+    EndPoint,
+
     /// <summary>The host that was asked, perhaps with a port.</summary>
     Host,
 

@@ -54,6 +54,7 @@ internal sealed class RecordedRequest(RequestForm form)
             PartKind.At => SetInstant(ref _at, value),
             PartKind.RoughAt => SetInstant(ref _roughAt, value),
             PartKind.Ip => AddClient(field.Attribute, value),
+            PartKind.EndPoint => AddClient(field.Attribute, WithoutPort(value)),
             PartKind.Host => Add(field.Attribute, NormalForm.HostOf(value)),
             PartKind.Method => Add(field.Attribute, NormalForm.MethodOf(value)),
             PartKind.Target => AddTarget(value),
@@ -94,6 +95,9 @@ internal sealed class RecordedRequest(RequestForm form)
 
         return instant is null ? $"'{LineText.Excerpt(value)}' is not a time; use {RecordedTime.Forms}" : null;
     }
+
+    private static string WithoutPort(string endPoint) =>
+        endPoint.LastIndexOf(':') is > 0 and var colon && NormalForm.TryAddress(endPoint.AsSpan(0, colon), out _) ? endPoint[..colon] : endPoint;
 
     private string? JoinTime(string? date, string? timeOfDay)
     {
