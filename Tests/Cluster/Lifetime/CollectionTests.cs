@@ -1,4 +1,3 @@
-using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Throttle.Server.Hosting;
@@ -7,6 +8,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>Passes every call on to the engine of a silo, and adds a <see cref="PatientClock"/> to the services of its server.</summary>
+[SuppressMessage("Design", "MA0053", Justification = "DispatchProxy derives a class from this one.")]
 internal class PatientEngine : DispatchProxy
 {
     private SiloEngine _engine = null!;

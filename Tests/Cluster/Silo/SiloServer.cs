@@ -1,6 +1,5 @@
 using System.Net;
 using Throttle.Server;
-using Throttle.Silo;
 
 namespace Throttle.Tests.Cluster.Silo;
 
