@@ -149,11 +149,12 @@ public sealed class ActivityTests : IDisposable
         var run = await CommandRun.RunAsync("reset", "api", "alice", "--reason", "They waited long enough.", "--server", node.Addresses[0]);
         var unknown = await CommandRun.RunAsync("reset", "nowhere", "alice", "--server", node.Addresses[0]);
 
-        Assert.Equal((0, "The key starts anew: its counted use and any prepaid balance are gone.\n"), (run.ExitCode, run.Output));
+        Assert.Equal(0, run.ExitCode);
+        ApprovedMessages.Expect("reset of a refused key", run.Output);
         Assert.Equal(2, (await node.Throttle.InspectAsync("api", "alice"))!.Value.Limiter.Remaining);
         Assert.Contains("They waited long enough.", (await CommandRun.RunAsync("audit", "--json", "--server", node.Addresses[0])).Output, StringComparison.Ordinal);
         Assert.Equal(1, unknown.ExitCode);
-        Assert.Contains("There is no rule 'nowhere'", unknown.Error, StringComparison.Ordinal);
+        ApprovedMessages.Expect("reset of an unknown rule", unknown.Error.Replace(node.Addresses[0], "SERVER", StringComparison.Ordinal));
     }
 
     private static async Task AskAsync(ThrottleServer node, string user, int times)

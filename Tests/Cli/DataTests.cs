@@ -50,7 +50,9 @@ public sealed class DataTests : IDisposable
         Assert.Equal(1501, rows.DistinctBy(row => row.GetProperty("key").GetString()).Count());
         Assert.Equal(1500, rows.Skip(1).Sum(row => row.GetProperty("used").GetInt64()));
         Assert.Equal($"{BucketRow.CsvHead}\n\"'007\",\"prepaid\",100,,0,-20,,\n", (await RunAsync("buckets", "prepaid", "--csv")).Output);
-        Assert.Matches(@"(?s)007.*-20.*There are more", (await RunAsync("buckets", "-n", "1")).Output);
+        var first = (await RunAsync("buckets", "-n", "1")).Output;
+        Assert.Matches("007.*-20", first);
+        ApprovedMessages.Expect("the first of many buckets", first.TrimEnd().Split('\n')[^1]);
         Assert.Contains("404", (await RunAsync("buckets", "none", "--csv")).Error, StringComparison.Ordinal);
     }
 
@@ -89,7 +91,7 @@ public sealed class DataTests : IDisposable
         Assert.Equal("Imported 37 records.\n", (await ImportAsync("a.jsonl")).Output);
         foreach (var name in new[] { "b.gz", "c", "d" })
         {
-            Assert.Equal("The store already holds these 37 records.\n", (await ImportAsync(name)).Output);
+            ApprovedMessages.Expect("import compressed or saved by windows", (await ImportAsync(name)).Output);
         }
 
         Assert.Equal(1, (await CommandRun.RunAsync(["export", _folder.PathOf("a.jsonl"), "--data", _folder.Root])).ExitCode);

@@ -31,7 +31,7 @@ public sealed class HistoryTests : IDisposable
         Assert.Equal((2, "~ api\n    limit.capacity: 2 → 5\n"), (diff.ExitCode, diff.Output));
         Assert.Equal("~ api\n    limit.capacity: 5 → 2\n", present.Output);
         Assert.Equal(1, refused.ExitCode);
-        Assert.Equal("The rules of version 1 are in force again, as version 3.\n", rollback.Output);
+        ApprovedMessages.Expect("history of edits and a rollback", rollback.Output);
         Assert.Matches(@" 3 +1970-01-01 00:00:00 +admin +1 changed +rollback to version 1 *\n", history.Output);
         Assert.Matches(@" 2 +1970-01-01 00:00:00 +admin +1 changed +for the fair *\n +1 +1970-01-01 00:00:00 +start +1 added", history.Output);
         Assert.StartsWith("{\"versions\":[{\"version\":3,\"at\":0,", json.Output, StringComparison.Ordinal);
@@ -72,6 +72,7 @@ public sealed class HistoryTests : IDisposable
     {
         await using var node = await TestNode.StartAsync(null);
         var run = await CommandRun.RunAsync("audit", "--server", node.Addresses[0]);
-        Assert.Equal((0, "No administrator has changed anything yet.\n"), (run.ExitCode, run.Output));
+        Assert.Equal(0, run.ExitCode);
+        ApprovedMessages.Expect("audit nothing changed", run.Output);
     }
 }

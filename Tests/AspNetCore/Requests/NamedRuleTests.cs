@@ -43,7 +43,7 @@ public sealed class NamedRuleTests
             services => services.AddControllers().AddApplicationPart(typeof(LimitedController).Assembly)));
 
         Assert.Contains($"{nameof(LimitedController)}.One", error.Message, StringComparison.Ordinal);
-        Assert.Contains("There is no rule 'one';", error.Message, StringComparison.Ordinal);
+        ApprovedMessages.Expect("a controller of unknown rules", error.Message);
     }
 
     [Fact]

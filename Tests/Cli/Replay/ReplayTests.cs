@@ -175,9 +175,8 @@ public sealed class ReplayTests : IDisposable
             "peek:True -:True peek:False return:True -:True -:False",
             Join(answers, answer =>
                 $"{(answer.TryGetProperty("op", out var op) ? op.ToString() : "-")}:{answer.GetProperty("allowed").GetBoolean()}"));
-        Assert.Contains("3 requests: 2 allowed, 1 refused (33.3 %)", run.Output, StringComparison.Ordinal);
-        Assert.Contains("2 peeks, which take nothing", run.Output, StringComparison.Ordinal);
-        Assert.Contains("1 return\n", run.Output, StringComparison.Ordinal);
+        var counts = run.Output.Split('\n').Where(line => line.TrimStart() is [>= '0' and <= '9', ' ', ..]);
+        ApprovedMessages.Expect("counts of peeks and returns", string.Join('\n', counts));
     }
 
     [Fact]

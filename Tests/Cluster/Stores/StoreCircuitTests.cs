@@ -22,7 +22,7 @@ public sealed class StoreCircuitTests
         Tick(1);
         await Assert.ThrowsAsync<IOException>(() => waiting);
         Assert.True(_circuit.WriteAsync(Name, null, []).IsFaulted);
-        Assert.Equal("Redis at db cannot be used: it does not answer.", _circuit.Problem);
+        ApprovedMessages.Expect("store silent", _circuit.Problem);
 
         _store.Read = Task.FromResult<RawRecord?>(null);
         Tick(2);

@@ -38,7 +38,7 @@ public sealed class FailureTests
     public void Text_OfAnythingElse_IsNotPassedOn(string? text)
     {
         Assert.Null(Failure.TryParse(text));
-        Assert.Equal("The limit could not be checked.", Failure.Parse(text).ToString());
+        ApprovedMessages.Expect("text of anything else", Failure.Parse(text).ToString());
     }
 
     [Fact]

@@ -137,7 +137,7 @@ public sealed class LocalWorkQueuesTests : IDisposable
         _time.Advance(2 * Second);
         await Eventually.IsTrueAsync(async () => (await _queues.InspectAsync("mail", "42")).HeadError is not null, "the attempt has failed");
 
-        Assert.Equal("It took longer than 2s.", (await _queues.InspectAsync("mail", "42")).HeadError);
+        ApprovedMessages.Expect("attempt takes too long", (await _queues.InspectAsync("mail", "42")).HeadError);
         _time.Advance(5 * Second);
         await GotAsync(2);
     }

@@ -122,9 +122,7 @@ public sealed class ActivityTests
         await node.AdvanceAsync("21s");
         using (var first = await ExplainAsync(node, "rule=per-client&key=42"))
         {
-            Assert.Equal(
-                "A request for one permit would be refused: 0 of 2 are left. The next one is free in 1h.",
-                first.RootElement.GetProperty("explanation").GetString());
+            ApprovedMessages.Expect("explain refused key", first.RootElement.GetProperty("explanation").GetString());
             Assert.Equal(0, first.RootElement.GetProperty("decisions").GetArrayLength());
         }
 
@@ -148,12 +146,10 @@ public sealed class ActivityTests
         Assert.Equal(200, (int)set.StatusCode);
 
         using var blocked = await ExplainAsync(node, "rule=per-client&key=42");
-        Assert.Equal(
-            "The key is blocked: Unpaid. The limit comes from the override for '4*', which ends at 2026-01-02 00:00:00 UTC.",
-            blocked.RootElement.GetProperty("explanation").GetString());
+        ApprovedMessages.Expect("explain overridden key", blocked.RootElement.GetProperty("explanation").GetString());
         Assert.Equal("4*", blocked.RootElement.GetProperty("override").GetProperty("key").GetString());
         using var free = await ExplainAsync(node, "rule=per-client&key=51");
-        Assert.Equal("A request for one permit would be allowed: 2 of 2 are left.", free.RootElement.GetProperty("explanation").GetString());
+        ApprovedMessages.Expect("explain overridden key 2", free.RootElement.GetProperty("explanation").GetString());
     }
 
     [Fact]
@@ -165,9 +161,7 @@ public sealed class ActivityTests
             """);
         await AskAsync(node, "42", 2);
         using var explained = await ExplainAsync(node, "rule=work&key=42");
-        Assert.Equal(
-            "A request for one permit would be refused: 0 of 2 are left. The next one is free in 1m. The rule is a shadow rule: it only counts, and the request passes. The next lease ends in 1m unless it is renewed.",
-            explained.RootElement.GetProperty("explanation").GetString());
+        ApprovedMessages.Expect("explain leases", explained.RootElement.GetProperty("explanation").GetString());
         Assert.Equal("""[{"permits":1,"endsAt":1767225660},{"permits":1,"endsAt":1767225660}]""", explained.RootElement.GetProperty("leases").GetRawText());
     }
 

@@ -179,7 +179,7 @@ public sealed class QueueTests : IAsyncLifetime
         await CalledAsync(3);
         Assert.Equal("a 1", $"{_hook.Calls[2].Headers["Throttle-Id"]} {_hook.Calls[2].Headers["Throttle-Attempt"]}");
         using var gone = await _node.SendAsync(HttpMethod.Delete, "/v1/failed/mail/42?id=b");
-        Assert.Equal("There is no work 'b' failed.", (await TestNode.ProblemAsync(gone, 404)).GetProperty("detail").GetString());
+        ApprovedMessages.Expect("deliver refused for good", (await TestNode.ProblemAsync(gone, 404)).GetProperty("detail").GetString());
     }
 
     [Fact]

@@ -18,7 +18,9 @@ public sealed class RedisTokenTests : IDisposable
         Assert.Equal("PONG", client.Ask("PING"));
         Assert.All(commands, command => Assert.StartsWith("NOAUTH ", client.Ask(command), StringComparison.Ordinal));
         Assert.Equal("OK", client.Ask("AUTH", ask));
-        Assert.All(commands, command => Assert.DoesNotContain("NO", client.Ask(command), StringComparison.Ordinal));
+        Assert.Equal("0,2,1,-1,1", client.Ask(commands[0]));
+        Assert.StartsWith("allowed,1,rule,per-client,key,42,", client.Ask(commands[1]), StringComparison.Ordinal);
+        Assert.Equal("1", client.Ask(commands[2]));
         Assert.StartsWith("NOPERM ", client.Ask("THROTTLE.RESET", "per-client", "42"), StringComparison.Ordinal);
         Assert.StartsWith("NOPERM ", client.Ask("DEL", "k"), StringComparison.Ordinal);
         Assert.StartsWith("NOPERM ", client.Ask("THROTTLE.RETURN", "per-client", "42"), StringComparison.Ordinal);
@@ -38,7 +40,7 @@ public sealed class RedisTokenTests : IDisposable
         await using var node = await StartAsync(askNeedsToken: true);
         using var client = node.Connect();
         Assert.Equal("OK", client.Ask("AUTH", token));
-        Assert.DoesNotContain("NOPERM", client.Ask("THROTTLE.ACQUIRE", "per-client", "42"), StringComparison.Ordinal);
+        Assert.StartsWith("allowed,1,rule,per-client,key,42,limit,20,remaining,19,", client.Ask("THROTTLE.ACQUIRE", "per-client", "42"), StringComparison.Ordinal);
         Assert.Equal("1", client.Ask("THROTTLE.RESET", "per-client", "42"));
         foreach (var command in (string[][])[["CL.THROTTLE", "k", "1", "1", "1"], ["THROTTLE.ACQUIRE", "other", "42"], ["DEL", "k"]])
         {

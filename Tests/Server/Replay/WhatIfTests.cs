@@ -100,8 +100,8 @@ public sealed class WhatIfTests
         // The log is long enough to be buffered in a file.
         var steps = await CompareAsync(node, string.Join('\n', Enumerable.Repeat(Log, 300)), TestNode.PerClient.Replace("[user]", "[customer]", StringComparison.Ordinal));
 
-        Assert.Equal(
-            "Rule 'per-client' was not tested: no line has 'customer'.", steps[^1].GetProperty("report").GetProperty("warnings").EnumerateArray().Single().GetString());
+        ApprovedMessages.Expect(
+            "comparison rule whose attribute no line has", steps[^1].GetProperty("report").GetProperty("warnings").EnumerateArray().Single().GetString());
     }
 
     [Theory]
