@@ -59,8 +59,9 @@ public static class RefusalWait
 
     private static TimeSpan? RetryAfterOf(string value, DateTimeOffset now) =>
         SecondsOf(value) is { } seconds ? Duration(seconds)
-        : RetryConditionHeaderValue.TryParse(value, out var field) && field.Date is { } date ? AtLeastZero(date - now)
-        : null;
+        : RetryConditionHeaderValue.TryParse(LeapSecond.Fold(value, out var fraction), out var field) && field.Date is { } date
+            ? AtLeastZero(date - now + fraction)
+            : null;
 
     private static TimeSpan? ResetOf(string value, DateTimeOffset now) => SecondsOf(value) switch
     {

@@ -10,6 +10,6 @@ namespace Throttle.Server.Access;
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true,
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-    Converters = [typeof(ScopeConverter)])]
+    Converters = [typeof(ScopeConverter), typeof(UntilConverter)])]
 [JsonSerializable(typeof(TokenList))]
 internal sealed partial class TokenJson : JsonSerializerContext;

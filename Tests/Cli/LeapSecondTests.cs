@@ -1,6 +1,10 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text;
+using System.Text.Json.Nodes;
+using Throttle.AspNetCore.Outgoing;
+using Throttle.Core.Time;
+using Throttle.Server.Access;
 using Throttle.Server.Clocks;
 using Throttle.Server.Replay;
 using Throttle.Server.RuleFiles;
@@ -51,6 +55,34 @@ public sealed class LeapSecondTests
     {
         Assert.Equal((true, EndOfYear), (ClockStart.TryParse(Iso, out var start), start?.Instant));
         Assert.Equal(EndOfYear, RuleFileReader.ReadOverride($"{{ limit: {{ algorithm: block }}, until: '{Iso}' }}", "r", "k", "me").Until);
+    }
+
+    [Theory]
+    [InlineData(Iso)]
+    [InlineData("2017-01-01T05:29:60+05:30")]
+    public async Task TokenFile_WithALeapSecond_IsRead(string until)
+    {
+        using var folder = new TempFolder();
+        var path = folder.PathOf("tokens.json");
+        await CommandRun.RunAsync("tokens", "create", "a", "--file", path, "--scope", "admin");
+        var file = JsonNode.Parse(await File.ReadAllTextAsync(path, CancellationToken.None))!;
+        file["tokens"]![0]!["until"] = until;
+
+        var list = await TokenList.ReadAsync(folder.Write("edited.json", file.ToJsonString()), mayBeMissing: false, CancellationToken.None);
+
+        Assert.Equal(EndOfYear, list.Tokens[0].Until);
+    }
+
+    [Theory]
+    [InlineData("Sat, 31 Dec 2016 23:59:60 GMT")]
+    [InlineData("Saturday, 31-Dec-16 23:59:60 GMT")]
+    [InlineData("Sat Dec 31 23:59:60 2016")]
+    public void RetryAfter_WithALeapSecond_IsRead(string date)
+    {
+        using var answer = new HttpResponseMessage(HttpStatusCode.TooManyRequests);
+        answer.Headers.TryAddWithoutValidation("Retry-After", date);
+
+        Assert.Equal(TimeSpan.FromMinutes(1), RefusalWait.Of(answer, new VirtualTimeProvider(EndOfYear.AddMinutes(-1))));
     }
 
     [Fact]
