@@ -32,6 +32,13 @@ internal sealed class FormatArguments
         DefaultValueFactory = _ => [],
     };
 
+    private readonly Option<string[]> _proxies = new("--trusted-proxies")
+    {
+        Description = "The proxies that are trusted to name the client in X-Forwarded-For: addresses and networks such as 192.168.1.7,10.0.0.0/8, "
+            + "or none. Can be repeated. Without it, all private addresses are trusted.",
+        HelpName = "NETWORK",
+    };
+
     private readonly Option<string> _encodedSlash = Choice("--encoded-slash", ["refuse", "keep", "split"], "How the application reads %2F in a path: not at all, as a part of its segment, or as a slash.");
     private readonly Option<string> _pathCase = Choice("--path-case", Spellings, "Whether /LOGIN and /login are different paths (keep) or the same (ignore).");
     private readonly Option<string> _lastSlash = Choice("--last-slash", Spellings, "Whether /login/ and /login are different paths (keep) or the same (ignore).");
@@ -40,7 +47,18 @@ internal sealed class FormatArguments
     public void AddTo(Command command)
     {
         _format.CompletionSources.Add(ReplayFormats.Names.ToArray());
-        foreach (var option in (Option[])[_format, _at, _attributes, _encodedSlash, _pathCase, _lastSlash])
+        _proxies.Validators.Add(result =>
+        {
+            try
+            {
+                _ = ProxiesOf(result.Tokens.Select(token => token.Value));
+            }
+            catch (FormatException e)
+            {
+                result.AddError($"--trusted-proxies: {e.Message}");
+            }
+        });
+        foreach (var option in (Option[])[_format, _at, _attributes, _proxies, _encodedSlash, _pathCase, _lastSlash])
         {
             command.Add(option);
         }
@@ -65,9 +83,13 @@ internal sealed class FormatArguments
         {
             EncodedSlash = Enum.Parse<EncodedSlash>(result.GetValue(_encodedSlash)!, ignoreCase: true),
             Ignored = ignored,
+            Proxies = result.GetValue(_proxies) is [_, ..] proxies ? ProxiesOf(proxies) : null,
         });
         return (formats, formats.Parse(result.GetValue(_format)!, result.GetValue(_at), result.GetValue(_attributes) ?? []));
     }
+
+    private static TrustedProxies ProxiesOf(IEnumerable<string> lists) =>
+        TrustedProxies.Parse(lists.SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries)));
 
     private static string? FaultOf(string name, string? at, string[] attributes)
     {

@@ -24,10 +24,11 @@ internal static class ReplayCommand
         var speed = Speed();
         var format = new FormatArguments();
         var top = CommonOptions.Number("--top", 0, MaxTop, DefaultTop, "How many of the most refused keys to show.");
-        var strict = new Option<bool>("--strict") { Description = "Exit with code 1 if a line could not be read, the file is empty or cut short, or no line has a rule's attributes." };
-        var command = new Command(
-            "replay",
-            "Show what rules would have done to recorded traffic.")
+        var strict = new Option<bool>("--strict")
+        {
+            Description = "Exit with code 1 if a line could not be read, the file is empty or cut short, or the report has a warning.",
+        };
+        var command = new Command("replay", "Show what rules would have done to recorded traffic.")
         {
             input, rules, output, speed, top, strict,
         };

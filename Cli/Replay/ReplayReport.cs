@@ -18,6 +18,11 @@ internal sealed class ReplayReport(IAnsiConsole console, ReplayOptions options)
         }
 
         ShowHead(lines, totals);
+        foreach (var note in totals.Notes)
+        {
+            Line($"note: {note}");
+        }
+
         ShowUnreadable(lines, totals);
         if (totals.Replayed == 0)
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using Throttle.AspNetCore.Requests;
 using Throttle.Core.Text;
 
 namespace Throttle.Server.Replay;
@@ -47,8 +48,23 @@ internal sealed class AccessLogFormat(bool hasHost, RequestForm form) : IReplayF
         Add(request, Bytes, Encoding.UTF8.GetString(parsed.Bytes));
         Add(request, Referer, LineText.Unescape(parsed.Referer));
         Add(request, Agent, LineText.Unescape(parsed.Agent));
+        if (parsed.Trailing is not ([] or [(byte)'"', (byte)'-', (byte)'"']))
+        {
+            var length = AddressList.LengthIn(parsed.Trailing);
+            request.AddTrailing(Encoding.UTF8.GetString(parsed.Trailing[..length]), Encoding.UTF8.GetString(parsed.Trailing[length..]));
+        }
+
+        if (hasHost && IsClientBeforeProxy(Encoding.UTF8.GetString(parsed.Host), Encoding.UTF8.GetString(parsed.Client)))
+        {
+            request.AddDoubt(Host.Attribute, Encoding.UTF8.GetString(parsed.Host));
+        }
+
         return request.ToEntry(parsed.IsCutOff);
     }
+
+    /// <summary>Some logs begin with <c>X-Forwarded-For</c> and the proxy, which look like a host and its client.</summary>
+    private static bool IsClientBeforeProxy(string host, string client) =>
+        NormalForm.TryAddress(host, out _) && RecordedClient.IsPublic(host) && !RecordedClient.IsPublic(client);
 
     /// <summary>Adds what stands up to the request, which can be at fault.</summary>
     private bool TryAddChecked(RecordedRequest request, in AccessLogLine line, [NotNullWhen(false)] out string? fault)

@@ -7,7 +7,7 @@ namespace Throttle.Server.Replay;
 /// <summary>
 /// The fields of one line in common or combined log format, as they stand in it:
 /// <c>client ident user [time] "request" status bytes "referer" "agent"</c>, and before it the host that was asked where the format has
-/// it. The last two may be missing or cut off; what follows them is passed over.
+/// it. The last two may be missing or cut off; other fields may follow them.
 /// </summary>
 internal readonly ref struct AccessLogLine
 {
@@ -23,12 +23,13 @@ internal readonly ref struct AccessLogLine
         Referer = cursor.Referer;
         Agent = cursor.Agent;
         IsCutOff = cursor.IsCutOff;
+        Trailing = cursor.Trailing;
     }
 
     /// <summary>The host that was asked, perhaps with a port; empty where the format does not have it.</summary>
     public ReadOnlySpan<byte> Host { get; }
 
-    /// <summary>Who asked: an address, or a name.</summary>
+    /// <summary>Who asked: an address, a list of addresses, or a name.</summary>
     public ReadOnlySpan<byte> Client { get; }
 
     /// <summary>The authenticated user, or <c>-</c>; may hold spaces.</summary>
@@ -52,6 +53,9 @@ internal readonly ref struct AccessLogLine
     /// <summary>The user agent, between its quotes, with its escapes; empty when missing.</summary>
     public ReadOnlySpan<byte> Agent { get; }
 
+    /// <summary>The rest of the line after the agent; empty when missing.</summary>
+    public ReadOnlySpan<byte> Trailing { get; }
+
     /// <summary>Whether the line ends within the referer or the agent.</summary>
     public bool IsCutOff { get; }
 
@@ -63,10 +67,10 @@ internal readonly ref struct AccessLogLine
     public static bool TryParse(ReadOnlySpan<byte> text, bool hasHost, out AccessLogLine line, [NotNullWhen(false)] out string? fault)
     {
         line = default;
-        var hostEnd = hasHost ? text.IndexOf((byte)' ') : -1;
+        var hostEnd = hasHost ? EndOfField(text) : -1;
         var host = hostEnd < 0 ? default : text[..hostEnd];
         var own = text[(hostEnd + 1)..];
-        var clientEnd = own.IndexOf((byte)' ');
+        var clientEnd = EndOfField(own);
         if (clientEnd <= 0 || (hasHost && hostEnd <= 0))
         {
             fault = hasHost ? "no 'host client' at the start of the line" : "no host at the start of the line";
@@ -88,6 +92,12 @@ internal readonly ref struct AccessLogLine
         return true;
     }
 
+    private static int EndOfField(ReadOnlySpan<byte> text) => AddressList.LengthIn(text) is var end && end < text.Length ? end : -1;
+
+    /// <summary>Whether the field in the place of the ident is an address, with or without a port, or the start of a list.</summary>
+    private static bool IsClient(ReadOnlySpan<byte> ident) =>
+        ident is not [(byte)'-'] && (ident.Contains((byte)',') || IPEndPoint.TryParse(Encoding.UTF8.GetString(ident.Trim((byte)'"')), out _));
+
     /// <summary>A user name may hold spaces, so the user ends where the time begins.</summary>
     private static bool TryParseUserAndTime(
         ReadOnlySpan<byte> text,
@@ -107,7 +117,7 @@ internal readonly ref struct AccessLogLine
             return false;
         }
 
-        if (IPAddress.TryParse(text[..identEnd], out _))
+        if (IsClient(text[..identEnd]))
         {
             fault = $"the second field is '{LineText.Excerpt(text[..identEnd])}': the host comes before the client, as in the format {ReplayFormats.VhostCombined}";
             return false;
@@ -156,6 +166,8 @@ internal readonly ref struct AccessLogLine
         public ReadOnlySpan<byte> Agent { get; private set; }
 
         public bool IsCutOff { get; private set; }
+
+        public readonly ReadOnlySpan<byte> Trailing => IsCutOff ? default : _rest.Trim((byte)' ');
 
         public bool TryReadAll([NotNullWhen(false)] out string? fault)
         {

@@ -29,5 +29,5 @@ internal static class ColumnNames
         name.Length == 0 ? null
         : Known.TryGetValue(name, out var field) || Known.TryGetValue(string.Concat(name.Where(char.IsLetterOrDigit)), out field) ? field
         : name is ['c', 's', '(', .. var header, ')'] ? LogField.OfHeader(header)
-        : new LogField(PartKind.Text, name);
+        : LogField.Other(name);
 }

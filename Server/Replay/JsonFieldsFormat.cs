@@ -103,8 +103,14 @@ internal sealed class JsonFieldsFormat(JsonLog log, IReadOnlyList<(string Name, 
 
     private string TimeFields => given.FirstOrDefault(one => one.Field.Kind == PartKind.At).Name ?? log.TimeFields;
 
-    private static string? AddValue(JsonElement element, LogField field, RecordedRequest request) =>
-        TextOf(element) is not { } text || request.TryAdd(field, text, out var fault) ? null : fault;
+    private static string? AddValue(JsonElement element, LogField field, RecordedRequest request)
+    {
+        // Each proxy may add a header line of its own.
+        var text = field.Kind is PartKind.ForwardedFor && element.ValueKind is JsonValueKind.Array
+            ? string.Join(", ", element.EnumerateArray().Select(TextOf))
+            : TextOf(element);
+        return text is null || request.TryAdd(field, text, out var fault) ? null : fault;
+    }
 
     /// <summary>The field of this name; else the way into objects that its dots describe.</summary>
     private static JsonElement? Find(JsonElement from, string path)

@@ -24,7 +24,8 @@ internal sealed record JsonLog(string Name, string TimeFields)
         new("caddy", "ts")
         {
             Marks = ["request.uri"],
-            Fields = Map("at=ts ip=request.client_ip ip=request.remote_ip ip=request.remote_addr host=request.host method=request.method path=request.uri user=user_id status=status bytes=size"),
+            Fields = Map("at=ts ip=request.client_ip ip=request.remote_ip ip:port=request.remote_addr "
+                + "host=request.host method=request.method path=request.uri user=user_id status=status bytes=size"),
             Headers = "request.headers",
             FieldOf = AsText,
 
@@ -36,7 +37,8 @@ internal sealed record JsonLog(string Name, string TimeFields)
         new("traefik-json", "StartUTC or time")
         {
             Marks = ["RequestMethod", "RequestPath"],
-            Fields = Map("at=StartUTC at=StartLocal at=time ip=ClientAddr host=RequestHost method=RequestMethod path=RequestPath user=ClientUsername status=DownstreamStatus bytes=DownstreamContentSize"),
+            Fields = Map("at=StartUTC at=StartLocal at=time ip:port=ClientAddr host=RequestHost method=RequestMethod "
+                + "path=RequestPath user=ClientUsername status=DownstreamStatus bytes=DownstreamContentSize"),
             FieldOf = name => name is "ClientHost" ? new(PartKind.ForwardedFor, name)
                 : name.StartsWith("request_", StringComparison.Ordinal) ? LogField.OfHeader(name["request_".Length..])
                 : AsText(name),
@@ -87,5 +89,10 @@ internal sealed record JsonLog(string Name, string TimeFields)
     private static bool IsMessageWithout(JsonElement line, string field) => line.TryGetProperty("level", out _) && !line.TryGetProperty(field, out _);
 
     private static (string Name, LogField Field)[] Map(string pairs) =>
-        [.. pairs.Split(' ').Select(pair => pair.Split('=')).Select(pair => (pair[1], pair[0] is "at" ? new(PartKind.At, "") : LogField.For(pair[0])))];
+        [.. pairs.Split(' ').Select(pair => pair.Split('=')).Select(pair => (pair[1], pair[0] switch
+        {
+            "at" => new(PartKind.At, ""),
+            "ip:port" => LogField.ClientWithPort,
+            var attribute => LogField.For(attribute),
+        }))];
 }

@@ -83,7 +83,7 @@ internal static class LogNames
     private static readonly FrozenDictionary<string, LogField> AlbFields = new Dictionary<string, LogField>(StringComparer.Ordinal)
     {
         ["time"] = RoughAt,
-        ["client"] = new(PartKind.EndPoint, "ip"),
+        ["client"] = LogField.ClientWithPort,
         ["elb_status_code"] = Status,
         ["sent_bytes"] = Bytes,
         ["request"] = Line,
@@ -95,7 +95,7 @@ internal static class LogNames
     public static LogField? Nginx(string name) =>
         NginxFields.TryGetValue(name, out var field) ? field
         : name.StartsWith(HeaderPrefix, StringComparison.Ordinal) ? LogField.For(name[HeaderPrefix.Length..].Replace('_', '-'))
-        : new LogField(PartKind.Text, name);
+        : LogField.Other(name);
 
     /// <summary>Finds the use of a field of Cloudflare's dataset <c>http_requests</c>. An unknown field becomes an attribute of its own name.</summary>
     public static LogField? Cloudflare(string name) =>

@@ -6,7 +6,7 @@ internal enum PartKind
     /// <summary>Text that becomes an attribute as it is.</summary>
     Text,
 
-    /// <summary>The client's address, perhaps with a port.</summary>
+    /// <summary>The client's address, perhaps with a port; or a list of addresses, as in <c>X-Forwarded-For</c>.</summary>
     Ip,
 
     /// <summary>The client's address, always with a port. An IPv6 address may lack its brackets.</summary>
@@ -39,6 +39,6 @@ internal enum PartKind
     /// <summary>The date for a field that has only the time of day, or a whole instant.</summary>
     Date,
 
-    /// <summary><c>X-Forwarded-For</c>. Its last address is the client if there is no field of the kind <see cref="Ip"/>.</summary>
+    /// <summary><c>X-Forwarded-For</c>. Its addresses come before those of the field of the kind <see cref="Ip"/>.</summary>
     ForwardedFor,
 }

@@ -115,7 +115,7 @@ internal sealed class PatternFormat : IReplayFormat
             }
 
             var end = variable.EndIn(rest, isLast: i == _variables.Length - 1 || i == _required - 1);
-            isCutOff = end < 0 && request.IsTold && variable.Field is null or { Kind: PartKind.Text };
+            isCutOff = end < 0 && request.IsTold && variable.Field is null or { Kind: PartKind.Text or PartKind.ForwardedFor };
             if (end < 0 && !isCutOff)
             {
                 fault = $"no '{LineText.Excerpt(variable.After)}' ends ${variable.Name}";
@@ -124,7 +124,9 @@ internal sealed class PatternFormat : IReplayFormat
 
             var value = end < 0 ? rest : rest[..end];
             rest = rest[Math.Min(rest.Length, value.Length + variable.After.Length)..];
-            if (variable.Field is { } field && !request.TryAdd(field, LineText.Unescape(value), out fault))
+
+            // The end of a list of addresses decides who the client is, so a list that is cut off is only text.
+            if (variable.Field is { } field && !request.TryAdd(isCutOff ? field with { Kind = PartKind.Text } : field, LineText.Unescape(value), out fault))
             {
                 return false;
             }
@@ -151,7 +153,13 @@ internal sealed class PatternFormat : IReplayFormat
             var wanted = isLast && After is [(byte)'"', ..] ? After.AsSpan(0, 1) : After;
             if (After[0] != '"')
             {
-                return After[0] == ' ' && Field?.Kind is PartKind.At or PartKind.RoughAt ? EndOfTime(text) : text.IndexOf(wanted);
+                return (Field?.Kind, (char)After[0]) switch
+                {
+                    (PartKind.At or PartKind.RoughAt, ' ') => EndOfTime(text),
+                    (PartKind.Ip or PartKind.ForwardedFor, ' ') => EndFrom(text, AddressList.LengthIn(text)),
+                    (PartKind.Ip, ':') => EndFrom(text, Math.Max(0, AddressList.PortColonIn(text))),
+                    _ => text.IndexOf(wanted),
+                };
             }
 
             for (var i = 0; i < text.Length; i++)
@@ -180,7 +188,9 @@ internal sealed class PatternFormat : IReplayFormat
                 inside += blank + 1;
             }
 
-            return text[inside..].IndexOf(After) is >= 0 and var end ? inside + end : -1;
+            return EndFrom(text, inside);
         }
+
+        private int EndFrom(ReadOnlySpan<byte> text, int start) => text[start..].IndexOf(After) is >= 0 and var end ? start + end : -1;
     }
 }

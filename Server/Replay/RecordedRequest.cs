@@ -12,12 +12,14 @@ namespace Throttle.Server.Replay;
 internal sealed class RecordedRequest(RequestForm form)
 {
     private readonly List<(string Name, string Value)> _items = new(10);
+    private readonly RecordedClient _client = new(form.Proxies);
+    private List<Doubt>? _doubts;
     private long? _at;
     private long? _roughAt;
     private long? _datedAt;
     private string? _date;
     private string? _timeOfDay;
-    private string? _forwardedFor;
+    private string? _unsplitLine;
     private string? _decodedPath;
     private string? _pathFault;
     private bool _hasRequest;
@@ -50,21 +52,33 @@ internal sealed class RecordedRequest(RequestForm form)
             PartKind.RoughAt when _at is not null => null,
             PartKind.At or PartKind.RoughAt when RecordedTime.IsTimeOfDay(value) => JoinTime(_date, value),
             PartKind.Date => Add(field.Attribute, value) ?? JoinTime(value, _timeOfDay),
-            PartKind.ForwardedFor => Add(field.Attribute, _forwardedFor ??= value),
+            PartKind.ForwardedFor => AddForwardedFor(field.Attribute, value),
             PartKind.At => SetInstant(ref _at, value),
             PartKind.RoughAt => SetInstant(ref _roughAt, value),
-            PartKind.Ip => AddClient(field.Attribute, value),
-            PartKind.EndPoint => AddClient(field.Attribute, WithoutPort(value)),
-            PartKind.Host => Add(field.Attribute, NormalForm.HostOf(value)),
-            PartKind.Method => Add(field.Attribute, NormalForm.MethodOf(value)),
+            PartKind.Ip or PartKind.EndPoint => _client.AddPeer(value, hasPort: field.Kind is PartKind.EndPoint),
+            PartKind.Host => AddJudged(field.Attribute, value, NormalForm.HostOf(value)),
+            PartKind.Method => AddJudged(field.Attribute, value, NormalForm.MethodOf(value)),
             PartKind.Target => AddTarget(value),
             PartKind.DecodedPath => SetDecodedPath(value),
             PartKind.Line => AddLine(value),
             _ when field.Attribute is "status" && value.Contains('.', StringComparison.Ordinal) && WholeNumbers.TryParse(value, out var status) =>
                 Add(field.Attribute, status.ToString(CultureInfo.InvariantCulture)),
-            _ => Add(field.Attribute, value),
+            _ => AddJudged(field.Attribute, value, value),
         };
         return fault is null;
+    }
+
+    /// <inheritdoc cref="RecordedClient.AddTrailing"/>
+    public void AddTrailing(string first, string others) => _client.AddTrailing(first, others);
+
+    /// <summary>Notes a sign that the line was misread. The first one for a field counts.</summary>
+    public void AddDoubt(string? field, string detail)
+    {
+        _doubts ??= [];
+        if (!_doubts.Exists(doubt => doubt.Field == field))
+        {
+            _doubts.Add(new(field, detail));
+        }
     }
 
     /// <summary>The request, whose instant has been added.</summary>
@@ -72,9 +86,16 @@ internal sealed class RecordedRequest(RequestForm form)
     public ReplayEntry ToEntry(bool isCutOff)
     {
         Add(AttributeNames.Path, _decodedPath);
-        if (_forwardedFor is { } chain && NormalForm.TryEndPoint(chain[(chain.LastIndexOf(',') + 1)..].Trim(), out var nearest))
+        var client = _client.Choose(out var doubt);
+        AddJudged(AttributeNames.Ip, client, client);
+        if (doubt is not null)
         {
-            Add(AttributeNames.Ip, nearest.ToString());
+            AddDoubt(null, doubt);
+        }
+
+        if (_unsplitLine is not null && Find(AttributeNames.Path) is null && FieldSense.IsNonsenseRequest(_unsplitLine, Find("status")))
+        {
+            AddDoubt("request", _unsplitLine);
         }
 
         var at = At ?? throw new InvalidOperationException("No field has told the instant.");
@@ -83,6 +104,7 @@ internal sealed class RecordedRequest(RequestForm form)
         {
             IsCutOff = isCutOff,
             PathFault = _pathFault,
+            Doubts = _doubts,
         };
     }
 
@@ -95,9 +117,6 @@ internal sealed class RecordedRequest(RequestForm form)
 
         return instant is null ? $"'{LineText.Excerpt(value)}' is not a time; use {RecordedTime.Forms}" : null;
     }
-
-    private static string WithoutPort(string endPoint) =>
-        endPoint.LastIndexOf(':') is > 0 and var colon && NormalForm.TryAddress(endPoint.AsSpan(0, colon), out _) ? endPoint[..colon] : endPoint;
 
     private string? JoinTime(string? date, string? timeOfDay)
     {
@@ -117,17 +136,17 @@ internal sealed class RecordedRequest(RequestForm form)
         return null;
     }
 
-    /// <summary>A server that looks names up writes a name instead of an address. A client on a Unix socket has neither.</summary>
-    private string? AddClient(string attribute, string value) =>
-        NormalForm.TryEndPoint(value, out var address) ? Add(attribute, address.ToString())
-        : value is "@" or "unix" or "unix:" ? null
-        : HostName.IsValid(value) ? Add(attribute, value)
-        : $"the client is '{LineText.Excerpt(value)}', which is neither an address nor a name";
+    private string? AddForwardedFor(string attribute, string value)
+    {
+        _client.AddForwardedFor(value);
+        return Add(attribute, value);
+    }
 
     private string? AddLine(string value)
     {
         if (!RequestLine.TrySplit(value, out var method, out var target))
         {
+            _unsplitLine = value;
             return null;
         }
 
@@ -155,9 +174,32 @@ internal sealed class RecordedRequest(RequestForm form)
             : Add(AttributeNames.Host, NormalForm.HostOf(url.Authority));
     }
 
+    private string? AddJudged(string name, string? written, string? value)
+    {
+        if (written is not null && FieldSense.IsNonsense(name, written) && Find(name) is null)
+        {
+            AddDoubt(name, written);
+        }
+
+        return Add(name, value);
+    }
+
+    private string? Find(string name)
+    {
+        foreach (var item in _items)
+        {
+            if (string.Equals(item.Name, name, StringComparison.Ordinal))
+            {
+                return item.Value;
+            }
+        }
+
+        return null;
+    }
+
     private string? Add(string name, string? value)
     {
-        if (value is not null && !_items.Exists(item => string.Equals(item.Name, name, StringComparison.Ordinal)))
+        if (value is not null && Find(name) is null)
         {
             _items.Add((name, value));
         }

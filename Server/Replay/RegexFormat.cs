@@ -55,7 +55,8 @@ internal sealed partial class RegexFormat(string name, Regex regex, RequestForm 
     [GeneratedRegex(
         """
         ^\[(?<time>[^\]]+)\]\ "(?>(?<request>.*?)"\ (?<status>\d+)\ )(?>.*?\ \d+\ (?<bytes>\d+)\ [\d-]+\ [\d-]+\ ")
-        (?>(?<x_forwarded_for>.*?)"\ ")(?>(?<agent>.*?)"\ ")(?>.*?"\ ")(?<host>[^"]*)"\ "[^"]*"(\ \S+\ \S+\ \S+\ (?<ip>[\d\[]\S*:\d+))?
+        (?>(?<x_forwarded_for>.*?)"\ ")(?>(?<agent>.*?)"\ ")(?>.*?"\ ")(?<host>[^"]*)"\ "[^"]*"
+        (\ \S+\ \S+\ \S+\ (?<ip>[\d\[]\S*|[a-fA-F\d]*:\S*):\d+)?
         """,
         Options,
         Timeout.Infinite)]

@@ -13,4 +13,7 @@ public readonly record struct ReplayEntry(long At, ReplayOp Op, ThrottleRequest 
 
     /// <summary>Why the path has no normal form, so that it is the one that an ASP.NET Core application would see; null where it has one.</summary>
     public string? PathFault { get; init; }
+
+    /// <summary>The signs that the line was misread; null for none.</summary>
+    internal IReadOnlyList<Doubt>? Doubts { get; init; }
 }

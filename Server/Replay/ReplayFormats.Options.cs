@@ -43,7 +43,7 @@ public sealed partial class ReplayFormats
         {
             var equals = text.IndexOf('=', StringComparison.Ordinal);
             fields.Add(equals > 0 && equals < text.Length - 1
-                ? (text[(equals + 1)..], LogField.For(text[..equals]))
+                ? (text[(equals + 1)..], LogField.For(text[..equals], text[(equals + 1)..]))
                 : throw new FormatException($"--attribute is '{text}'; use NAME=FIELD, such as ip=client.address."));
         }
 

@@ -39,6 +39,9 @@ public sealed partial class ReplayLines : IDisposable
     /// <summary>How many lines have bytes that are not UTF-8.</summary>
     internal long WithStrayBytes { get; private set; }
 
+    /// <summary>The name of the format if it was guessed; null if the user has chosen it.</summary>
+    internal string? GuessedFormat => _given is null ? Format?.Name : null;
+
     /// <summary>Returns the signs that the recording was misread.</summary>
     internal IEnumerable<string> Warnings()
     {

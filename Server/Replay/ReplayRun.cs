@@ -29,6 +29,7 @@ internal sealed class ReplayRun(IThrottle throttle, RuleSet rules, VirtualTimePr
     {
         var done = 0L;
         var seen = new SeenAttributes(rules);
+        var doubts = new LineDoubts(rules, lines.GuessedFormat);
         var format = lines.Format!;
         lines.Sorted.Restart();
         while (lines.Sorted.MoveNext())
@@ -36,6 +37,7 @@ internal sealed class ReplayRun(IThrottle throttle, RuleSet rules, VirtualTimePr
             var number = lines.Sorted.CurrentKey.Number;
             var entry = format.Read(lines.Sorted.CurrentText);
             seen.Add(entry.Request.Attributes);
+            doubts.Add(number, entry.Doubts);
             if (pace is not null)
             {
                 await pace.WaitAsync(entry.At, cancellationToken).ConfigureAwait(false);
@@ -56,7 +58,8 @@ internal sealed class ReplayRun(IThrottle throttle, RuleSet rules, VirtualTimePr
             }
         }
 
-        totals.Warnings = done == 0 ? [] : [.. lines.Warnings(), .. seen.Warnings()];
+        totals.Warnings = done == 0 ? [] : [.. lines.Warnings(), .. doubts.Warnings, .. seen.Warnings()];
+        totals.Notes = [.. doubts.Notes];
         writer?.Flush();
         progress?.Invoke(done);
     }

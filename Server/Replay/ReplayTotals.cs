@@ -19,8 +19,11 @@ public sealed class ReplayTotals
     /// <summary>The part of each rule, in their order. A rule that is enforced for a share of keys has another part for the other keys.</summary>
     public IReadOnlyList<RuleTotals> Rules { get; }
 
-    /// <summary>Reasons to distrust the totals, as sentences: rules whose attributes no line has, and named fields that no line has.</summary>
+    /// <summary>Reasons to distrust the totals, as sentences: untested rules, named fields that no line has, and signs of misread lines.</summary>
     public IReadOnlyList<string> Warnings { get; internal set; } = [];
+
+    /// <summary>Signs of misread lines that are too rare or too harmless for a warning, as sentences.</summary>
+    internal IReadOnlyList<string> Notes { get; set; } = [];
 
     /// <summary>Requests over time.</summary>
     public TimeSlices Slices { get; }

@@ -11,4 +11,7 @@ public sealed record RequestForm
 
     /// <summary>The differences in spelling that it ignores.</summary>
     public IgnoredSpelling Ignored { get; init; } = IgnoredSpelling.Names;
+
+    /// <summary>The proxies in front of it; null if the user has not named them.</summary>
+    internal TrustedProxies? Proxies { get; init; }
 }

@@ -140,7 +140,7 @@ public sealed class AccessLogTests
 
     [Theory]
     [InlineData("203.0.113.1,")]
-    [InlineData("203.0.113.1,10.0.0.1")]
+    [InlineData("Doe,John")]
     [InlineData("www.example.com:80")]
     [InlineData("300.1.1.1")]
     [InlineData("192.0.2.01")]

@@ -1,0 +1,111 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Throttle.AspNetCore.Requests;
+
+namespace Throttle.Server.Replay;
+
+/// <summary>Chooses the client of a recorded request among the addresses of its line, as a server does behind its trusted proxies.</summary>
+/// <param name="given">The proxies that the user has named; null to trust all private addresses.</param>
+internal sealed class RecordedClient(TrustedProxies? given)
+{
+    private static readonly TrustedProxies Private = TrustedProxies.Parse(
+        "127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "169.254.0.0/16", "::1", "fc00::/7", "fe80::/10");
+
+    private string? _peer;
+    private IPAddress? _peerAddress;
+    private string[] _beforePeer = [];
+    private string? _forwardedFor;
+    private string? _unnamedFields;
+
+    /// <summary>Whether a text is an address outside the private networks.</summary>
+    public static bool IsPublic(string entry) => AddressList.AddressOf(entry) is { } address && !Private.IsTrusted(address);
+
+    /// <summary>Adds the field with the caller: an address, a name that the server looked up, or a list that ends with one. The first field counts.</summary>
+    /// <param name="value">The field.</param>
+    /// <param name="hasPort">Whether the field always ends in a port.</param>
+    /// <returns>The fault of the value, or null.</returns>
+    public string? AddPeer(string value, bool hasPort)
+    {
+        var (peer, before) = (value, Array.Empty<string>());
+        if (value.AsSpan().ContainsAny(',', '"') && !value.EndsWith(',') && AddressList.Split(value) is [.. var others, var last]
+            && (others.Length == 0 || AddressList.IsEntry(last) || Array.Exists(others, AddressList.IsEntry)))
+        {
+            (peer, before) = (last, others);
+        }
+
+        var address = AddressList.AddressOf(hasPort ? AddressList.WithoutPort(peer) : peer);
+
+        // A caller on a Unix socket has neither an address nor a name.
+        var isMissing = peer is "@" or "unix" or "unix:" or "-";
+        if (address is null && !isMissing && !HostName.IsValid(peer))
+        {
+            return $"the client is '{LineText.Excerpt(value)}', which is neither an address nor a name";
+        }
+
+        if (_peer is null)
+        {
+            (_peer, _peerAddress, _beforePeer) = (isMissing ? null : peer, address, before);
+        }
+
+        return null;
+    }
+
+    /// <summary>Adds <c>X-Forwarded-For</c>. The first field counts.</summary>
+    public void AddForwardedFor(string value) => _forwardedFor ??= value;
+
+    /// <summary>Adds the fields after the user agent. The first one is <c>X-Forwarded-For</c> in nginx's format <c>main</c>, but not in all logs.</summary>
+    /// <param name="first">The first field, with its quotes.</param>
+    /// <param name="others">The rest of the line.</param>
+    public void AddTrailing(string first, string others)
+    {
+        // Logs also have the backend here. Its address is private, and has a port or no quotes.
+        var entries = AddressList.Split(first);
+        var isHeader = Array.Exists(entries, IsPublic)
+            || (first.StartsWith('"') && Array.TrueForAll(entries, AddressList.IsEntry) && Array.Exists(entries, entry => !HasPort(entry)));
+        (_forwardedFor, _unnamedFields) = isHeader ? (first, null) : ((string?)null, $"{first} {others}");
+    }
+
+    /// <summary>Returns the client, or null if the line has none.</summary>
+    /// <param name="doubt">Why the result may be a proxy; null if nothing suggests that.</param>
+    public string? Choose(out string? doubt)
+    {
+        var peer = _peerAddress?.ToString() ?? _peer;
+        if (_forwardedFor is null && _beforePeer.Length == 0)
+        {
+            doubt = DoubtInUnnamedFields();
+            return peer;
+        }
+
+        string[] chain = [.. AddressList.Split(_forwardedFor ?? ""), .. _beforePeer, .. peer is null ? [] : (string[])[peer]];
+        if (chain is not [.. var before, var last] || AddressList.AddressOf(last) is not { } nearest)
+        {
+            doubt = peer is not null && Array.Exists(chain, entry => AddressList.AddressOf(entry) is not null) ? Describe(peer, chain) : null;
+            return peer;
+        }
+
+        var client = (given ?? Private).ClientOf(nearest, new HeaderDictionary { ["X-Forwarded-For"] = string.Join(',', before) });
+        doubt = MayBeProxy(client, chain) ? Describe(client.ToString(), chain) : null;
+        return client.ToString();
+    }
+
+    private static bool HasPort(string entry) => entry.Contains("]:", StringComparison.Ordinal) || entry.AsSpan().Count(':') == 1;
+
+    private string? Describe(string client, string[] chain) => given == TrustedProxies.None
+        ? null
+        : $"counts for {LineText.Excerpt(client)} of '{LineText.Excerpt(string.Join(", ", chain))}'. Name all proxies with --trusted-proxies, or use none.";
+
+    private bool MayBeProxy(IPAddress client, string[] chain)
+    {
+        // A server that has replaced its caller by the client has the client in the list, too. Entries after that one are no better choice.
+        var before = chain[..Array.FindIndex(chain, entry => client.Equals(AddressList.AddressOf(entry)))];
+        return (given ?? Private).IsTrusted(client)
+            ? before.Length > 0
+            : (given is null || Private.IsTrusted(client)) && Array.Exists(before, IsPublic);
+    }
+
+    private string? DoubtInUnnamedFields() =>
+        _unnamedFields is not null && _peerAddress is not null && (given ?? Private).IsTrusted(_peerAddress)
+        && Array.Find(AddressList.Split(_unnamedFields.Replace('=', ' ')), entry => IsPublic(entry) && !HasPort(entry)) is { } other
+            ? $"counts for {_peerAddress}, but has {other} in an unknown field. Give --format a pattern, or use --trusted-proxies none."
+            : null;
+}
