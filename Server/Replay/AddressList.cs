@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net;
+using System.Text;
 using Throttle.AspNetCore.Requests;
 
 namespace Throttle.Server.Replay;
@@ -12,7 +13,7 @@ internal static class AddressList
 
     private const int MaxEndPointLength = 64;
 
-    private static readonly SearchValues<byte> EndPointBytes = SearchValues.Create("0123456789abcdefABCDEF:.[]"u8);
+    private static readonly SearchValues<byte> EndPointBytes = SearchValues.Create("0123456789abcdefghijklmnopqrstuvwxyzABCDEF:.[]%"u8);
 
     /// <summary>Returns the entries. IIS writes a plus for a blank, and CloudFront <c>%20</c>.</summary>
     public static string[] Split(string list) =>
@@ -42,6 +43,23 @@ internal static class AddressList
         }
 
         return text.Length;
+    }
+
+    /// <summary>Returns the length of the first field of a text with commas between its fields. The commas of a list have a blank after them.</summary>
+    public static int LengthBeforeComma(ReadOnlySpan<byte> text)
+    {
+        var end = 0;
+        foreach (var range in text.Split((byte)','))
+        {
+            if (range.Start.Value > 0 && !(text[range] is [(byte)' ', .. var entry] && IsEntry(Encoding.UTF8.GetString(entry))))
+            {
+                break;
+            }
+
+            end = range.End.Value;
+        }
+
+        return end;
     }
 
     /// <summary>Returns the index of the colon between the first address of a text and its port; -1 if there is no colon.</summary>

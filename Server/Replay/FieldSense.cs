@@ -12,8 +12,8 @@ internal static class FieldSense
 
         // Without an answer, servers write 0, 000 or -1.
         "status" => value is not ("0" or "-1") && (value.Length != 3 || value.AsSpan().ContainsAnyExceptInRange('0', '9')),
-        "user" => value.StartsWith("- ", StringComparison.Ordinal) || IsList(value),
-        "referer" or "agent" => IsList(value),
+        "user" => value.StartsWith("- ", StringComparison.Ordinal) || StartsWithAddress(value),
+        "referer" or "agent" => StartsWithAddress(value),
         _ => false,
     };
 
@@ -23,6 +23,7 @@ internal static class FieldSense
     public static bool IsNonsenseRequest(string line, string? status) =>
         !line.StartsWith("- ", StringComparison.Ordinal) && status is null or ['2' or '3', _, _];
 
-    private static bool IsList(string value) =>
-        value.IndexOf(',', StringComparison.Ordinal) is > 0 and var comma && AddressList.IsEntry(value[..comma]);
+    private static bool StartsWithAddress(string value) => value.IndexOf(',', StringComparison.Ordinal) is > 0 and var comma
+        ? AddressList.IsEntry(value[..comma])
+        : AddressList.AddressOf(value) is not null;
 }

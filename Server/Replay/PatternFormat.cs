@@ -132,6 +132,7 @@ internal sealed class PatternFormat : IReplayFormat
             }
         }
 
+        request.AddUnnamed(Encoding.UTF8.GetString(rest));
         fault ??= request.At is null ? "the line has no time" : null;
         return fault is null;
     }
@@ -157,6 +158,7 @@ internal sealed class PatternFormat : IReplayFormat
                 {
                     (PartKind.At or PartKind.RoughAt, ' ') => EndOfTime(text),
                     (PartKind.Ip or PartKind.ForwardedFor, ' ') => EndFrom(text, AddressList.LengthIn(text)),
+                    (PartKind.Ip or PartKind.ForwardedFor, ',') when After is not [_, (byte)' ', ..] => EndFrom(text, AddressList.LengthBeforeComma(text)),
                     (PartKind.Ip, ':') => EndFrom(text, Math.Max(0, AddressList.PortColonIn(text))),
                     _ => text.IndexOf(wanted),
                 };

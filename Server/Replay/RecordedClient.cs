@@ -65,6 +65,9 @@ internal sealed class RecordedClient(TrustedProxies? given)
         (_forwardedFor, _unnamedFields) = isHeader ? (first, null) : ((string?)null, $"{first} {others}");
     }
 
+    /// <summary>Adds the rest of a line, which the format does not describe. An address there can raise a doubt, but is never the client.</summary>
+    public void AddUnnamed(string fields) => _unnamedFields = fields;
+
     /// <summary>Returns the client, or null if the line has none.</summary>
     /// <param name="doubt">Why the result may be a proxy; null if nothing suggests that.</param>
     public string? Choose(out string? doubt)
@@ -104,8 +107,9 @@ internal sealed class RecordedClient(TrustedProxies? given)
     }
 
     private string? DoubtInUnnamedFields() =>
-        _unnamedFields is not null && _peerAddress is not null && (given ?? Private).IsTrusted(_peerAddress)
+        _unnamedFields is [_, ..] && _peerAddress is not null && (given ?? Private).IsTrusted(_peerAddress)
         && Array.Find(AddressList.Split(_unnamedFields.Replace('=', ' ')), entry => IsPublic(entry) && !HasPort(entry)) is { } other
-            ? $"counts for {_peerAddress}, but has {other} in an unknown field. Give --format a pattern, or use --trusted-proxies none."
+            ? $"counts for {_peerAddress}, but has {other} in an unknown field. "
+                + "Name that field $http_x_forwarded_for in a pattern for --format, or use --trusted-proxies none."
             : null;
 }

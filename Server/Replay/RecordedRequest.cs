@@ -71,6 +71,9 @@ internal sealed class RecordedRequest(RequestForm form)
     /// <inheritdoc cref="RecordedClient.AddTrailing"/>
     public void AddTrailing(string first, string others) => _client.AddTrailing(first, others);
 
+    /// <inheritdoc cref="RecordedClient.AddUnnamed"/>
+    public void AddUnnamed(string fields) => _client.AddUnnamed(fields);
+
     /// <summary>Notes a sign that the line was misread. The first one for a field counts.</summary>
     public void AddDoubt(string? field, string detail)
     {

@@ -87,13 +87,22 @@ public sealed class ClientTests
     [InlineData($"{Client}, unknown{Rest}", "unknown")]
     [InlineData($"10.0.0.9{Rest} \"-\" \"-\" 0.004 xff=\"{Client}\"", "10.0.0.9")]
     [InlineData($"balancer.example{Rest} \"-\" \"-\" \"{Client}\"", "balancer.example")]
-    public async Task Chain_ThatCannotBeFollowed_CountsForTheProxyWithAWarning(string log, string client)
+    [InlineData($"10.0.0.9 1 \"{Client}\"", "10.0.0.9", "--format", "$remote_addr $msec ")]
+    public async Task Chain_ThatCannotBeFollowed_CountsForTheProxyWithAWarning(string log, string client, params string[] options)
     {
-        var (exitCode, clients, warning) = await ReplayAsync(log);
+        var (exitCode, clients, warning) = await ReplayAsync(log, options);
 
         Assert.Equal((1, client), (exitCode, clients));
         Assert.Contains("--trusted-proxies", warning, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData($"192.168.1.7, {Client}, 10.0.0.1,1", "$remote_addr,$msec", Client)]
+    [InlineData($"{Client},10.0.0.1:80,1", "$remote_addr,$upstream_addr,$msec", Client)]
+    [InlineData($"{Client}, 10.0.0.1:80 1", "$remote_addr:$remote_port $msec", Client)]
+    [InlineData("fe80::1%eth0:80 1", "$remote_addr:$remote_port $msec", "fe80::1")]
+    public async Task Pattern_WhoseSeparatorIsInTheAddress_ReadsTheWholeAddress(string log, string format, string client) =>
+        Assert.Equal((0, client, ""), await ReplayAsync(log, "--format", format));
 
     [Fact]
     public async Task ForwardedHeader_OfAFewDirectClients_IsNotedWithoutFailing()
@@ -140,6 +149,7 @@ public sealed class ClientTests
     [InlineData("host", $"{Client},192.0.2.1 10.0.0.1{Rest}", "vhost-combined")]
     [InlineData("host", $"time,ip,host\n1,{Client},\"192.0.2.1, 10.0.0.1\"", "csv")]
     [InlineData("user", $"10.0.0.9 - {Client}, 10.0.0.1 [07/Mar/2026:11:05:07 +0000] \"GET /a HTTP/1.1\" 200 5", "combined")]
+    [InlineData("referer", $"10.0.0.9{Rest} \"{Client}\"", "combined")]
     [InlineData("ip", $"INFO{Rest}", "combined")]
     [InlineData("ip", "time,ip\n1,alice", "csv")]
     [InlineData("method", $"time,ip,method\n1,{Client},/a", "csv")]
