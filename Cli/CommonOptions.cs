@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Throttle.Core.Text;
+using Throttle.Core.Fields;
 using Throttle.Core.Time;
 
 namespace Throttle.Cli;

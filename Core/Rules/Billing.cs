@@ -1,5 +1,5 @@
+using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
-using Throttle.Core.Text;
 
 namespace Throttle.Core.Rules;
 

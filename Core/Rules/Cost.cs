@@ -1,6 +1,6 @@
 using System.Globalization;
+using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
-using Throttle.Core.Text;
 
 namespace Throttle.Core.Rules;
 

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules.Fields;
-using Throttle.Core.Text;
 
 namespace Throttle.Core.Rules;
 

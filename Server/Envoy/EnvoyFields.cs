@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using System.Globalization;
 using Throttle.Core;
 using Throttle.Core.Fields;
-using Throttle.Core.Text;
 
 namespace Throttle.Server.Envoy;
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
-using Throttle.Core.Text;
+using Throttle.Core.Fields;
 
 namespace Throttle.Server.Replay;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Throttle.Core.Fields;
-using Throttle.Core.Text;
 
 namespace Throttle.Core.Limiters;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Throttle.Core.Text;
+using Throttle.Core.Fields;
 
 namespace Throttle.Server.Http;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
-using Throttle.Core.Text;
+using Throttle.Core.Fields;
 
 namespace Throttle.Server.Http;
 

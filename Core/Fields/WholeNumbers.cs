@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Throttle.Core.Text;
+namespace Throttle.Core.Fields;
 
 /// <summary>Reads whole numbers as spreadsheets and programs with floating point write them: <c>1200</c>, <c>1200.0</c>, <c>1.2e3</c>.</summary>
 internal static class WholeNumbers
