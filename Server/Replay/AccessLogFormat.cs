@@ -64,7 +64,7 @@ internal sealed class AccessLogFormat(bool hasHost, RequestForm form) : IReplayF
 
     /// <summary>Some logs begin with <c>X-Forwarded-For</c> and the proxy, which look like a host and its client.</summary>
     private static bool IsClientBeforeProxy(string host, string client) =>
-        NormalForm.TryAddress(host, out _) && RecordedClient.IsPublic(host) && !RecordedClient.IsPublic(client);
+        !RecordedClient.IsPublic(client) && (AddressList.HasCallersPort(host) || (NormalForm.TryAddress(host, out _) && RecordedClient.IsPublic(host)));
 
     /// <summary>Adds what stands up to the request, which can be at fault.</summary>
     private bool TryAddChecked(RecordedRequest request, in AccessLogLine line, [NotNullWhen(false)] out string? fault)

@@ -22,8 +22,10 @@ internal readonly ref struct AccessLogLine
         Bytes = cursor.Bytes;
         Referer = cursor.Referer;
         Agent = cursor.Agent;
-        IsCutOff = cursor.IsCutOff;
-        Trailing = cursor.Trailing;
+
+        // The start of an address can be another address, so a field that lacks its closing quote is dropped.
+        IsCutOff = cursor.IsCutOff || (cursor.Trailing is [(byte)'"', .. var quoted] && !quoted.Contains((byte)'"'));
+        Trailing = IsCutOff ? default : cursor.Trailing;
     }
 
     /// <summary>The host that was asked, perhaps with a port; empty where the format does not have it.</summary>
@@ -56,7 +58,7 @@ internal readonly ref struct AccessLogLine
     /// <summary>The rest of the line after the agent; empty when missing.</summary>
     public ReadOnlySpan<byte> Trailing { get; }
 
-    /// <summary>Whether the line ends within the referer or the agent.</summary>
+    /// <summary>Whether the line ends within the referer, the agent or the quoted field after it.</summary>
     public bool IsCutOff { get; }
 
     /// <summary>Finds the fields.</summary>
@@ -167,7 +169,7 @@ internal readonly ref struct AccessLogLine
 
         public bool IsCutOff { get; private set; }
 
-        public readonly ReadOnlySpan<byte> Trailing => IsCutOff ? default : _rest.Trim((byte)' ');
+        public readonly ReadOnlySpan<byte> Trailing => _rest.Trim((byte)' ');
 
         public bool TryReadAll([NotNullWhen(false)] out string? fault)
         {

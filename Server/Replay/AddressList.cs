@@ -12,6 +12,7 @@ internal static class AddressList
     public const string Unknown = "unknown";
 
     private const int MaxEndPointLength = 64;
+    private const int FirstEphemeralPort = 32_768;
 
     private static readonly SearchValues<byte> EndPointBytes = SearchValues.Create("0123456789abcdefghijklmnopqrstuvwxyzABCDEF:.[]%"u8);
 
@@ -24,6 +25,9 @@ internal static class AddressList
 
     /// <summary>Whether an entry is an address, or stands for one.</summary>
     public static bool IsEntry(string entry) => AddressOf(entry) is not null || entry.Equals(Unknown, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether an entry has a port that systems choose for outgoing connections. Servers seldom listen on those.</summary>
+    public static bool HasCallersPort(string entry) => IPEndPoint.TryParse(entry, out var endPoint) && endPoint.Port >= FirstEphemeralPort;
 
     /// <summary>Returns the length of the first field of a text with blanks between its fields. A blank in quotes or beside a comma ends no field.</summary>
     public static int LengthIn(ReadOnlySpan<byte> text)

@@ -93,6 +93,8 @@ internal sealed class RecordedClient(TrustedProxies? given)
 
     private static bool HasPort(string entry) => entry.Contains("]:", StringComparison.Ordinal) || entry.AsSpan().Count(':') == 1;
 
+    private static bool MayBeClient(string entry) => HasPort(entry) ? AddressList.HasCallersPort(entry) : IsPublic(entry);
+
     private string? Describe(string client, string[] chain) => given == TrustedProxies.None
         ? null
         : $"counts for {LineText.Excerpt(client)} of '{LineText.Excerpt(string.Join(", ", chain))}'. Name all proxies with --trusted-proxies, or use none.";
@@ -108,7 +110,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
 
     private string? DoubtInUnnamedFields() =>
         _unnamedFields is [_, ..] && _peerAddress is not null && (given ?? Private).IsTrusted(_peerAddress)
-        && Array.Find(AddressList.Split(_unnamedFields.Replace('=', ' ')), entry => IsPublic(entry) && !HasPort(entry)) is { } other
+        && Array.Find(AddressList.Split(_unnamedFields.Replace('=', ' ')), MayBeClient) is { } other
             ? $"counts for {_peerAddress}, but has {other} in an unknown field. "
                 + "Name that field $http_x_forwarded_for in a pattern for --format, or use --trusted-proxies none."
             : null;

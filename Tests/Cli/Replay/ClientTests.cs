@@ -86,6 +86,8 @@ public sealed class ClientTests
     [InlineData($"{Client}, unknown, 10.0.0.1{Rest}", "10.0.0.1")]
     [InlineData($"{Client}, unknown{Rest}", "unknown")]
     [InlineData($"10.0.0.9{Rest} \"-\" \"-\" 0.004 xff=\"{Client}\"", "10.0.0.9")]
+    [InlineData($"10.0.0.9{Rest} \"-\" \"-\" \"192.168.1.1:51231\"", "10.0.0.9")]
+    [InlineData($"10.0.0.9{Rest} \"-\" \"-\" 0.004 \"{Client}:51231\"", "10.0.0.9")]
     [InlineData($"balancer.example{Rest} \"-\" \"-\" \"{Client}\"", "balancer.example")]
     [InlineData($"10.0.0.9 1 \"{Client}\"", "10.0.0.9", "--format", "$remote_addr $msec ")]
     public async Task Chain_ThatCannotBeFollowed_CountsForTheProxyWithAWarning(string log, string client, params string[] options)
@@ -103,6 +105,17 @@ public sealed class ClientTests
     [InlineData("fe80::1%eth0:80 1", "$remote_addr:$remote_port $msec", "fe80::1")]
     public async Task Pattern_WhoseSeparatorIsInTheAddress_ReadsTheWholeAddress(string log, string format, string client) =>
         Assert.Equal((0, client, ""), await ReplayAsync(log, "--format", format));
+
+    [Fact]
+    public async Task Chain_CutOffWithinAnAddress_DoesNotCountForItsStart() =>
+        Assert.Equal("10.0.0.9", (await ReplayAsync($"10.0.0.9{Rest} \"-\" \"-\" \"{Client}")).Clients);
+
+    [Theory]
+    [InlineData($"{Client}:51231", 1)]
+    [InlineData("192.168.1.1:51231", 1)]
+    [InlineData($"{Client}:443", 0)]
+    public async Task Host_WithThePortOfACaller_CastsDoubtOnTheGuessedFormat(string host, int exitCode) =>
+        Assert.Equal(exitCode, (await ReplayAsync($"{host} 10.0.0.1{Rest}")).ExitCode);
 
     [Fact]
     public async Task ForwardedHeader_OfAFewDirectClients_IsNotedWithoutFailing()
