@@ -13,5 +13,5 @@ public sealed record RequestForm
     public IgnoredSpelling Ignored { get; init; } = IgnoredSpelling.Names;
 
     /// <summary>The proxies in front of it; null if the user has not named them.</summary>
-    internal TrustedProxies? Proxies { get; init; }
+    public TrustedProxies? Proxies { get; init; }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Throttle.AspNetCore.Requests;
 using Throttle.Core.Rules;
 using Throttle.Server.Replay;
 using Throttle.Server.RuleFiles;
@@ -99,7 +100,9 @@ public sealed class SampleProxyTests
     private static async Task<long> RefusalsOfAsync(string log)
     {
         using var input = ReplayInput.Open(log, () => Stream.Null);
-        using var lines = ReplayLines.Read(input, new(new RequestForm()), null);
+
+        // The proxy is the first one, so the X-Forwarded-For in its log is the client's own claim.
+        using var lines = ReplayLines.Read(input, new(new RequestForm { Proxies = TrustedProxies.None }), null);
         return (await TrafficReplay.RunAsync(new RuleSet(RuleFileReader.Read(Rules)), lines)).Refused;
     }
 
