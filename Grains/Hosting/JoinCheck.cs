@@ -1,6 +1,6 @@
-using Throttle.Grains.Hosting;
+using Throttle.Grains.Membership;
 
-namespace Throttle.Grains.Membership;
+namespace Throttle.Grains.Hosting;
 
 /// <summary>Keeps a silo from joining hosts whose release is too far from its own, or that use another grain directory.</summary>
 internal sealed class JoinCheck(HostMembership hosts, SiloAgents agents, SiloRelease release, DirectorySetup directory)
