@@ -27,7 +27,7 @@ builder.Host.UseOrleans(silo => silo
         LimitBy.Queue("mail", capacity: 100, drain: "1/s", "to"),
     ])));
 builder.Logging.AddFilter("Orleans", LogLevel.Warning);
-builder.Services.AddThrottleClient();
+builder.Services.AddThrottleClient(options => options.Timeout = builder.Configuration.GetValue("timeout", options.Timeout));
 builder.Services.AddSingleton<Mailer>().AddSingleton<IWorkProcessor>(services => services.GetRequiredService<Mailer>());
 
 var app = builder.Build();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Throttle.Client;
 
 namespace Throttle.Tests.Cluster.Samples;
 
@@ -10,6 +11,7 @@ public sealed class OwnSiloTests
     {
         await using var sample = await SampleProcess.StartAsync(
             "OwnSilo",
+            "--timeout", $"{ThrottleClientOptions.MaxTimeout}",
             "--silo-port", FreePorts.Take().ToString(CultureInfo.InvariantCulture),
             "--gateway-port", FreePorts.Take().ToString(CultureInfo.InvariantCulture));
 
