@@ -270,6 +270,15 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
         }
     }
 
+    /// <summary>Follows rules that the silo already has. A timer or the end of a write can overtake their notification.</summary>
+    public void CatchUpWithRules()
+    {
+        if (!Binding.IsPresent(0))
+        {
+            FollowRules();
+        }
+    }
+
     /// <summary>
     /// Sends the waiting callers away, because no rule of this kind of grain applies to the bucket. A balance or a quota stays for the return of its
     /// rule, and so does a record that was not read. Any other bucket is dropped.
@@ -334,6 +343,7 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
             return Task.CompletedTask;
         }
 
+        CatchUpWithRules();
         var hadIds = Bucket?.Noted is not null;
         Bucket?.Serve(now);
         if (hadIds && Bucket is { Noted: null })

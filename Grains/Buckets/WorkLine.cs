@@ -148,6 +148,7 @@ internal sealed class WorkLine(BucketGrain grain, DurableBucket kept, DurableWor
         else
         {
             _heldUntil = 0;
+            grain.CatchUpWithRules();
             Pump();
         }
     }

@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
+using Throttle.Client;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -353,6 +354,27 @@ public sealed class QueueTests : IAsyncLifetime
         await AdvanceUntilAsync(() => _worker.Of("1").Count >= 3 && _worker.Of("2").Count >= 3, "both go on");
         Assert.Equal(["0", "1", "2"], _worker.Of("1"));
         Assert.Equal(["0", "1", "2"], _worker.Of("2"));
+    }
+
+    [Fact]
+    public async Task Timer_ThatOvertakesTheNotificationOfAnEdit_DeliversNothingUnderTheOldRule()
+    {
+        await FillAsync("fleeting", "1", 2);
+        await LengthAsync("fleeting", "1", 1);
+        await _cluster.ArmedAsync(_cluster.Time.GetUtcNow().UtcTicks + Ticks.PerSecond);
+        var grain = _cluster.Client.GetLeakyBucket("fleeting", "1");
+        var scheduler = await _cluster.CatchUpAsync(grain);
+        using var edited = new ManualResetEventSlim();
+
+        // While the grain is busy, its timer fires, and then the edit reaches its silo.
+        var busy = Task.Factory.StartNew(() => edited.Wait(TestProcess.Patience), CancellationToken.None, TaskCreationOptions.None, scheduler);
+        _cluster.Time.Advance(Second);
+        await ReplaceAsync(Fleeting with { Mode = RuleMode.Off });
+        edited.Set();
+
+        Assert.True(await busy);
+        await Eventually.IsTrueAsync(async () => await _cluster.CountTimersAsync(grain) == 0, "the queue has stopped");
+        Assert.Equal(["0"], _worker.Of("1"));
     }
 
     [Fact]
