@@ -32,7 +32,7 @@ public sealed class FailureTests
         "Timeout at redis-7.internal:6379, key {throttle}/rules/per-client, ThreadPool (Worker: Busy=3), silo S10.0.0.5:11111:1\n"
         + "   at Throttle.Grains.BucketGrain.Take(Int64 permits) in /src/Grains/BucketGrain.cs:line 42";
 
-    private static readonly string[] Fragments = ["redis-7", "6379", "{throttle}", "ThreadPool", "Busy=", "S10.0", "11111", "   at ", "/src/", "BucketGrain"];
+    private static readonly string[] Fragments = ["redis-7", ":6379", "{throttle}", "ThreadPool", "Busy=", "S10.0", ":11111", "   at ", "/src/", "BucketGrain"];
 
     /// <summary>By name: what fails inside.</summary>
     private static readonly Dictionary<string, Func<Failure>> Kinds = new(StringComparer.Ordinal)
