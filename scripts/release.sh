@@ -42,7 +42,7 @@ build_earlier_release() {
   return 1
 }
 
-# build_release VERSION COMMIT: prints a folder with its sources, and every product project built into PROJECT/bin/Release/net10.0.
+# build_release VERSION COMMIT: prints a folder with its sources, and Cli, Remote and their dependencies built into PROJECT/bin/Release/net10.0.
 # Progress and errors go to standard error.
 build_release() {
   local version=$1 commit=$2 folder project
