@@ -29,11 +29,6 @@ internal sealed class JoinCheck(HostMembership hosts, SiloAgents agents, SiloRel
     }
 
     /// <summary>Whether a host answers although its manifest has not arrived. It is then only slow, and must not go unchecked.</summary>
-    private async Task<bool> IsUnknownHostAliveAsync(CancellationToken cancellationToken)
-    {
-        var unknown = agents.ActiveSilos.Except(hosts.ActiveHosts.Select(host => host.Silo));
-        var versions = await agents.AskAsync<long?>(
-            unknown, async agent => await agent.GetRulesVersionAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
-        return Array.Exists(versions, version => version is not null);
-    }
+    private Task<bool> IsUnknownHostAliveAsync(CancellationToken cancellationToken) =>
+        agents.IsAnyAliveAsync(agents.ActiveSilos.Except(hosts.ActiveHosts.Select(host => host.Silo)), cancellationToken);
 }

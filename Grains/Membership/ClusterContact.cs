@@ -129,9 +129,7 @@ internal sealed partial class ClusterContact(
     {
         SiloAddress[] others = [.. agents.ActiveSilos.Where(silo => !silo.Equals(self.SiloAddress))];
         RandomNumberGenerator.Shuffle(others.AsSpan());
-        var versions = await agents.AskAsync<long?>(
-            others.Take(MostAsked), async agent => await agent.GetRulesVersionAsync().ConfigureAwait(false), _stopping.Token).ConfigureAwait(false);
-        return versions.Length == 0 || Array.Exists(versions, version => version is not null);
+        return others.Length == 0 || await agents.IsAnyAliveAsync(others.Take(MostAsked), _stopping.Token).ConfigureAwait(false);
     }
 
     [LoggerMessage(1, LogLevel.Warning, "This silo has reached neither the list of members nor another silo for {Seconds} s. It grants no permits until it reaches one of them, because others may answer for its buckets")]

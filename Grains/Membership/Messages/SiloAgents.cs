@@ -42,17 +42,23 @@ internal sealed class SiloAgents(
         IEnumerable<SiloAddress> silos, Func<ISiloAgent, Task<TResult?>> ask, CancellationToken cancellationToken) =>
         Task.WhenAll(silos.Select(silo => AskAsync(silo, ask, cancellationToken)));
 
+    /// <summary>Whether at least one of these silos answers within a second.</summary>
+    public async Task<bool> IsAnyAliveAsync(IEnumerable<SiloAddress> silos, CancellationToken cancellationToken) =>
+        Array.Exists(await AskVersionsAsync(silos, cancellationToken).ConfigureAwait(false), version => version is not null);
+
     public async ValueTask<IReadOnlyList<NodeRules>> GetAsync(CancellationToken cancellationToken = default)
     {
         var silos = ActiveSilos;
-        var versions = await AskAsync<long?>(
-            silos, async agent => await agent.GetRulesVersionAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        var versions = await AskVersionsAsync(silos, cancellationToken).ConfigureAwait(false);
         return
         [
             .. silos.Select((silo, i) => new NodeRules(silo.ToParsableString(), versions[i]))
                 .OrderBy(node => node.Node, StringComparer.Ordinal),
         ];
     }
+
+    private Task<long?[]> AskVersionsAsync(IEnumerable<SiloAddress> silos, CancellationToken cancellationToken) =>
+        AskAsync<long?>(silos, async agent => await agent.GetRulesVersionAsync().ConfigureAwait(false), cancellationToken);
 
     private async Task<TResult?> AskAsync<TResult>(
         SiloAddress silo, Func<ISiloAgent, Task<TResult?>> ask, CancellationToken cancellationToken)
