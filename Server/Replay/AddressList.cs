@@ -20,6 +20,9 @@ internal static class AddressList
     public static string[] Split(string list) =>
         list.Replace("%20", " ", StringComparison.Ordinal).Split([',', ' ', '+', '"'], StringSplitOptions.RemoveEmptyEntries);
 
+    /// <summary>Returns the words of fields whose form is unknown, such as <c>for=192.0.2.1;proto=https</c> or HAProxy's <c>{a|b}</c>.</summary>
+    public static string[] SplitFields(string fields) => [.. fields.Split(['=', ';', '{', '|', '}']).SelectMany(Split)];
+
     /// <summary>Returns the address of an entry without its port; null if the entry is no address.</summary>
     public static IPAddress? AddressOf(string entry) => NormalForm.TryEndPoint(entry, out var address) ? address : null;
 

@@ -26,7 +26,8 @@ internal readonly record struct LogField(PartKind Kind, string Attribute)
         attribute is "ip" && field.EndsWith("port", StringComparison.OrdinalIgnoreCase) ? ClientWithPort : For(attribute);
 
     /// <summary>A field that becomes an attribute of its own name. Logs have several names for <c>X-Forwarded-For</c>.</summary>
-    public static LogField Other(string name) => new(IsForwardedFor(name) ? PartKind.ForwardedFor : PartKind.Text, name);
+    public static LogField Other(string name) =>
+        new(IsForwardedFor(name) ? PartKind.ForwardedFor : IsClientHeader(name) ? PartKind.ClientHeader : PartKind.Text, name);
 
     /// <summary>The use of a request header; null for one with which a client could set an attribute that the log defines.</summary>
     public static LogField? OfHeader(string name) => name.ToLowerInvariant() switch
@@ -34,11 +35,17 @@ internal readonly record struct LogField(PartKind Kind, string Attribute)
         "user-agent" => For("agent"),
         "x-forwarded-for" => For("x-forwarded-for"),
         "" or "ip" or "host" or "method" or "path" or "query" or "user" or "status" or "bytes" or "agent" => null,
-        var other => new LogField(PartKind.Text, other),
+        var other => new LogField(IsClientHeader(other) ? PartKind.ClientHeader : PartKind.Text, other),
     };
 
     private static bool IsForwardedFor(string name) =>
         name.Equals("xff", StringComparison.OrdinalIgnoreCase)
-        || (name.EndsWith("for", StringComparison.OrdinalIgnoreCase)
-            && string.Concat(name.Where(char.IsLetter)).ToLowerInvariant() is "forwardedfor" or "xforwardedfor" or "proxyaddxforwardedfor");
+        || (name.EndsWith("for", StringComparison.OrdinalIgnoreCase) && LettersOf(name) is "forwardedfor" or "xforwardedfor" or "proxyaddxforwardedfor");
+
+    private static bool IsClientHeader(string name) =>
+        name.Equals("forwarded", StringComparison.OrdinalIgnoreCase)
+        || (name.EndsWith("ip", StringComparison.OrdinalIgnoreCase)
+            && LettersOf(name) is "realip" or "xrealip" or "xclientip" or "trueclientip" or "cfconnectingip");
+
+    private static string LettersOf(string name) => string.Concat(name.Where(char.IsLetter)).ToLowerInvariant();
 }

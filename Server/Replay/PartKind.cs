@@ -41,4 +41,7 @@ internal enum PartKind
 
     /// <summary><c>X-Forwarded-For</c>. Its addresses come before those of the field of the kind <see cref="Ip"/>.</summary>
     ForwardedFor,
+
+    /// <summary>Another header in which proxies name the client, such as <c>X-Real-IP</c>. It can raise a doubt, but is never the client.</summary>
+    ClientHeader,
 }

@@ -16,6 +16,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
     private string[] _beforePeer = [];
     private string? _forwardedFor;
     private string? _unnamedFields;
+    private (string Name, string Value)? _otherHeader;
 
     /// <summary>Whether a text is an address outside the private networks.</summary>
     public static bool IsPublic(string entry) => AddressList.AddressOf(entry) is { } address && !Private.IsTrusted(address);
@@ -53,6 +54,9 @@ internal sealed class RecordedClient(TrustedProxies? given)
     /// <summary>Adds <c>X-Forwarded-For</c>. The first field counts.</summary>
     public void AddForwardedFor(string value) => _forwardedFor ??= value;
 
+    /// <summary>Adds a header such as <c>X-Real-IP</c>, which a server does not read. The first one counts.</summary>
+    public void AddOtherHeader(string name, string value) => _otherHeader ??= (name, value);
+
     /// <summary>Adds the fields after the user agent. The first one is <c>X-Forwarded-For</c> in nginx's format <c>main</c>, but not in all logs.</summary>
     /// <param name="first">The first field, with its quotes.</param>
     /// <param name="others">The rest of the line.</param>
@@ -75,7 +79,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
         var peer = _peerAddress?.ToString() ?? _peer;
         if (_forwardedFor is null && _beforePeer.Length == 0)
         {
-            doubt = DoubtInUnnamedFields();
+            doubt = _peerAddress is not null && (given ?? Private).IsTrusted(_peerAddress) ? DoubtInOtherHeader() ?? DoubtInUnnamedFields() : null;
             return peer;
         }
 
@@ -108,9 +112,15 @@ internal sealed class RecordedClient(TrustedProxies? given)
             : (given is null || Private.IsTrusted(client)) && Array.Exists(before, IsPublic);
     }
 
+    private string? DoubtInOtherHeader() =>
+        _otherHeader is var (name, value)
+        && AddressList.SplitFields(value).Select(AddressList.AddressOf).FirstOrDefault(one => one is not null && !one.Equals(_peerAddress)) is { } other
+            ? $"counts for {_peerAddress}, but has {other} in {LineText.Excerpt(name)}. "
+                + "Read that field as ip, with -a or with $remote_addr in a pattern, or use --trusted-proxies none."
+            : null;
+
     private string? DoubtInUnnamedFields() =>
-        _unnamedFields is [_, ..] && _peerAddress is not null && (given ?? Private).IsTrusted(_peerAddress)
-        && Array.Find(AddressList.Split(_unnamedFields.Replace('=', ' ')), MayBeClient) is { } other
+        _unnamedFields is [_, ..] && Array.Find(AddressList.SplitFields(_unnamedFields), MayBeClient) is { } other
             ? $"counts for {_peerAddress}, but has {other} in an unknown field. "
                 + "Name that field $http_x_forwarded_for in a pattern for --format, or use --trusted-proxies none."
             : null;

@@ -53,6 +53,7 @@ internal sealed class RecordedRequest(RequestForm form)
             PartKind.At or PartKind.RoughAt when RecordedTime.IsTimeOfDay(value) => JoinTime(_date, value),
             PartKind.Date => Add(field.Attribute, value) ?? JoinTime(value, _timeOfDay),
             PartKind.ForwardedFor => AddForwardedFor(field.Attribute, value),
+            PartKind.ClientHeader => AddClientHeader(field.Attribute, value),
             PartKind.At => SetInstant(ref _at, value),
             PartKind.RoughAt => SetInstant(ref _roughAt, value),
             PartKind.Ip or PartKind.EndPoint => _client.AddPeer(value, hasPort: field.Kind is PartKind.EndPoint),
@@ -142,6 +143,12 @@ internal sealed class RecordedRequest(RequestForm form)
     private string? AddForwardedFor(string attribute, string value)
     {
         _client.AddForwardedFor(value);
+        return Add(attribute, value);
+    }
+
+    private string? AddClientHeader(string attribute, string value)
+    {
+        _client.AddOtherHeader(attribute, value);
         return Add(attribute, value);
     }
 

@@ -10,7 +10,11 @@ internal sealed partial class RegexFormat(string name, Regex regex, RequestForm 
 {
     private const RegexOptions Options = RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace;
 
-    private readonly (string Group, LogField Field)[] _fields = [.. regex.GetGroupNames().Skip(1).Select(group => (group, ColumnNames.Find(group)!.Value))];
+    /// <summary>The group with the fields that the format does not describe.</summary>
+    private const string Unnamed = "unnamed";
+
+    private readonly (string Group, LogField Field)[] _fields =
+        [.. regex.GetGroupNames().Skip(1).Except([Unnamed]).Select(group => (group, ColumnNames.Find(group)!.Value))];
 
     /// <inheritdoc/>
     public string Name => name;
@@ -48,6 +52,7 @@ internal sealed partial class RegexFormat(string name, Regex regex, RequestForm 
             }
         }
 
+        request.AddUnnamed(match.Groups[Unnamed].Value);
         return request.At is null ? "the line has no time" : null;
     }
 
@@ -65,7 +70,8 @@ internal sealed partial class RegexFormat(string name, Regex regex, RequestForm 
     /// <summary>HAProxy's <c>option httplog</c>. Captured headers stand before the request, whose end is cut off if it is long.</summary>
     [GeneratedRegex(
         """
-        ^(?>(?<ip>\S+):\d+\ )\[(?<time>[^\]]+)\]\ (?<frontend>\S+)\ (?<backend>[^/\s]+)/\S+\ [\d/+-]+\ (?<status>-?\d+)\ \+?(?<bytes>\d+)\ [^"]*"(?<request>[^"]*)
+        ^(?>(?<ip>\S+):\d+\ )\[(?<time>[^\]]+)\]\ (?<frontend>\S+)\ (?<backend>[^/\s]+)/\S+\ [\d/+-]+\ (?<status>-?\d+)\ \+?(?<bytes>\d+)
+        \ (?<unnamed>[^"]*)"(?<request>[^"]*)
         """,
         Options,
         Timeout.Infinite)]

@@ -7,6 +7,7 @@ public sealed class ClientTests
 {
     private const string Rest = """ - - [07/Mar/2026:11:05:07 +0000] "GET /a HTTP/1.1" 200 5""";
     private const string Client = "203.0.113.5";
+    private const string HaProxy = "10.0.0.9:51234 [01/Mar/2026:08:00:00.250] web app/a 0/0/0/0/3 200 12 - - ---- 1/1/0/0/0 0/0";
     private const string Alb = "h2 2026-03-01T08:00:01.0Z app/a/1 CLIENT - -1 -1 -1 503 - 1 3 \"GET https://shop.example:443/ HTTP/2.0\" \"curl/8\"";
 
     /// <summary>A log with CHAIN in the place of a list of addresses, and the pattern that reads it.</summary>
@@ -78,6 +79,12 @@ public sealed class ClientTests
     [InlineData($"10.0.0.9{Rest} \"-\" \"-\" 10.0.0.2", "10.0.0.9")]
     [InlineData($"10.0.0.9{Rest} \"-\" \"-\" \"shop.example\"", "10.0.0.9")]
     [InlineData($"unix:{Rest} \"-\" \"-\" \"{Client}\"", Client)]
+    [InlineData($"{HaProxy} {{shop.example|10.0.0.2:8080}} \"GET /a HTTP/1.1\"", "10.0.0.9")]
+    [InlineData("time,ip,X-Real-IP\n1,10.0.0.9,10.0.0.9", "10.0.0.9")]
+    [InlineData($"time,ip,X-Real-IP\n1,{Client},192.0.2.66", Client)]
+    [InlineData($"time,ip,X-Real-IP\n1,10.0.0.9,{Client}", "10.0.0.9", "--trusted-proxies", "none")]
+    [InlineData($"time,ip,X-Real-IP\n1,10.0.0.9,{Client}", Client, "--format", "csv", "-a", "ip=X-Real-IP")]
+    [InlineData($"10.0.0.9 1 {Client}", Client, "--format", "$proxy $msec $remote_addr")]
     public async Task Address_ThatIsTheClient_Stays(string log, string client, params string[] options) =>
         Assert.Equal((0, client, ""), await ReplayAsync(log, options));
 
@@ -90,6 +97,11 @@ public sealed class ClientTests
     [InlineData($"10.0.0.9{Rest} \"-\" \"-\" 0.004 \"{Client}:51231\"", "10.0.0.9")]
     [InlineData($"balancer.example{Rest} \"-\" \"-\" \"{Client}\"", "balancer.example")]
     [InlineData($"10.0.0.9 1 \"{Client}\"", "10.0.0.9", "--format", "$remote_addr $msec ")]
+    [InlineData($"{HaProxy} {{shop.example|{Client}}} \"GET /a HTTP/1.1\"", "10.0.0.9")]
+    [InlineData($$"""{"msec":1,"remote_addr":"10.0.0.9","http_x_real_ip":"{{Client}}"}""", "10.0.0.9")]
+    [InlineData("""{"ts":1,"request":{"remote_ip":"10.0.0.9","uri":"/","headers":{"X-Real-Ip":["192.168.1.7"]}}}""", "10.0.0.9")]
+    [InlineData($"time,ip,CF-Connecting-IP\n1,10.0.0.9,{Client}", "10.0.0.9")]
+    [InlineData($"10.0.0.9 1 for={Client};proto=https", "10.0.0.9", "--format", "$remote_addr $msec $http_forwarded")]
     public async Task Chain_ThatCannotBeFollowed_CountsForTheProxyWithAWarning(string log, string client, params string[] options)
     {
         var (exitCode, clients, warning) = await ReplayAsync(log, options);
