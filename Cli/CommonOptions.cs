@@ -46,9 +46,9 @@ internal static class CommonOptions
             CustomParser = result =>
             {
                 var text = result.Tokens.Count == 0 ? "" : result.Tokens[0].Value;
-                if ((WholeNumbers.TryParse(text, out var number) || long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number))
-                    && number >= min
-                    && number <= max)
+                var isNumber = WholeNumbers.TryParse(text, out var number)
+                    || long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
+                if (isNumber && number >= min && number <= max)
                 {
                     return number;
                 }

@@ -19,6 +19,9 @@ internal static partial class LeapSecond
     }
 
     /// <summary>Time zones differ by quarters of an hour, so a local time has the leap second at the end of any quarter.</summary>
-    [GeneratedRegex("(?<=(?<![0-9])[0-9]{1,2}:(14|29|44|59):|[T ][0-9]{2}(14|29|44|59))60([.,][0-9]+)?(?![0-9:])", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    [GeneratedRegex(
+        "(?<=(?<![0-9])[0-9]{1,2}:(14|29|44|59):|[T ][0-9]{2}(14|29|44|59))60([.,][0-9]+)?(?![0-9:])",
+        RegexOptions.ExplicitCapture,
+        Timeout.Infinite)]
     private static partial Regex Sixty();
 }

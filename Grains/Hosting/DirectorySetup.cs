@@ -81,8 +81,8 @@ internal sealed class DirectorySetup : IGrainPropertiesProvider
         {
             throw new OrleansConfigurationException(
                 $"Throttle's grain directory is {theirs} on the silo {silo} and {Kind} on this one, so a grain could be activated twice. Use "
-                + $"UseThrottleServerDefaults(), AddDistributedGrainDirectory() or a directory named '{ThrottleProviders.GrainDirectory}' on both or on neither, "
-                + "or stop all silos before the change.");
+                + $"UseThrottleServerDefaults(), AddDistributedGrainDirectory() or a directory named '{ThrottleProviders.GrainDirectory}' "
+                + "on both or on neither, or stop all silos before the change.");
         }
     }
 

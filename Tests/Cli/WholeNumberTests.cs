@@ -72,7 +72,8 @@ public sealed class WholeNumberTests : IDisposable
     [Fact]
     public async Task Replay_StatusAndBillingDayWithAPoint_AreWholeNumbers()
     {
-        var rules = "version: 1\nrules: [{ id: r, match: { status: 401 }, limit: { algorithm: fixed-window, limit: 9, calendar: month, billing-day-by: day } }]";
+        var rules = "version: 1\nrules: [{ id: r, match: { status: 401 }, "
+            + "limit: { algorithm: fixed-window, limit: 9, calendar: month, billing-day-by: day } }]";
 
         Assert.Equal(8, await ReplayAsync("time,status,day\n1,401.0,15.0", rules));
     }
@@ -101,7 +102,8 @@ public sealed class WholeNumberTests : IDisposable
     {
         await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Rules));
         using var http = new HttpClient();
-        string[] bodies = [$"{{\"attributes\":{{\"n\":{number}}}}}", $"{{\"attributes\":{{\"n\":\"{number}\"}}}}", $"{{\"attributes\":{{\"n\":1}},\"cost\":{number}}}"];
+        string[] bodies =
+            [$"{{\"attributes\":{{\"n\":{number}}}}}", $"{{\"attributes\":{{\"n\":\"{number}\"}}}}", $"{{\"attributes\":{{\"n\":1}},\"cost\":{number}}}"];
         List<long?> remaining = [];
         foreach (var body in bodies)
         {

@@ -29,7 +29,8 @@ public sealed class RebalancingTests
         await cluster.Throttle.ReserveEachAsync([.. Enumerable.Range(0, Keys).Select(i => new ThrottleRequest([("visitor", $"{i}")]))]);
         OwnedBuckets[] silos = [.. cluster.Silos.Select(silo => silo.ServiceProvider.GetRequiredService<OwnedBuckets>())];
         await Eventually.IsTrueAsync(
-            () => Array.TrueForAll(silos, silo => KeysOf(silo, Burst).SequenceEqual(KeysOf(silo, Late)) && KeysOf(silo, Daily).SequenceEqual(KeysOf(silo, Late))),
+            () => Array.TrueForAll(
+                silos, silo => KeysOf(silo, Burst).SequenceEqual(KeysOf(silo, Late)) && KeysOf(silo, Daily).SequenceEqual(KeysOf(silo, Late))),
             "each silo has its share");
         Assert.All(silos, silo => Assert.InRange(KeysOf(silo, Burst).Length, Keys / 4, Keys / 2));
         Assert.Equal(Keys, silos.Sum(silo => KeysOf(silo, Burst).Length));

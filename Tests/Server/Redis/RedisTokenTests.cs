@@ -40,7 +40,8 @@ public sealed class RedisTokenTests : IDisposable
         await using var node = await StartAsync(askNeedsToken: true);
         using var client = node.Connect();
         Assert.Equal("OK", client.Ask("AUTH", token));
-        Assert.StartsWith("allowed,1,rule,per-client,key,42,limit,20,remaining,19,", client.Ask("THROTTLE.ACQUIRE", "per-client", "42"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "allowed,1,rule,per-client,key,42,limit,20,remaining,19,", client.Ask("THROTTLE.ACQUIRE", "per-client", "42"), StringComparison.Ordinal);
         Assert.Equal("1", client.Ask("THROTTLE.RESET", "per-client", "42"));
         foreach (var command in (string[][])[["CL.THROTTLE", "k", "1", "1", "1"], ["THROTTLE.ACQUIRE", "other", "42"], ["DEL", "k"]])
         {

@@ -55,7 +55,9 @@ internal sealed class Bound
         return null;
     }
 
-    /// <summary>Whether a caller waited while a crash ended its bucket. A bucket in memory then forgets the reservation, which comes on top of the bound.</summary>
+    /// <summary>
+    /// Whether a caller waited while a crash ended its bucket. A bucket in memory then forgets the reservation, which comes on top of the bound.
+    /// </summary>
     private bool IsForgottenReservation(string key, Admission admission) =>
         admission.MayHaveWaited
         && !_rule.IsPersisted()

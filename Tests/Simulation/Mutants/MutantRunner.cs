@@ -90,7 +90,8 @@ internal sealed partial class MutantRunner(TextWriter output)
 
     private static void Build(string project, params string[] options)
     {
-        var build = new ProcessStartInfo("dotnet", ["build", project, "-c", Configuration, "-p:RunAnalyzers=false", "-p:UseSharedCompilation=true", "-v:quiet", "-nologo", .. options]);
+        var build = new ProcessStartInfo(
+            "dotnet", ["build", project, "-c", Configuration, "-p:RunAnalyzers=false", "-p:UseSharedCompilation=true", "-v:quiet", "-nologo", .. options]);
         build.Environment.Remove(SimulationCommand.OneProcessor);
         var (exitCode, log) = Run(build);
         if (exitCode != 0)
