@@ -3,6 +3,7 @@ namespace Throttle.Grains.Membership;
 /// <summary>
 /// Stops a silo whose start has failed. Orleans leaves its parts running, and its grain directory would keep a processor busy until the process ends.
 /// </summary>
+/// <remarks>This must wait for the disposal. Orleans' silo is disposed of first, and would wait for ever if its parts had been stopped without it.</remarks>
 internal sealed class FailedStart : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
     private ILifecycleObserver? _silo;

@@ -8,7 +8,7 @@ namespace Throttle.Silo.Stores;
 /// ever, and the next silo to start would found a second cluster in it.
 /// </summary>
 internal sealed partial class RestoringMembershipTable(
-    IMembershipTable inner, SharedStore store, ILocalSiloDetails self, Func<ClusterMembershipSnapshot> heard, ILogger log) : IMembershipTable
+    IMembershipTable inner, SharedStore store, ILocalSiloDetails self, Lazy<IClusterMembershipService> members, ILogger log) : IMembershipTable
 {
     private const int MostRepairs = 5;
 
@@ -28,12 +28,14 @@ internal sealed partial class RestoringMembershipTable(
             (IMembershipTable)(table.ImplementationFactory?.Invoke(services) ?? ActivatorUtilities.CreateInstance(services, table.ImplementationType!)),
             store,
             services.GetRequiredService<ILocalSiloDetails>(),
-            () => services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot,
+            new(services.GetRequiredService<IClusterMembershipService>),
             services.GetRequiredService<ILogger<RestoringMembershipTable>>()));
     }
 
     public async Task InitializeMembershipTable(bool tryInitTableVersion)
     {
+        // After a failed start, the silo reads the table to mark itself dead while its services are disposed of. It can look up none by then.
+        _ = members.Value;
         await inner.InitializeMembershipTableAsync(tryInitTableVersion, CancellationToken.None).ConfigureAwait(false);
 
         // An empty table is a new cluster, or one whose silos have not noticed the loss yet.
@@ -48,7 +50,7 @@ internal sealed partial class RestoringMembershipTable(
         for (var repairs = 0; repairs < MostRepairs; repairs++)
         {
             // In this order: a table that was read before the latest news would look like a loss.
-            var known = _known is { } read ? MembershipRepair.Update(read, heard()) : null;
+            var known = _known is { } read ? MembershipRepair.Update(read, members.Value.CurrentSnapshot) : null;
             var stored = await ReadOrCreateAsync().ConfigureAwait(false);
             if (known is null || MembershipRepair.Plan(self.SiloAddress, known, stored, TimeProvider.System.GetUtcNow().UtcDateTime) is not var (version, rows))
             {

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Server.Hosting;
 using Throttle.Silo;
 using Throttle.Tests.Cluster.Harness;
@@ -12,13 +13,15 @@ namespace Throttle.Tests.Cluster.Silo;
 internal class PatientEngine : DispatchProxy
 {
     private SiloEngine _engine = null!;
+    private Action<IServiceCollection>? _addServices;
 
     internal interface IDisposableEngine : IEngine, IAsyncDisposable;
 
-    public static IEngine Around(SiloEngine engine)
+    public static IEngine Around(SiloEngine engine, Action<IServiceCollection>? addServices = null)
     {
         var proxy = Create<IDisposableEngine, PatientEngine>();
-        ((PatientEngine)(object)proxy)._engine = engine;
+        var self = (PatientEngine)(object)proxy;
+        (self._engine, self._addServices) = (engine, addServices);
         return proxy;
     }
 
@@ -27,6 +30,7 @@ internal class PatientEngine : DispatchProxy
         if (args is [WebApplicationBuilder builder, ..])
         {
             PatientClock.AddTo(builder.Services);
+            _addServices?.Invoke(builder.Services);
         }
 
         return targetMethod!.Invoke(_engine, BindingFlags.DoNotWrapExceptions, null, args, null);

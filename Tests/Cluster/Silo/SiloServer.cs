@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Server;
 
 namespace Throttle.Tests.Cluster.Silo;
@@ -10,8 +11,12 @@ internal static class SiloServer
     /// <param name="settings">Settings beyond the ports, such as <c>Cluster:Data</c>. A later one replaces an earlier one.</param>
     /// <param name="virtualClock">The time at which the clock stands still; null for the clock of the machine.</param>
     /// <param name="configure">Changes the server before it starts; null for no change.</param>
+    /// <param name="addServices">Adds services before the silo adds its own; null for none.</param>
     public static Task<ThrottleServer> StartAsync(
-        IEnumerable<(string Key, string Value)> settings, DateTimeOffset? virtualClock = null, Action<ServerBuilder>? configure = null)
+        IEnumerable<(string Key, string Value)> settings,
+        DateTimeOffset? virtualClock = null,
+        Action<ServerBuilder>? configure = null,
+        Action<IServiceCollection>? addServices = null)
     {
         var values = new Dictionary<string, string?>
         {
@@ -28,7 +33,7 @@ internal static class SiloServer
             values[key] = value;
         }
 
-        var server = new ServerBuilder(PatientEngine.Around(new(() => IPAddress.Loopback, hasCommonClock: virtualClock is not null)));
+        var server = new ServerBuilder(PatientEngine.Around(new(() => IPAddress.Loopback, hasCommonClock: virtualClock is not null), addServices));
         server.Bind("/no/such/folder", values);
         server.Options.VirtualClock = virtualClock;
         configure?.Invoke(server);
