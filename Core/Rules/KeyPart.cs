@@ -67,6 +67,8 @@ public sealed class KeyPart : IEquatable<KeyPart>
     /// <summary>Whether the part uses a block of addresses.</summary>
     internal bool TakesBlock => _v4 is not null || _v6 is not null;
 
+    private bool TakesNetwork => _v4 < 32 || _v6 < 128;
+
     /// <summary>Reads a part as written in a rule file.</summary>
     public static implicit operator KeyPart(string text) => new(text);
 
@@ -124,11 +126,24 @@ public sealed class KeyPart : IEquatable<KeyPart>
     }
 
     /// <summary>Explains why no address gives this normalized value, if the value is a block of addresses; otherwise null.</summary>
-    internal string? ObstacleFor(string value) =>
-        _isAddress && AddressBlock.LooksLikeBlock(value)
-        && NormalizeAddress(value[..value.IndexOf('/', StringComparison.Ordinal)], translates: false) is var made && made != value
-            ? $"the key part {this} never makes the block {value}; use a key such as {made}, a pattern, or a rule that matches the block"
-            : null;
+    internal string? ObstacleFor(string value)
+    {
+        if (!_isAddress || !AddressBlock.LooksLikeBlock(value))
+        {
+            return null;
+        }
+
+        var first = value[..value.IndexOf('/', StringComparison.Ordinal)];
+        var made = Normalize(first);
+        if (made == value)
+        {
+            return null;
+        }
+
+        return TakesNetwork && AddressBlock.TryParseAddress(first, out var address) && (address.IsLocalNat64 || address.Untranslated() != address)
+            ? $"the key part {this} gives each client behind NAT64, SIIT or Teredo its own key; use a client's address, or a rule that matches {value}"
+            : $"the key part {this} never makes the block {value}; use a key such as {made}, a pattern, or a rule that matches the block";
+    }
 
     private static string Escape(string name)
     {
@@ -181,7 +196,7 @@ public sealed class KeyPart : IEquatable<KeyPart>
     private static bool TryRead(string text, out int length) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out length) && length is >= 1 and <= 128 && text[0] != '0';
 
-    private string NormalizeAddress(string value, bool translates = true)
+    private string NormalizeAddress(string value)
     {
         if (!TakesBlock)
         {
@@ -195,7 +210,7 @@ public sealed class KeyPart : IEquatable<KeyPart>
         }
 
         // The network of a translated address is that of the gateway, which all its clients share. Whole addresses are apart already.
-        var findsClient = slash < 0 && translates && (_v4 < 32 || _v6 < 128);
+        var findsClient = slash < 0 && TakesNetwork;
         address = findsClient ? address.Untranslated() : address;
 
         // A value is only treated as a finished block if it has the length that this key uses.

@@ -14,6 +14,8 @@ public sealed class OverrideKeyTests
     [InlineData("name|lower", @"A\*B*", @"a\*b*", "A*Bc")]
     [InlineData("ip", "2001:0DB8:*", "2001:db8:*", "2001:0DB8::1")]
     [InlineData("ip/24", "10.1.2.3", "10.1.2.0/24", "10.1.2.9")]
+    [InlineData("ip/64", "2001:db8::/64", "2001:db8::/64", "2001:db8::7")]
+    [InlineData("ip/64", "64:ff9b::c000:201", "192.0.2.1", "64:ff9b::192.0.2.1")]
     [InlineData("tenant|lower user", "ACME|Kim*", "acme|Kim*", "Acme|Kimi")]
     [InlineData("tenant user|lower", "*ME|Kim", "*ME|kim", "ACME|KIM")]
     [InlineData("tenant|lower user", @"A\|B*", @"a\|b*", @"A\|Bc|x")]
@@ -33,6 +35,9 @@ public sealed class OverrideKeyTests
     [InlineData("tenant user", "a|b|*")]
     [InlineData("ip", "10.0.0.0/8")]
     [InlineData("ip/24", "10.0.0.0/8")]
+    [InlineData("ip/64", "64:ff9b::/64")]
+    [InlineData("ip/64", "64:ff9b:1::/64")]
+    [InlineData("ip/24,64", "2001:0:4136:e378::/64")]
     public async Task Override_ThatFitsNoKey_IsRefused(string parts, string key)
     {
         var refused = await Assert.ThrowsAsync<InvalidRulesException>(async () => await RulesWith(parts).SetOverrideAsync(Block(key)));
