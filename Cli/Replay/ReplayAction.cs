@@ -76,7 +76,7 @@ internal sealed class ReplayAction(Terminal terminal, ReplayOptions options)
             + (isGiven ? Better(first) : $"  It is most like the format {first.Format}, but {first.Fault}. Name the format with --format, or the field with the time with --at; see 'throttle replay --help'."));
     }
 
-    private string Better(UnreadLine first) => first.ReadableAs is { } other
+    private string Better(UnreadLine first) => first.ReadableAs is { } other && other != first.Format
         ? $"  It has the format {other}; use --format {other}."
         : $"  As {first.Format} it is faulty: {first.Fault}.";
 

@@ -82,17 +82,30 @@ internal sealed class JsonFieldsFormat(JsonLog log, IReadOnlyList<(string Name, 
             }
         }
 
-        return AddEach(line, log.FieldOf, request)
-            ?? (log.Headers is not null && Find(line, log.Headers) is { ValueKind: JsonValueKind.Object } headers ? AddEach(headers, LogField.OfHeader, request) : null)
+        return AddEach(line, parent: null, log.FieldOf, request)
+            ?? (log.Headers is not null && Find(line, log.Headers) is { ValueKind: JsonValueKind.Object } headers
+                ? AddEach(headers, log.Headers, LogField.OfHeader, request)
+                : null)
             ?? (request.At is null ? request.DateFault ?? $"no time in {TimeFields}" : null);
     }
 
-    private string? AddEach(JsonElement fields, Func<string, LogField?>? fieldOf, RecordedRequest request)
+    private string? AddEach(JsonElement fields, string? parent, Func<string, LogField?>? fieldOf, RecordedRequest request)
     {
         foreach (var property in fieldOf is null ? default : fields.EnumerateObject())
         {
             var name = property.Name;
-            if (!_ofLog.Contains(name) && fieldOf!(name) is { } field && AddValue(property.Value, field, request) is { } fault)
+            if (_ofLog.Contains(name) || fieldOf!(name) is not { } field)
+            {
+                continue;
+            }
+
+            if (field.Kind is PartKind.ClientHeader)
+            {
+                var path = LineText.Excerpt(parent is null ? name : $"{parent}.{name}");
+                field = field with { OptionsAsClient = $"--format {Name} -a 'ip={path}'" };
+            }
+
+            if (AddValue(property.Value, field, request) is { } fault)
             {
                 return $"{name}: {fault}";
             }

@@ -5,6 +5,9 @@ namespace Throttle.Server.Replay;
 /// <param name="Attribute">The attribute it becomes; not used for instants, request lines and targets.</param>
 internal readonly record struct LogField(PartKind Kind, string Attribute)
 {
+    /// <summary>The options that would read this field as the client; null outside JSON and tables.</summary>
+    public string? OptionsAsClient { get; init; }
+
     /// <summary>The client's address, always with a port.</summary>
     public static LogField ClientWithPort { get; } = new(PartKind.EndPoint, "ip");
 
@@ -45,7 +48,7 @@ internal readonly record struct LogField(PartKind Kind, string Attribute)
     private static bool IsClientHeader(string name) =>
         name.Equals("forwarded", StringComparison.OrdinalIgnoreCase)
         || (name.EndsWith("ip", StringComparison.OrdinalIgnoreCase)
-            && LettersOf(name) is "realip" or "xrealip" or "xclientip" or "trueclientip" or "cfconnectingip");
+            && LettersOf(name) is "realip" or "originalip" or "xrealip" or "xclientip" or "trueclientip" or "cfconnectingip");
 
     private static string LettersOf(string name) => string.Concat(name.Where(char.IsLetter)).ToLowerInvariant();
 }

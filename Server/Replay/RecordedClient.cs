@@ -16,7 +16,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
     private string[] _beforePeer = [];
     private string? _forwardedFor;
     private string? _unnamedFields;
-    private (string Name, string Value)? _otherHeader;
+    private (LogField Field, string Value)? _otherHeader;
 
     /// <summary>Whether a text is an address outside the private networks.</summary>
     public static bool IsPublic(string entry) => AddressList.AddressOf(entry) is { } address && !Private.IsTrusted(address);
@@ -51,11 +51,11 @@ internal sealed class RecordedClient(TrustedProxies? given)
         return null;
     }
 
-    /// <summary>Adds <c>X-Forwarded-For</c>. The first field counts.</summary>
-    public void AddForwardedFor(string value) => _forwardedFor ??= value;
+    /// <summary>Adds <c>X-Forwarded-For</c>. The first field counts, unless it only repeats the caller, as Traefik's <c>ClientHost</c> can.</summary>
+    public void AddForwardedFor(string value) => _forwardedFor = _forwardedFor is null || IsPeer(_forwardedFor) ? value : _forwardedFor;
 
     /// <summary>Adds a header such as <c>X-Real-IP</c>, which a server does not read. The first one counts.</summary>
-    public void AddOtherHeader(string name, string value) => _otherHeader ??= (name, value);
+    public void AddOtherHeader(LogField field, string value) => _otherHeader ??= (field, value);
 
     /// <summary>Adds the fields after the user agent. The first one is <c>X-Forwarded-For</c> in nginx's format <c>main</c>, but not in all logs.</summary>
     /// <param name="first">The first field, with its quotes.</param>
@@ -79,7 +79,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
         var peer = _peerAddress?.ToString() ?? _peer;
         if (_forwardedFor is null && _beforePeer.Length == 0)
         {
-            doubt = _peerAddress is not null && (given ?? Private).IsTrusted(_peerAddress) ? DoubtInOtherHeader() ?? DoubtInUnnamedFields() : null;
+            doubt = _peerAddress is null ? null : DoubtInOtherHeader(_peerAddress, [peer!]) ?? DoubtInUnnamedFields(_peerAddress);
             return peer;
         }
 
@@ -91,7 +91,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
         }
 
         var client = (given ?? Private).ClientOf(nearest, new HeaderDictionary { ["X-Forwarded-For"] = string.Join(',', before) });
-        doubt = MayBeProxy(client, chain) ? Describe(client.ToString(), chain) : null;
+        doubt = MayBeProxy(client, chain) ? Describe(client.ToString(), chain) : DoubtInOtherHeader(client, chain);
         return client.ToString();
     }
 
@@ -112,16 +112,31 @@ internal sealed class RecordedClient(TrustedProxies? given)
             : (given is null || Private.IsTrusted(client)) && Array.Exists(before, IsPublic);
     }
 
-    private string? DoubtInOtherHeader() =>
-        _otherHeader is var (name, value)
-        && AddressList.SplitFields(value).Select(AddressList.AddressOf).FirstOrDefault(one => one is not null && !one.Equals(_peerAddress)) is { } other
-            ? $"counts for {_peerAddress}, but has {other} in {LineText.Excerpt(name)}. "
-                + "Read that field as ip, with -a or with $remote_addr in a pattern, or use --trusted-proxies none."
-            : null;
+    private bool IsPeer(string entry) => _peerAddress is not null && _peerAddress.Equals(AddressList.AddressOf(entry));
 
-    private string? DoubtInUnnamedFields() =>
-        _unnamedFields is [_, ..] && Array.Find(AddressList.SplitFields(_unnamedFields), MayBeClient) is { } other
-            ? $"counts for {_peerAddress}, but has {other} in an unknown field. "
+    private string? DoubtInOtherHeader(IPAddress client, string[] chain)
+    {
+        if (_otherHeader is not var (field, value))
+        {
+            return null;
+        }
+
+        // A public caller may be a CDN, until the user has named the proxies.
+        var other = AddressList.SplitFields(value).Select(AddressList.AddressOf).Except([null, .. chain.Select(AddressList.AddressOf)]).FirstOrDefault();
+        if (other is null || !((given ?? Private).IsTrusted(client) || (given is null && !Private.IsTrusted(other))))
+        {
+            return null;
+        }
+
+        var advice = Array.TrueForAll(AddressList.Split(value), AddressList.IsEntry)
+            ? $"Read that field with {field.OptionsAsClient ?? "$remote_addr in the pattern"}"
+            : "Log X-Forwarded-For instead";
+        return $"counts for {client}, but has {other} in {LineText.Excerpt(field.Attribute)}. {advice}, or use --trusted-proxies none.";
+    }
+
+    private string? DoubtInUnnamedFields(IPAddress peer) =>
+        _unnamedFields is [_, ..] && (given ?? Private).IsTrusted(peer) && Array.Find(AddressList.SplitFields(_unnamedFields), MayBeClient) is { } other
+            ? $"counts for {peer}, but has {other} in an unknown field. "
                 + "Name that field $http_x_forwarded_for in a pattern for --format, or use --trusted-proxies none."
             : null;
 }

@@ -53,7 +53,7 @@ internal sealed class RecordedRequest(RequestForm form)
             PartKind.At or PartKind.RoughAt when RecordedTime.IsTimeOfDay(value) => JoinTime(_date, value),
             PartKind.Date => Add(field.Attribute, value) ?? JoinTime(value, _timeOfDay),
             PartKind.ForwardedFor => AddForwardedFor(field.Attribute, value),
-            PartKind.ClientHeader => AddClientHeader(field.Attribute, value),
+            PartKind.ClientHeader => AddClientHeader(field, value),
             PartKind.At => SetInstant(ref _at, value),
             PartKind.RoughAt => SetInstant(ref _roughAt, value),
             PartKind.Ip or PartKind.EndPoint => _client.AddPeer(value, hasPort: field.Kind is PartKind.EndPoint),
@@ -146,10 +146,10 @@ internal sealed class RecordedRequest(RequestForm form)
         return Add(attribute, value);
     }
 
-    private string? AddClientHeader(string attribute, string value)
+    private string? AddClientHeader(LogField field, string value)
     {
-        _client.AddOtherHeader(attribute, value);
-        return Add(attribute, value);
+        _client.AddOtherHeader(field, value);
+        return Add(field.Attribute, value);
     }
 
     private string? AddLine(string value)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Throttle.Tests.Cli.Replay;
 
@@ -8,6 +9,7 @@ public sealed class ClientTests
     private const string Rest = """ - - [07/Mar/2026:11:05:07 +0000] "GET /a HTTP/1.1" 200 5""";
     private const string Client = "203.0.113.5";
     private const string HaProxy = "10.0.0.9:51234 [01/Mar/2026:08:00:00.250] web app/a 0/0/0/0/3 200 12 - - ---- 1/1/0/0/0 0/0";
+    private const string Traefik = """ "ClientAddr":"10.0.0.9:4000","ClientHost":"10.0.0.9","RequestMethod":"GET","time":1""";
     private const string Alb = "h2 2026-03-01T08:00:01.0Z app/a/1 CLIENT - -1 -1 -1 503 - 1 3 \"GET https://shop.example:443/ HTTP/2.0\" \"curl/8\"";
 
     /// <summary>A log with CHAIN in the place of a list of addresses, and the pattern that reads it.</summary>
@@ -81,9 +83,10 @@ public sealed class ClientTests
     [InlineData($"unix:{Rest} \"-\" \"-\" \"{Client}\"", Client)]
     [InlineData($"{HaProxy} {{shop.example|10.0.0.2:8080}} \"GET /a HTTP/1.1\"", "10.0.0.9")]
     [InlineData("time,ip,X-Real-IP\n1,10.0.0.9,10.0.0.9", "10.0.0.9")]
-    [InlineData($"time,ip,X-Real-IP\n1,{Client},192.0.2.66", Client)]
+    [InlineData($"time,ip,X-Real-IP\n1,{Client},192.0.2.66", Client, "--trusted-proxies", "10.0.0.0/8")]
+    [InlineData("time,ip,xff,X-Real-IP\n1,10.0.0.9,\"192.168.1.7, 10.0.0.2\",10.0.0.2", "192.168.1.7")]
+    [InlineData($$"""{{{Traefik}},"request_X-Forwarded-For":"{{Client}}"}""", Client)]
     [InlineData($"time,ip,X-Real-IP\n1,10.0.0.9,{Client}", "10.0.0.9", "--trusted-proxies", "none")]
-    [InlineData($"time,ip,X-Real-IP\n1,10.0.0.9,{Client}", Client, "--format", "csv", "-a", "ip=X-Real-IP")]
     [InlineData($"10.0.0.9 1 {Client}", Client, "--format", "$proxy $msec $remote_addr")]
     public async Task Address_ThatIsTheClient_Stays(string log, string client, params string[] options) =>
         Assert.Equal((0, client, ""), await ReplayAsync(log, options));
@@ -98,9 +101,7 @@ public sealed class ClientTests
     [InlineData($"balancer.example{Rest} \"-\" \"-\" \"{Client}\"", "balancer.example")]
     [InlineData($"10.0.0.9 1 \"{Client}\"", "10.0.0.9", "--format", "$remote_addr $msec ")]
     [InlineData($"{HaProxy} {{shop.example|{Client}}} \"GET /a HTTP/1.1\"", "10.0.0.9")]
-    [InlineData($$"""{"msec":1,"remote_addr":"10.0.0.9","http_x_real_ip":"{{Client}}"}""", "10.0.0.9")]
     [InlineData("""{"ts":1,"request":{"remote_ip":"10.0.0.9","uri":"/","headers":{"X-Real-Ip":["192.168.1.7"]}}}""", "10.0.0.9")]
-    [InlineData($"time,ip,CF-Connecting-IP\n1,10.0.0.9,{Client}", "10.0.0.9")]
     [InlineData($"10.0.0.9 1 for={Client};proto=https", "10.0.0.9", "--format", "$remote_addr $msec $http_forwarded")]
     public async Task Chain_ThatCannotBeFollowed_CountsForTheProxyWithAWarning(string log, string client, params string[] options)
     {
@@ -117,6 +118,31 @@ public sealed class ClientTests
     [InlineData("fe80::1%eth0:80 1", "$remote_addr:$remote_port $msec", "fe80::1")]
     public async Task Pattern_WhoseSeparatorIsInTheAddress_ReadsTheWholeAddress(string log, string format, string client) =>
         Assert.Equal((0, client, ""), await ReplayAsync(log, "--format", format));
+
+    [Theory]
+    [InlineData($$"""{"msec":1,"remote_addr":"10.0.0.9","http_x_real_ip":"{{Client}}"}""")]
+    [InlineData($$"""{"msec":1,"remote_addr":"198.51.100.1","http_cf_connecting_ip":"{{Client}}"}""")]
+    [InlineData($$$$"""{"ts":1,"request":{"remote_ip":"10.0.0.9","uri":"/","headers":{"Cf-Connecting-Ip":["{{{{Client}}}}"]}}}""")]
+    [InlineData($$"""{{{Traefik}},"request_Cf-Connecting-Ip":"{{Client}}"}""")]
+    [InlineData($"time,ip,Real IP\n1,10.0.0.9,{Client}")]
+    [InlineData($"#Fields: date time c-ip OriginalIP\n2026-03-01 08:00:00 10.0.0.9 {Client}")]
+    [InlineData($"#Fields: date time c-ip cs(X-Real-IP)\n2026-03-01 08:00:00 10.0.0.9 {Client}")]
+    public async Task Client_InAnotherHeader_IsReadWithTheOptionsOfTheWarning(string log)
+    {
+        var (exitCode, _, warning) = await ReplayAsync(log);
+        var advice = Regex.Match(warning, "--format (?<format>[^ ]+) -a '(?<field>[^']+)'", RegexOptions.None, Timeout.InfiniteTimeSpan).Groups;
+
+        Assert.Equal(1, exitCode);
+        Assert.Equal((0, Client, ""), await ReplayAsync(log, "--format", advice["format"].Value, "-a", advice["field"].Value));
+    }
+
+    [Fact]
+    public async Task GivenField_ThatNoLineFits_IsBlamedInsteadOfTheFormat()
+    {
+        var run = await RunAsync("""{"msec":1,"remote_addr":"10.0.0.9","by":"a=b"}""", "--format", "nginx-json", "-a", "ip=by");
+
+        Assert.Matches("by: .*'a=b'", run.Error.ReplaceLineEndings(" "));
+    }
 
     [Fact]
     public async Task Chain_CutOffWithinAnAddress_DoesNotCountForItsStart() =>
