@@ -33,9 +33,10 @@ public sealed class ThrottleCluster : IAsyncDisposable
     private static readonly byte[] Ballast = GC.AllocateUninitializedArray<byte>(512 << 20, pinned: true);
 
     private readonly ConcurrentDictionary<IServiceProvider, CountedThrottle> _throttles = [];
+    private readonly GatewayWatch _gateways;
 
-    private ThrottleCluster(InProcessTestCluster host, ClusterSetup setup, VirtualTimeProvider time, CallWatch calls) =>
-        (Host, Setup, Time, Calls) = (host, setup, time, calls);
+    private ThrottleCluster(InProcessTestCluster host, ClusterSetup setup, VirtualTimeProvider time, CallWatch calls, GatewayWatch gateways) =>
+        (Host, Setup, Time, Calls, _gateways) = (host, setup, time, calls, gateways);
 
     public InProcessTestCluster Host { get; }
 
@@ -67,6 +68,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
         setup ??= new();
         var time = new VirtualTimeProvider(setup.Start);
         var calls = new CallWatch();
+        var gateways = new GatewayWatch();
         var builder = new InProcessTestClusterBuilder(setup.Silos);
         builder.Options.ConfigureFileLogging = false;
         builder.Options.UseDistributedGrainDirectory = true;
@@ -76,12 +78,13 @@ public sealed class ThrottleCluster : IAsyncDisposable
         {
             UseClocks(client.Services, new(time), setup);
             client.AddOutgoingGrainCallFilter(calls);
+            gateways.AddTo(client);
             client.Services.AddThrottleClient(o => o.Timeout = setup.Timeout);
         });
 
         var host = builder.Build();
         await EndsAsync(host.DeployAsync(), "the cluster to start");
-        return new(host, setup, time, calls);
+        return new(host, setup, time, calls, gateways);
     }
 
     /// <summary>The throttle inside a silo.</summary>
@@ -134,10 +137,17 @@ public sealed class ThrottleCluster : IAsyncDisposable
             () => Silos.Select(RulesOf).Append(Rules).All(others => expected.SetEquals(others.Overrides.All())), $"everybody has these {expected.Count} overrides");
     }
 
+    /// <summary>Kills a silo, and returns once the external client has lost its gateway. The other silos may not have noticed yet.</summary>
+    public async Task CrashAsync(InProcessSiloHandle victim)
+    {
+        await Host.KillSiloAsync(victim);
+        await Eventually.IsTrueAsync(() => !_gateways.IsConnectedTo(victim.GatewayAddress), $"the client has lost the gateway of {victim.Name}");
+    }
+
     /// <summary>Kills a silo, and returns once every other has noticed: the clock may be moved then, and the loss was before.</summary>
     public async Task KillAsync(InProcessSiloHandle victim)
     {
-        await Host.KillSiloAsync(victim);
+        await CrashAsync(victim);
         await Eventually.IsTrueAsync(() => Silos.Where(s => s != victim).All(HasNoticed), $"{victim.Name} counts as dead everywhere");
 
         bool HasNoticed(InProcessSiloHandle other) =>

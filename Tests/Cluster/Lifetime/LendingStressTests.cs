@@ -61,7 +61,7 @@ public sealed class LendingStressTests(ITestOutputHelper output)
             }
 
             await load.AnsweredMoreAsync(500);
-            await cluster.Host.KillSiloAsync(victim);
+            await cluster.CrashAsync(victim);
         }
 
         await load.AnsweredMoreAsync(4 * Users * Limit);

@@ -141,9 +141,9 @@ public sealed class KillTests
         await using var load = new Load([cluster.Throttle, cluster.ThrottleOf(cluster.Silos[0])], users: 12);
         await load.AnsweredMoreAsync(200);
 
-        await cluster.Host.KillSiloAsync(cluster.Silos[2]);
+        await cluster.CrashAsync(cluster.Silos[2]);
         await load.AnsweredMoreAsync(200);
-        await cluster.Host.KillSiloAsync(cluster.Silos[1]);
+        await cluster.CrashAsync(cluster.Silos[1]);
         await load.AnsweredMoreAsync(3000);
 
         Assert.All(await load.StopAsync(), a => Assert.InRange(a, 1, 100));

@@ -177,7 +177,7 @@ public sealed class QueueTests : IAsyncLifetime
             await LengthAsync("mail", "1", 4);
         }
 
-        await _cluster.Host.KillSiloAsync(victim);
+        await _cluster.CrashAsync(victim);
         _worker.Answer = (_, _) => new(WorkResult.Done);
         held.SetResult();
         await AdvanceUntilAsync(() => _worker.Of("1").Contains("4"), "the last is delivered");
@@ -195,7 +195,7 @@ public sealed class QueueTests : IAsyncLifetime
         await FillAsync("fleeting", "1", 3);
         await GotAsync("1", 1);
 
-        await _cluster.Host.KillSiloAsync(victim);
+        await _cluster.CrashAsync(victim);
         await _cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         Assert.Equal(0, (await _cluster.Queues.InspectAsync("fleeting", "1")).Length);
@@ -235,7 +235,7 @@ public sealed class QueueTests : IAsyncLifetime
         var (storage, now) = (_cluster.Storage, _cluster.Time.GetUtcNow());
         foreach (var silo in _cluster.Silos.ToArray())
         {
-            await _cluster.Host.KillSiloAsync(silo);
+            await _cluster.CrashAsync(silo);
         }
 
         await _cluster.DisposeAsync();
@@ -402,7 +402,7 @@ public sealed class QueueTests : IAsyncLifetime
             await _cluster.AdvanceAsync(TimeSpan.FromMilliseconds(random.Next(1500)));
             if (i == 4)
             {
-                await _cluster.Host.KillSiloAsync(_cluster.Silos[^1]);
+                await _cluster.CrashAsync(_cluster.Silos[^1]);
             }
         }
 

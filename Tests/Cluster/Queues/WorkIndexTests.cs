@@ -51,7 +51,7 @@ public sealed class WorkIndexTests
         await EnqueueAsync(cluster, "c");
         Assert.True(cluster.Storage.Holds(index));
         var owner = await cluster.SiloOfAsync("mail", "1");
-        await cluster.Host.KillSiloAsync(cluster.Silos.Single(silo => silo.SiloAddress.Equals(owner)));
+        await cluster.CrashAsync(cluster.Silos.Single(silo => silo.SiloAddress.Equals(owner)));
 
         await AdvanceUntilAsync(cluster, () => worker.Of("1").Contains("c"), "everything is delivered without anybody asking");
         Assert.Equal(["a", "b", "c"], worker.Of("1").Distinct());
@@ -111,7 +111,7 @@ public sealed class WorkIndexTests
             await EnqueueAsync(other, "a");
             await EnqueueAsync(other, "b");
             await Eventually.IsTrueAsync(() => idle.Of("1").Count > 0, "the first is tried");
-            await other.Host.KillSiloAsync(other.Silos[0]);
+            await other.CrashAsync(other.Silos[0]);
         }
 
         await cluster.EndBucketsAsync();
