@@ -245,7 +245,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
         {
             try
             {
-                await silo.Grains.GetGrain<ILeakyBucketGrain>(key).WakeAsync(cancellationToken: CancellationToken.None);
+                await QueueCall.WakeAsync(silo, key, CancellationToken.None);
                 return;
             }
             catch (Exception e) when (e is not ArgumentException && pause <= LastPause && !silo.Draining.IsCancellationRequested)

@@ -18,7 +18,7 @@ internal interface IWorkIndexGrain : IGrainWithStringKey
     Task RemoveAsync(string queue);
 
     /// <summary>Activates every listed queue, so that it resumes its work.</summary>
-    /// <returns>Whether all queues could be reached.</returns>
+    /// <returns>Whether all queues have loaded their work.</returns>
     [Alias("Wake")]
     Task<bool> WakeAsync();
 }

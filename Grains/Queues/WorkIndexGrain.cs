@@ -121,7 +121,7 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
     {
         try
         {
-            await context.Grains.GetGrain<ILeakyBucketGrain>(queue).WakeAsync(cancellationToken: context.Draining);
+            await QueueCall.WakeAsync(context, queue, context.Draining);
             return true;
         }
         catch (Exception e)
@@ -135,6 +135,6 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
     private static bool IsQueue(RuleSet rules, string queue) =>
         rules.IndexOfBuckets(BucketGrainKey.Parse(queue).RuleId) is >= 0 and var index && rules.Rules[index].Limit is QueueSpec;
 
-    [LoggerMessage(30, LogLevel.Debug, "The index could not reach the queue {Queue}")]
+    [LoggerMessage(30, LogLevel.Debug, "The index could not wake the queue {Queue}")]
     private static partial void LogAsleep(ILogger log, Exception reason, string queue);
 }

@@ -8,7 +8,7 @@ namespace Throttle.Grains.Queues;
 
 /// <summary>
 /// Resumes queues of work whose silo is gone. Only one silo of the cluster does this: the first host in the order of addresses. It does so at
-/// its start, after a change of the members or the rules, and every few minutes in case it missed an event.
+/// its start, after a change of the rules, whenever Orleans publishes the members, and every few minutes in case it missed an event.
 /// </summary>
 internal sealed partial class WorkWaker(
     SiloContext context,
@@ -97,9 +97,10 @@ internal sealed partial class WorkWaker(
         {
             return await context.Grains.GetGrain<IWorkIndexGrain>(part).WakeAsync().WaitAsync(_stopping.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is not OperationCanceledException)
+        catch (Exception e) when (!_stopping.IsCancellationRequested)
         {
-            // The partition may have been on the lost silo; the next round tries again.
+            // The partition may have been on the lost silo; the next round tries again. Orleans reports an activation that it has given
+            // up as a cancellation.
             LogUnreached(log, e, part);
             return false;
         }

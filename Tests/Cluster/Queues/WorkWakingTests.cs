@@ -1,0 +1,112 @@
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization.Invocation;
+using Throttle.Core.Queues;
+using Throttle.Core.Rules;
+using Throttle.Grains.Queues;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Queues;
+
+/// <summary>Stored work resumes without a caller, even if the first attempt to wake its queue achieves nothing.</summary>
+public sealed class WorkWakingTests
+{
+    private static readonly Rule Mail = LimitBy.Queue("mail", 20, "1/s", "user");
+
+    [Fact]
+    public async Task Queue_ThatCannotBeRead_IsNotReportedAsAwake()
+    {
+        var (storage, worker) = (await CrashWithWorkAsync(), new Worker());
+        storage.Break((operation, grain) => IsReadOfQueue(operation, grain) ? StorageFault.FailsBefore : StorageFault.None);
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [Mail], Processor = worker, Storage = storage });
+
+        Assert.False(await IndexOf(cluster).WakeAsync());
+
+        storage.Break(null);
+        await DeliveredAsync(cluster, worker);
+    }
+
+    [Fact]
+    public async Task Queue_ThatCannotBeReadAfterItsActivationEnded_WakesItselfAgain()
+    {
+        var worker = new Worker();
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Processor = worker, Services = WithoutWaker, Rules = [Mail] });
+        await EnqueueAsync(cluster);
+        var reads = 0;
+        cluster.Storage.Break((operation, grain) =>
+            IsReadOfQueue(operation, grain) && Interlocked.Increment(ref reads) == 1 ? StorageFault.FailsBefore : StorageFault.None);
+
+        await cluster.Host.DeactivateAsync(cluster.Bucket("mail", "1"));
+
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref reads) > 1, "the queue is read again");
+        await DeliveredAsync(cluster, worker);
+    }
+
+    [Fact]
+    public async Task Waker_WhoseCallIsCancelledElsewhere_TriesAgain()
+    {
+        var (storage, worker, calls) = (await CrashWithWorkAsync(), new Worker(), 0);
+        var filter = new CallFilter(call => IsWakeOfIndex(call) && Interlocked.Increment(ref calls) <= WorkIndex.Parts
+            ? throw new OperationCanceledException()
+            : call.Invoke());
+        await using var cluster = await ThrottleCluster.StartAsync(
+            new() { Silos = 1, Rules = [Mail], Processor = worker, Storage = storage, Services = filter.AddTo });
+
+        await DeliveredAsync(cluster, worker);
+    }
+
+    private static bool IsReadOfQueue(StorageOperation operation, GrainId grain) =>
+        operation == StorageOperation.Read && $"{grain.Type}" == "throttle-leaky-bucket";
+
+    private static IWorkIndexGrain IndexOf(ThrottleCluster cluster) => cluster.Client.GetGrain<IWorkIndexGrain>(WorkIndex.KeyOf("mail/1"));
+
+    private static bool IsWakeOfIndex(IOutgoingGrainCallContext call) => call is { Grain: IWorkIndexGrain, MethodName: nameof(IWorkIndexGrain.WakeAsync) };
+
+    /// <summary>Answers the silo's own rounds without a call to the index.</summary>
+    private static void WithoutWaker(IServiceCollection services) => new CallFilter(call =>
+    {
+        if (!IsWakeOfIndex(call))
+        {
+            return call.Invoke();
+        }
+
+        call.Response = Response.FromResult(true);
+        return Task.CompletedTask;
+    }).AddTo(services);
+
+    /// <summary>Returns the storage of a crashed cluster that has delivered nothing.</summary>
+    private static async Task<TestStorage> CrashWithWorkAsync()
+    {
+        var refusing = new Worker { Answer = (_, _) => new(WorkResult.Retry("not here")) };
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [Mail], Processor = refusing });
+        await EnqueueAsync(cluster);
+        return cluster.Storage.Copy();
+    }
+
+    private static async Task EnqueueAsync(ThrottleCluster cluster)
+    {
+        foreach (var id in new[] { "a", "b" })
+        {
+            Assert.True((await cluster.Queues.EnqueueAsync("mail", "1", new(id, Encoding.UTF8.GetBytes(id), "text/plain"))).IsAccepted);
+        }
+    }
+
+    private static async Task DeliveredAsync(ThrottleCluster cluster, Worker worker)
+    {
+        await Eventually.IsTrueAsync(
+            () =>
+            {
+                cluster.Time.Advance(TimeSpan.FromMilliseconds(250));
+                return worker.Of("1").Contains("b");
+            },
+            "everything is delivered without anybody asking");
+        Assert.Equal(["a", "b"], worker.Of("1").Distinct());
+    }
+
+    private sealed class CallFilter(Func<IOutgoingGrainCallContext, Task> invoke) : IOutgoingGrainCallFilter
+    {
+        public void AddTo(IServiceCollection services) => services.AddSingleton<IOutgoingGrainCallFilter>(this);
+
+        public Task Invoke(IOutgoingGrainCallContext context) => invoke(context);
+    }
+}
