@@ -85,7 +85,7 @@ public sealed partial class RuleFile
         {
             await CheckAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is not OperationCanceledException)
+        catch (Exception e) when (e is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
             _lastError = e;
         }

@@ -106,7 +106,7 @@ internal abstract class FollowedFile<TContent, TValue> : IAsyncDisposable
         {
             await CheckAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is not OperationCanceledException)
+        catch (Exception e) when (e is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
             _lastError = e;
         }

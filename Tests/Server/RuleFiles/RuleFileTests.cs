@@ -401,6 +401,22 @@ public sealed class RuleFileTests : IDisposable
     }
 
     [Fact]
+    public async Task Watch_AfterAHandlerWasCancelled_GoesOn()
+    {
+        Start(isLinked: false);
+        await using var file = await RuleFile.OpenAsync(FilePath, Watched(useNotices: false, usePoll: true));
+        var (changes, reports) = Listen(file);
+        file.Reported += _ => throw new OperationCanceledException();
+
+        foreach (var id in new[] { "b", "c" })
+        {
+            File.Move(_folder.Write("next.yaml", Text(id)), FilePath, overwrite: true);
+            Assert.Equal(id, (await Next(changes, $"the rule {id}")).Rules[0].Id);
+            await Next(reports, $"the report of {id}");
+        }
+    }
+
+    [Fact]
     public async Task Dispose_Watching_StopsAndRefusesEdits()
     {
         Start(isLinked: false);
