@@ -13,10 +13,13 @@ internal sealed class RecordedClient(TrustedProxies? given)
 
     private string? _peer;
     private IPAddress? _peerAddress;
+
+    // The last field with a caller. If the user has named a header as the client, this is still the proxy.
+    private IPAddress? _lastPeer;
     private string[] _beforePeer = [];
     private string? _forwardedFor;
     private string? _unnamedFields;
-    private (LogField Field, string Value)? _otherHeader;
+    private List<(LogField Field, string Value)>? _otherHeaders;
 
     /// <summary>Whether a text is an address outside the private networks.</summary>
     public static bool IsPublic(string entry) => AddressList.AddressOf(entry) is { } address && !Private.IsTrusted(address);
@@ -43,6 +46,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
             return $"the client is '{LineText.Excerpt(value)}', which is neither an address nor a name";
         }
 
+        _lastPeer = address;
         if (_peer is null)
         {
             (_peer, _peerAddress, _beforePeer) = (isMissing ? null : peer, address, before);
@@ -54,8 +58,8 @@ internal sealed class RecordedClient(TrustedProxies? given)
     /// <summary>Adds <c>X-Forwarded-For</c>. The first field counts, unless it only repeats the caller, as Traefik's <c>ClientHost</c> can.</summary>
     public void AddForwardedFor(string value) => _forwardedFor = _forwardedFor is null || IsPeer(_forwardedFor) ? value : _forwardedFor;
 
-    /// <summary>Adds a header such as <c>X-Real-IP</c>, which a server does not read. The first one counts.</summary>
-    public void AddOtherHeader(LogField field, string value) => _otherHeader ??= (field, value);
+    /// <summary>Adds a header such as <c>X-Real-IP</c>, which a server does not read.</summary>
+    public void AddOtherHeader(LogField field, string value) => (_otherHeaders ??= []).Add((field, value));
 
     /// <summary>Adds the fields after the user agent. The first one is <c>X-Forwarded-For</c> in nginx's format <c>main</c>, but not in all logs.</summary>
     /// <param name="first">The first field, with its quotes.</param>
@@ -79,7 +83,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
         var peer = _peerAddress?.ToString() ?? _peer;
         if (_forwardedFor is null && _beforePeer.Length == 0)
         {
-            doubt = _peerAddress is null ? null : DoubtInOtherHeader(_peerAddress, [peer!]) ?? DoubtInUnnamedFields(_peerAddress);
+            doubt = _peerAddress is null ? null : DoubtInOtherHeaders(_peerAddress, [peer!]) ?? DoubtInUnnamedFields(_peerAddress);
             return peer;
         }
 
@@ -91,7 +95,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
         }
 
         var client = (given ?? Private).ClientOf(nearest, new HeaderDictionary { ["X-Forwarded-For"] = string.Join(',', before) });
-        doubt = MayBeProxy(client, chain) ? Describe(client.ToString(), chain) : DoubtInOtherHeader(client, chain);
+        doubt = MayBeProxy(client, chain) ? Describe(client.ToString(), chain) : DoubtInOtherHeaders(client, chain);
         return client.ToString();
     }
 
@@ -114,15 +118,14 @@ internal sealed class RecordedClient(TrustedProxies? given)
 
     private bool IsPeer(string entry) => _peerAddress is not null && _peerAddress.Equals(AddressList.AddressOf(entry));
 
-    private string? DoubtInOtherHeader(IPAddress client, string[] chain)
-    {
-        if (_otherHeader is not var (field, value))
-        {
-            return null;
-        }
+    private string? DoubtInOtherHeaders(IPAddress client, string[] chain) =>
+        _otherHeaders?.Select(header => DoubtInHeader(header.Field, header.Value, client, chain)).FirstOrDefault(doubt => doubt is not null);
 
+    private string? DoubtInHeader(LogField field, string value, IPAddress client, string[] chain)
+    {
         // A public caller may be a CDN, until the user has named the proxies.
-        var other = AddressList.SplitFields(value).Select(AddressList.AddressOf).Except([null, .. chain.Select(AddressList.AddressOf)]).FirstOrDefault();
+        var other = AddressList.SplitFields(value).Select(AddressList.AddressOf)
+            .Except([null, _lastPeer, .. chain.Select(AddressList.AddressOf)]).FirstOrDefault();
         if (other is null || !((given ?? Private).IsTrusted(client) || (given is null && !Private.IsTrusted(other))))
         {
             return null;
