@@ -1,7 +1,7 @@
 using System.Net;
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core.Rules;
 using Throttle.Server.Replay;
@@ -114,7 +114,11 @@ public sealed class SampleProxyTests
         app.Run(async context =>
         {
             using var body = new StreamReader(context.Request.Body);
-            await context.Response.WriteAsync($"{context.Request.Method} {context.Request.Path}{context.Request.QueryString} {await body.ReadToEndAsync()}");
+            var echo = Encoding.UTF8.GetBytes($"{context.Request.Method} {context.Request.Path}{context.Request.QueryString} {await body.ReadToEndAsync()}");
+
+            // Go's reverse proxy can cut off a chunked answer that begins just after the request's body: traefik/traefik#11767.
+            context.Response.ContentLength = echo.Length;
+            await context.Response.Body.WriteAsync(echo);
         });
         await app.StartAsync();
         return app;
