@@ -17,16 +17,25 @@ internal sealed class GrpcCaller : IDisposable
     private readonly GrpcChannel _channel;
 
     /// <summary>Creates a client of a node that was started with <see cref="Listen"/>.</summary>
-    public GrpcCaller(ThrottleServer server)
-        : this(server.Listeners.Single(listener => listener.IsHttp2).EndPoint!.Port)
+    public GrpcCaller(ThrottleServer server, TimeSpan? deadline = null)
+        : this(server.Listeners.Single(listener => listener.IsHttp2).EndPoint!.Port, deadline)
     {
     }
 
     /// <summary>Creates a client of a port of this machine.</summary>
-    public GrpcCaller(int port)
+    /// <param name="port">The port.</param>
+    /// <param name="deadline">A deadline for every call that only the server watches. The client's own timer would race the server's answer.</param>
+    public GrpcCaller(int port, TimeSpan? deadline = null)
     {
         Port = port;
-        _channel = GrpcChannel.ForAddress(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{Port}"));
+        var options = new GrpcChannelOptions();
+        if (deadline is { } time)
+        {
+            (options.HttpClient, options.DisposeHttpClient) = (new(), true);
+            options.HttpClient.DefaultRequestHeaders.Add("grpc-timeout", string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0}m"));
+        }
+
+        _channel = GrpcChannel.ForAddress(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{Port}"), options);
         Invoker = _channel.CreateCallInvoker();
     }
 
@@ -41,13 +50,12 @@ internal sealed class GrpcCaller : IDisposable
     /// <param name="method">The name of the service and of the method.</param>
     /// <param name="request">The request.</param>
     /// <param name="token">The caller's token; null for none.</param>
-    /// <param name="deadline">The call's deadline; null for none.</param>
-    public async Task<TResponse> AskAsync<TRequest, TResponse>(string method, TRequest request, string? token = null, DateTime? deadline = null)
+    public async Task<TResponse> AskAsync<TRequest, TResponse>(string method, TRequest request, string? token = null)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
         var metadata = token is null ? null : new Metadata { { "authorization", $"Bearer {token}" } };
-        using var call = Invoker.AsyncUnaryCall(MethodOf<TRequest, TResponse>(method), null, new CallOptions(metadata, deadline), request);
+        using var call = Invoker.AsyncUnaryCall(MethodOf<TRequest, TResponse>(method), null, new CallOptions(metadata), request);
         return await call;
     }
 
@@ -55,10 +63,10 @@ internal sealed class GrpcCaller : IDisposable
     public async Task<ServingStatus> HealthAsync() => (await AskAsync<HealthCheckRequest, HealthCheckResponse>("grpc.health.v1.Health/Check", new())).Status;
 
     /// <summary>Calls a method, and returns the status of its error, which it must have.</summary>
-    public async Task<Status> FailAsync<TRequest, TResponse>(string method, TRequest request, string? token = null, DateTime? deadline = null)
+    public async Task<Status> FailAsync<TRequest, TResponse>(string method, TRequest request, string? token = null)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
-        (await Assert.ThrowsAsync<RpcException>(() => AskAsync<TRequest, TResponse>(method, request, token, deadline))).Status;
+        (await Assert.ThrowsAsync<RpcException>(() => AskAsync<TRequest, TResponse>(method, request, token))).Status;
 
     /// <summary>Calls a method with the bytes of a message, and returns those of the answer.</summary>
     public async Task<byte[]> AskBytesAsync(string method, byte[] message)

@@ -95,12 +95,12 @@ public sealed class GrpcTests
         server.Get<EnvoyOptions>().Config = folder.Root;
         GrpcCaller.Listen(server);
         await using var started = await server.StartAsync();
-        using var caller = new GrpcCaller(started);
 
         // A short deadline can pass before the question reaches the limits.
-        for (var patience = TimeSpan.FromMilliseconds(200); !limits.IsAsked; patience *= 2)
+        for (var deadline = TimeSpan.FromMilliseconds(200); !limits.IsAsked; deadline *= 2)
         {
-            var status = await caller.FailAsync<RateLimitRequest, RateLimitResponse>(Method, Request, deadline: TimeProvider.System.GetUtcNow().UtcDateTime + patience);
+            using var caller = new GrpcCaller(started, deadline);
+            var status = await caller.FailAsync<RateLimitRequest, RateLimitResponse>(Method, Request).WaitAsync(TestProcess.Patience);
             Assert.Equal(StatusCode.DeadlineExceeded, status.StatusCode);
         }
 
