@@ -162,6 +162,15 @@ public sealed class ThrottleCluster : IAsyncDisposable
         Time.Advance(duration);
     }
 
+    /// <summary>Moves the clock in small steps until a condition holds.</summary>
+    public Task AdvanceUntilAsync(Func<bool> isTrue, string expected) => Eventually.IsTrueAsync(
+        () =>
+        {
+            Time.Advance(TimeSpan.FromMilliseconds(250));
+            return isTrue();
+        },
+        expected);
+
     /// <summary>Returns once a silo has set a timer for an instant, so that the clock may be moved there.</summary>
     public Task ArmedAsync(long instant) => Eventually.IsTrueAsync(
         () => Silos.Any(s => ClockOf(s).IsArmedFor(instant)), $"a timer is set for {new DateTime(instant, DateTimeKind.Utc):O}");

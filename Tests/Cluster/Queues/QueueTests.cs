@@ -180,7 +180,7 @@ public sealed class QueueTests : IAsyncLifetime
         await _cluster.CrashAsync(victim);
         _worker.Answer = (_, _) => new(WorkResult.Done);
         held.SetResult();
-        await AdvanceUntilAsync(() => _worker.Of("1").Contains("4"), "the last is delivered");
+        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Contains("4"), "the last is delivered");
 
         Assert.Equal(["0", "1", "2", "3", "4"], _worker.Of("1").Distinct());
         Assert.Equal(_worker.Of("1").Order(StringComparer.Ordinal), _worker.Of("1"));
@@ -200,7 +200,7 @@ public sealed class QueueTests : IAsyncLifetime
 
         Assert.Equal(0, (await _cluster.Queues.InspectAsync("fleeting", "1")).Length);
         Assert.True((await _cluster.Queues.EnqueueAsync("fleeting", "1", Work("more"))).IsAccepted);
-        await AdvanceUntilAsync(() => _worker.Of("1").Contains("more"), "new work is delivered");
+        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Contains("more"), "new work is delivered");
         Assert.Equal(["0", "more"], _worker.Of("1"));
     }
 
@@ -216,7 +216,7 @@ public sealed class QueueTests : IAsyncLifetime
         await LengthAsync(rule, "1", 4);
 
         await _cluster.Host.StopSiloAsync(leaving);
-        await AdvanceUntilAsync(() => _worker.Of("1").Count >= 5, "everything is delivered without anybody asking");
+        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 5, "everything is delivered without anybody asking");
 
         Assert.Equal(["0", "1", "2", "3", "4"], _worker.Of("1"));
         await EmptyAsync(rule, "1");
@@ -240,7 +240,7 @@ public sealed class QueueTests : IAsyncLifetime
 
         await _cluster.DisposeAsync();
         _cluster = await StartAsync(storage, now);
-        await AdvanceUntilAsync(() => Enumerable.Range(0, 20).All(key => _worker.Of($"{key}").Count >= 3), "everything is delivered");
+        await _cluster.AdvanceUntilAsync(() => Enumerable.Range(0, 20).All(key => _worker.Of($"{key}").Count >= 3), "everything is delivered");
 
         Assert.All(Enumerable.Range(0, 20), key => Assert.Equal(["0", "1", "2"], _worker.Of($"{key}")));
     }
@@ -259,7 +259,7 @@ public sealed class QueueTests : IAsyncLifetime
         Assert.Contains("The storage failed", answer.Reason, StringComparison.Ordinal);
         _cluster.Storage.Break(null);
         Assert.Equal(WorkAnswerStatus.Queued, (await _cluster.Queues.EnqueueAsync("mail", "1", Work("b"))).Status);
-        await AdvanceUntilAsync(() => _worker.Of("1").Contains("b"), "it is delivered");
+        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Contains("b"), "it is delivered");
         Assert.Equal(["a", "b"], _worker.Of("1"));
     }
 
@@ -308,7 +308,7 @@ public sealed class QueueTests : IAsyncLifetime
 
         Assert.Equal(["a", "b"], _worker.Of("1"));
         _cluster.Storage.Break(null);
-        await AdvanceUntilAsync(() => _worker.Of("1").Count >= 3, "the rest is delivered");
+        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 3, "the rest is delivered");
         Assert.Equal(["a", "b", "c"], _worker.Of("1"));
     }
 
@@ -325,7 +325,7 @@ public sealed class QueueTests : IAsyncLifetime
         _cluster.Storage.Break((operation, _) =>
             operation == StorageOperation.Write && Interlocked.Increment(ref broken) == which ? StorageFault.Conflict : StorageFault.None);
 
-        await AdvanceUntilAsync(() => _worker.Of("1").Contains("2"), "everything is delivered without anybody asking");
+        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Contains("2"), "everything is delivered without anybody asking");
 
         Assert.Equal(["0", "1", "2"], _worker.Of("1").Distinct());
         Assert.InRange(Volatile.Read(ref broken), which, int.MaxValue);
@@ -351,7 +351,7 @@ public sealed class QueueTests : IAsyncLifetime
         Assert.Equal((1, 1), (_worker.Of("1").Count, _worker.Of("2").Count));
 
         await ReplaceAsync(Mail, Fleeting);
-        await AdvanceUntilAsync(() => _worker.Of("1").Count >= 3 && _worker.Of("2").Count >= 3, "both go on");
+        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 3 && _worker.Of("2").Count >= 3, "both go on");
         Assert.Equal(["0", "1", "2"], _worker.Of("1"));
         Assert.Equal(["0", "1", "2"], _worker.Of("2"));
     }
@@ -406,7 +406,7 @@ public sealed class QueueTests : IAsyncLifetime
             }
         }
 
-        await AdvanceUntilAsync(() => Enumerable.Range(0, Keys).All(key => _worker.Of($"{key}").Contains("7")), "the last of each key");
+        await _cluster.AdvanceUntilAsync(() => Enumerable.Range(0, Keys).All(key => _worker.Of($"{key}").Contains("7")), "the last of each key");
 
         Assert.All(Enumerable.Range(0, Keys), key =>
         {
@@ -485,13 +485,4 @@ public sealed class QueueTests : IAsyncLifetime
             return (await _cluster.Queues.InspectAsync(rule, key)).Length == 0;
         },
         "everything is delivered");
-
-    /// <summary>Moves the clock, and asks nobody anything.</summary>
-    private Task AdvanceUntilAsync(Func<bool> isTrue, string expected) => Eventually.IsTrueAsync(
-        () =>
-        {
-            _cluster.Time.Advance(Second / 4);
-            return isTrue();
-        },
-        expected);
 }

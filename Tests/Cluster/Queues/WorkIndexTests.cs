@@ -53,7 +53,7 @@ public sealed class WorkIndexTests
         var owner = await cluster.SiloOfAsync("mail", "1");
         await cluster.CrashAsync(cluster.Silos.Single(silo => silo.SiloAddress.Equals(owner)));
 
-        await AdvanceUntilAsync(cluster, () => worker.Of("1").Contains("c"), "everything is delivered without anybody asking");
+        await cluster.AdvanceUntilAsync(() => worker.Of("1").Contains("c"), "everything is delivered without anybody asking");
         Assert.Equal(["a", "b", "c"], worker.Of("1").Distinct());
     }
 
@@ -115,7 +115,7 @@ public sealed class WorkIndexTests
         }
 
         await cluster.EndBucketsAsync();
-        await AdvanceUntilAsync(cluster, () => worker.Of("1").Contains("b"), "everything is delivered without anybody asking");
+        await cluster.AdvanceUntilAsync(() => worker.Of("1").Contains("b"), "everything is delivered without anybody asking");
 
         Assert.Equal(["a", "b"], worker.Of("1").Distinct());
     }
@@ -126,7 +126,7 @@ public sealed class WorkIndexTests
 
     private static async Task DeliveredAsync(ThrottleCluster cluster, Worker worker, string id)
     {
-        await AdvanceUntilAsync(cluster, () => worker.Of("1").Contains(id), $"{id} is delivered");
+        await cluster.AdvanceUntilAsync(() => worker.Of("1").Contains(id), $"{id} is delivered");
         await Eventually.IsTrueAsync(
             async () => await cluster.Queues.InspectAsync("mail", "1") is { Length: 0, IsDelivering: false }, "nothing is in line");
     }
@@ -146,12 +146,4 @@ public sealed class WorkIndexTests
             return !cluster.Host.TryGetGrainContext(cluster.Bucket("mail", "1").GetGrainId(), out _);
         },
         "the queue is collected");
-
-    private static Task AdvanceUntilAsync(ThrottleCluster cluster, Func<bool> isTrue, string expected) => Eventually.IsTrueAsync(
-        () =>
-        {
-            cluster.Time.Advance(TimeSpan.FromMilliseconds(250));
-            return isTrue();
-        },
-        expected);
 }

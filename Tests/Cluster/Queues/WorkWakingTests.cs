@@ -93,13 +93,7 @@ public sealed class WorkWakingTests
 
     private static async Task DeliveredAsync(ThrottleCluster cluster, Worker worker)
     {
-        await Eventually.IsTrueAsync(
-            () =>
-            {
-                cluster.Time.Advance(TimeSpan.FromMilliseconds(250));
-                return worker.Of("1").Contains("b");
-            },
-            "everything is delivered without anybody asking");
+        await cluster.AdvanceUntilAsync(() => worker.Of("1").Contains("b"), "everything is delivered without anybody asking");
         Assert.Equal(["a", "b"], worker.Of("1").Distinct());
     }
 
