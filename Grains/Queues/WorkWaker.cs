@@ -99,8 +99,8 @@ internal sealed partial class WorkWaker(
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested)
         {
-            // The partition may have been on the lost silo; the next round tries again. Orleans reports an activation that it has given
-            // up as a cancellation.
+            // The partition may have been on the lost silo; the next round tries again. A cancellation is such a failure, too: Orleans
+            // throws one when an activation takes too long.
             LogUnreached(log, e, part);
             return false;
         }

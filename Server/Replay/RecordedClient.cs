@@ -14,7 +14,7 @@ internal sealed class RecordedClient(TrustedProxies? given)
     private string? _peer;
     private IPAddress? _peerAddress;
 
-    // The last field with a caller. If the user has named a header as the client, this is still the proxy.
+    // The caller as the log itself names it. It differs from _peerAddress if the user has chosen another field as the client.
     private IPAddress? _lastPeer;
     private string[] _beforePeer = [];
     private string? _forwardedFor;
