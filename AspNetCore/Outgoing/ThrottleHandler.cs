@@ -4,15 +4,13 @@ using Throttle.AspNetCore.Answers;
 using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
-using Throttle.Core.Limiters;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.AspNetCore.Outgoing;
 
 /// <summary>
 /// Makes calls to an API wait for permits. When the API still refuses a call (429 or 503, or RESOURCE_EXHAUSTED or UNAVAILABLE by gRPC) and
-/// says for how long, the handler empties the buckets and holds back further calls until then. It reads <c>Retry-After</c>, <c>RateLimit</c>,
+/// says for how long, the handler holds back further calls until then. It reads <c>Retry-After</c>, <c>RateLimit</c>,
 /// <c>RateLimit-Reset</c> and <c>X-RateLimit-Reset</c> (seconds, or an instant since 1970), and of a gRPC server also
 /// <c>google.rpc.RetryInfo</c> and <c>grpc-retry-pushback-ms</c>.
 /// </summary>
@@ -21,14 +19,12 @@ namespace Throttle.AspNetCore.Outgoing;
 /// reason phrase <c>Throttled before sending</c> and problem+json, or 503 if a rule could not be asked and its on-error is deny. A gRPC call
 /// gets the status RESOURCE_EXHAUSTED or UNAVAILABLE. The caller gets every answer of the API unchanged. The handler never repeats a call.</para>
 /// <para>Cancelling ends the wait and gives the permits back. A <c>spacing</c> rule keeps calls an interval apart, counted from when they are
-/// sent. A place of a <c>concurrency</c> rule is held until the headers of the answer have come. Only this process holds back its calls, but
-/// an emptied bucket is shared with all that use the throttle.</para>
+/// sent. A place of a <c>concurrency</c> rule is held until the headers of the answer have come.</para>
+/// <para>Only this process holds back its calls. To slow down others that use the throttle, it borrows the permits that refill during the pause, and
+/// they come back at its end. It borrows nothing from a quota, a balance, or a limit with a lockout.</para>
 /// </remarks>
 public sealed class ThrottleHandler : DelegatingHandler
 {
-    /// <summary>How often a bucket is asked again because others took from it in the meantime.</summary>
-    private const int MaxDrains = 5;
-
     private readonly IThrottle _throttle;
     private readonly ThrottleHandlerOptions _options;
     private readonly Holds _holds;
@@ -157,14 +153,15 @@ public sealed class ThrottleHandler : DelegatingHandler
 
     private async ValueTask HoldAsync(string api, ThrottleRequest asked, TimeSpan wait)
     {
-        if (Hold(api, wait))
+        if (Hold(api, wait) is > 0 and var ticks)
         {
-            await DrainAsync(asked).ConfigureAwait(false);
+            await new SharedPause(_throttle, asked, ticks).BeginAsync().ConfigureAwait(false);
         }
     }
 
     /// <summary>Holds further calls back, where there is something to hold them for.</summary>
-    private bool Hold(string api, TimeSpan wait)
+    /// <returns>The length of the pause in ticks; 0 or less for none.</returns>
+    private long Hold(string api, TimeSpan wait)
     {
         var ticks = Math.Min(wait.Ticks, _options.MaxHold.Ticks);
         if (ticks > 0)
@@ -173,50 +170,7 @@ public sealed class ThrottleHandler : DelegatingHandler
             _holds.Hold(api, now, Ticks.Add(now, ticks));
         }
 
-        return ticks > 0;
-    }
-
-    /// <summary>
-    /// Empties the buckets, because the API says that its quota is used up. If that fails, or if the rules have changed, the permits stay: the
-    /// caller must get the answer of the API.
-    /// </summary>
-    private async ValueTask DrainAsync(ThrottleRequest asked)
-    {
-        try
-        {
-            var left = await _throttle.PeekAsync(asked with { Cost = 0, MaxWait = TimeSpan.Zero }, CancellationToken.None).ConfigureAwait(false);
-            foreach (var rule in left.Rules)
-            {
-                // Places of a concurrency rule become free by themselves. Only a named rule can be emptied.
-                if (rule is { Error: null, Limiter.Remaining: > 0 and var remaining } && rule.Rule is { Mode: RuleMode.Enforce, Limit: not ConcurrencySpec })
-                {
-                    await TakeAsync(asked, rule, remaining).ConfigureAwait(false);
-                }
-            }
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            // This process still holds back its calls.
-        }
-    }
-
-    private async ValueTask TakeAsync(ThrottleRequest asked, RuleDecision rule, long remaining)
-    {
-        // In units of the rule's cost. The rest is too little for a call.
-        var price = rule.Rule.CostOf(asked.Attributes, 1);
-        for (var i = 0; i < MaxDrains && price > 0 && remaining / price is > 0 and var units; i++)
-        {
-            var taken = await _throttle.ReserveAsync(
-                new ThrottleRequest(asked.Attributes, Math.Min(units, Limits.MaxPermits)) { Rule = rule.Rule.Id, Key = rule.Key },
-                CancellationToken.None).ConfigureAwait(false);
-            if (taken.IsAllowed || taken.Error is not null)
-            {
-                return;
-            }
-
-            // Somebody else took some permits in the meantime, so take the rest.
-            remaining = taken.Remaining;
-        }
+        return ticks;
     }
 
     private static HttpResponseMessage Refuse(HttpRequestMessage request, ApiProblem problem)

@@ -26,7 +26,7 @@ public sealed class OutgoingCallTests
         var client = app.Client(web, sends => new ThrottleHandler(throttle, new() { TimeProvider = app.Clock, MaxWait = 60 * Second }) { InnerHandler = sent = new CountingHandler(sends) });
         await client.SayAsync(new());
         await Assert.ThrowsAsync<RpcException>(async () => await client.SayAsync(new()));
-        Assert.Equal(0, (await throttle.InspectAsync("own", ""))!.Value.Limiter.Remaining);
+        Assert.Equal(98, (await throttle.InspectAsync("own", ""))!.Value.Limiter.Remaining);
 
         var timers = app.Clock.TimerCount;
         var held = client.SayAsync(new() { Text = "held" });

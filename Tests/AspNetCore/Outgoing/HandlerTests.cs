@@ -266,7 +266,7 @@ public sealed class HandlerTests : IAsyncDisposable
     public async Task Refusal_UnderARuleWithAPrice_TakesWhatWholeCallsAreLeft()
     {
         using var client = Client(o => o.Ask = _ => new([]) { Rule = "priced" });
-        _api.Answers.Enqueue((HttpStatusCode.TooManyRequests, new(Second)));
+        _api.Answers.Enqueue((HttpStatusCode.TooManyRequests, new(10 * Second)));
 
         await client.GetAsync("/1");
 
@@ -283,7 +283,7 @@ public sealed class HandlerTests : IAsyncDisposable
             BeforeReserving = async () => _ = others-- > 0 && (await _throttle.ReserveAsync(new([], 2) { Rule = "wide" })).IsAllowed,
         };
         using var client = Client(o => o.Ask = _ => new([]) { Rule = "wide" }, elsewhere);
-        _api.Answers.Enqueue((HttpStatusCode.TooManyRequests, new(Second)));
+        _api.Answers.Enqueue((HttpStatusCode.TooManyRequests, new(10 * Second)));
 
         await client.GetAsync("/1");
 
