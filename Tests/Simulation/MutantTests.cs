@@ -21,7 +21,7 @@ public sealed partial class MutantTests
     {
         var projects = MutantRunner.Sources.Select(folder => Path.Combine(Repository.Root, folder)).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"));
         var used = projects.SelectMany(project => FolderAbove().Matches(File.ReadAllText(project)).Select(match => match.Groups[1].Value)).Distinct(StringComparer.Ordinal);
-        Assert.Empty(used.Except(MutantRunner.Sources, StringComparer.Ordinal));
+        Assert.Empty(used.Except(MutantRunner.Sources.Select(Path.GetFileName), StringComparer.Ordinal));
     }
 
     [GeneratedRegex(@"""(?:\.\./)+([\w.]+)/")]
