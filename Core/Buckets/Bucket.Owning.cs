@@ -8,17 +8,17 @@ public abstract partial class Bucket
     /// <summary>Whether the present limit is a prepaid balance.</summary>
     internal bool IsBalance => Spec is CreditsSpec;
 
-    /// <summary>The ids that the bucket remembers; null if there are none.</summary>
-    internal abstract NotedGrants? Noted { get; }
+    /// <summary>The ids and the resting limits; null if there are none.</summary>
+    internal Ledger? Ledger { get => field is { IsEmpty: false } ? field : null; set; }
 
-    /// <summary>The limits that the key has left; null if there are none.</summary>
-    internal abstract RestingLimits? Resting { get; }
+    /// <inheritdoc cref="Ledger.Ids"/>
+    internal RememberedIds? Ids => Ledger?.Ids;
+
+    /// <inheritdoc cref="Ledger.Resting"/>
+    internal RestingLimits? Resting => Ledger?.Resting;
 
     /// <summary>Whether the state of the present limit equals a new one, whatever else the bucket remembers.</summary>
     internal abstract bool IsUnused(long now);
-
-    /// <summary>Replaces the ids and the resting limits.</summary>
-    internal abstract void Keep(NotedGrants? noted, RestingLimits? resting);
 
     /// <summary>Returns a bucket that has only the state of the present limit.</summary>
     internal abstract Bucket CopyState();
@@ -29,8 +29,9 @@ public abstract partial class Bucket
     /// <summary>Runs an operation.</summary>
     /// <param name="op">The operation.</param>
     /// <param name="now">The current time in ticks.</param>
+    /// <param name="context">The facts that the owner tells the operation.</param>
     /// <param name="undo">The operation to run if the change cannot be stored; null if the change stays.</param>
-    internal abstract TResult Run<TResult>(IBucketOp<TResult> op, long now, out IBucketOp<bool>? undo);
+    internal abstract TResult Run<TResult>(IBucketOp<TResult> op, long now, OpContext context, out IBucketOp<bool>? undo);
 
     /// <summary>Takes a grant back like <see cref="Undo(in Grant, long)"/>, even if the key has left or entered its balance since.</summary>
     internal abstract void Undo(in Grant grant, bool isOfBalance, long now);
@@ -61,8 +62,7 @@ public abstract partial class Bucket
     internal Bucket Detach()
     {
         var detached = CopyState();
-        detached.Keep(Noted, Resting);
-        Keep(null, null);
+        (detached.Ledger, Ledger) = (Ledger, null);
         return detached;
     }
 }

@@ -11,39 +11,25 @@ namespace Throttle.Core.Buckets;
 /// </summary>
 internal static class BucketFormat
 {
-    private const int FirstNoteBytes = (2 * 16) + (12 * sizeof(long));
-    private const int NoteBytes = FirstNoteBytes + 16 + (2 * sizeof(long));
-
     private static readonly StateKind First = new(200, "bucket with ids");
     private static readonly StateKind Second = new(201, "bucket with ids and resting limits");
     private static readonly StateKind Page = new(202, "page of ids");
 
-    [Flags]
-    private enum Marks : long
-    {
-        None = 0,
-        Hold = 1,
-        OfBalance = 2,
-        Repeated = 4,
-        Receipt = 8,
-        All = Hold | OfBalance | Repeated | Receipt,
-    }
-
     /// <summary>Saves a bucket.</summary>
     /// <param name="state">The saved state of the limiter.</param>
-    /// <param name="noted">The ids, or null.</param>
+    /// <param name="ids">The ids, or null.</param>
     /// <param name="resting">The resting limits, or null.</param>
     /// <param name="ahead">The permits that resting quotas count in addition.</param>
     /// <param name="isPaged">Whether to leave out the ids that are stored in pages.</param>
-    public static byte[] Write(byte[] state, NotedGrants? noted, RestingLimits? resting, long ahead = 0, bool isPaged = false)
+    public static byte[] Write(byte[] state, RememberedIds? ids, RestingLimits? resting, long ahead = 0, bool isPaged = false)
     {
-        if (noted is null && resting is null)
+        if (ids is null && resting is null)
         {
             return state;
         }
 
-        var writer = new StateWriter(Second).Add(noted?.ExpiredUntil ?? 0);
-        WriteNotes(writer, (isPaged ? noted?.Unpaged?.Values : null) ?? noted?.All ?? []);
+        var writer = new StateWriter(Second).Add(ids?.ExpiredUntil ?? 0);
+        EntryFormat.Write(writer, (isPaged ? ids?.Unpaged?.Values : null) ?? ids?.All ?? []);
         writer.Add((long)(resting?.All.Count ?? 0));
         foreach (var limit in resting?.All ?? [])
         {
@@ -55,27 +41,21 @@ internal static class BucketFormat
     }
 
     /// <summary>Saves the part of a bucket that version 0.1.0 knows, in its format.</summary>
-    public static byte[] WriteFirst(byte[] state, NotedGrants? noted)
+    public static byte[] WriteFirst(byte[] state, RememberedIds? ids)
     {
-        if (noted?.All.Where(note => note is { Receipt: null, IsExpired: false }).ToArray() is not { Length: > 0 } requests)
-        {
-            return state;
-        }
-
-        var writer = new StateWriter(First).Add((long)requests.Length);
-        Array.ForEach(requests, request => WriteFirstPart(writer, request));
-        return [.. writer.ToArray(), .. state];
+        var requests = ids?.All.OfType<RequestEntry>().Where(request => request.EndsAt > ids.ExpiredUntil).ToArray();
+        return requests is null or [] ? state : [.. EntryFormat.WriteFirst(new(First), requests).ToArray(), .. state];
     }
 
-    public static byte[] WritePage(IReadOnlyCollection<NotedGrant> notes) => WriteNotes(new(Page), notes).ToArray();
+    public static byte[] WritePage(IReadOnlyCollection<LedgerEntry> entries) => EntryFormat.Write(new(Page), entries).ToArray();
 
     /// <exception cref="FormatException">The bytes were not written by <see cref="WritePage"/>.</exception>
-    public static NotedGrant[] ReadPage(ReadOnlySpan<byte> saved)
+    public static LedgerEntry[] ReadPage(ReadOnlySpan<byte> saved)
     {
         var reader = new StateReader(saved, Page);
-        var notes = ReadNotes(ref reader);
+        var entries = EntryFormat.Read(ref reader);
         reader.End();
-        return notes;
+        return entries;
     }
 
     /// <summary>Reads what stands before the state of the limiter, in either format.</summary>
@@ -83,23 +63,23 @@ internal static class BucketFormat
     /// <param name="spec">The limit of the bucket.</param>
     /// <param name="paged">The ids from the bucket's pages, the oldest first; null if it has none.</param>
     /// <exception cref="FormatException">The bytes are not a saved bucket.</exception>
-    public static (NotedGrants? Noted, RestingLimits? Resting) Split(ref ReadOnlySpan<byte> saved, LimiterSpec spec, IEnumerable<NotedGrant>? paged)
+    public static Ledger? Split(ref ReadOnlySpan<byte> saved, LimiterSpec spec, IEnumerable<LedgerEntry>? paged)
     {
         if (!HasMore(saved))
         {
-            return default;
+            return null;
         }
 
         if (saved[0] == First.Number)
         {
-            return (SplitFirst(ref saved, spec), null);
+            return Ledger.Of(SplitFirst(ref saved, spec), null);
         }
 
         var reader = new StateReader(saved, Second);
-        var noted = new NotedGrants { ExpiredUntil = reader.Instant() };
-        Replay(noted, paged ?? []);
-        noted.Unpaged = paged is null ? null : [];
-        Replay(noted, ReadNotes(ref reader));
+        var ids = new RememberedIds(reader.Instant());
+        Replay(ids, paged ?? []);
+        ids.Unpaged = paged is null ? null : [];
+        Replay(ids, EntryFormat.Read(ref reader));
         var resting = new RestingLimits();
         for (var left = reader.Count(sizeof(long)); left > 0; left--)
         {
@@ -107,86 +87,31 @@ internal static class BucketFormat
         }
 
         saved = reader.Rest;
-        return (noted, resting);
+        return Ledger.Of(ids, resting);
     }
 
     private static bool HasMore(ReadOnlySpan<byte> saved) => !saved.IsEmpty && (saved[0] == First.Number || saved[0] == Second.Number);
 
-    private static NotedGrants SplitFirst(ref ReadOnlySpan<byte> saved, LimiterSpec spec)
+    private static RememberedIds SplitFirst(ref ReadOnlySpan<byte> saved, LimiterSpec spec)
     {
         var reader = new StateReader(saved, First);
-        var noted = new NotedGrants();
-        for (var left = reader.Count(FirstNoteBytes); left > 0; left--)
-        {
-            // This format does not tell holds from other requests, so every open request counts as one.
-            var note = ReadFirstPart(ref reader);
-            noted.Set(note with
-            {
-                Request = note.Request with { IsHold = true },
-                IsOfBalance = spec is CreditsSpec,
-                GraceTicks = note.Settlement is null ? RequestId.MaxLifetime.Ticks : 0,
-            });
-        }
-
+        var ids = new RememberedIds();
+        Replay(ids, EntryFormat.ReadFirst(ref reader, isOfBalance: spec is CreditsSpec));
         saved = reader.Rest;
-        return noted;
+        return ids;
     }
 
-    private static void Replay(NotedGrants noted, IEnumerable<NotedGrant> notes)
+    private static void Replay(RememberedIds ids, IEnumerable<LedgerEntry> entries)
     {
-        foreach (var note in notes)
+        foreach (var entry in entries)
         {
-            note.IsExpired = note.EndsAt <= noted.ExpiredUntil;
-            noted.Set(note);
+            if (entry is RequestEntry { State: RequestState.Open } request && request.EndsAt <= ids.ExpiredUntil)
+            {
+                request.State = RequestState.Expired;
+            }
+
+            ids.Set(entry);
         }
-    }
-
-    private static StateWriter WriteNotes(StateWriter writer, IReadOnlyCollection<NotedGrant> notes)
-    {
-        writer.Add((long)notes.Count);
-        foreach (var note in notes)
-        {
-            var marks = (note.Request.IsHold ? Marks.Hold : Marks.None) | (note.IsOfBalance ? Marks.OfBalance : Marks.None)
-                | (note.IsRepeated ? Marks.Repeated : Marks.None) | (note.Receipt is null ? Marks.None : Marks.Receipt);
-            WriteFirstPart(writer, note).Add((long)marks).Add(note.GraceTicks);
-            _ = note.Receipt is { } receipt ? writer.Add(receipt.Before).Add(receipt.After) : writer.Add(note.Request.Secret);
-        }
-
-        return writer;
-    }
-
-    private static NotedGrant[] ReadNotes(ref StateReader reader)
-    {
-        const long Most = Limits.MaxPermits;
-        var notes = new NotedGrant[reader.Count(NoteBytes)];
-        for (var i = 0; i < notes.Length; i++)
-        {
-            var (note, marks) = (ReadFirstPart(ref reader), (Marks)reader.Long(0, (long)Marks.All));
-            note = note with { GraceTicks = reader.Instant(), IsOfBalance = marks.HasFlag(Marks.OfBalance), IsRepeated = marks.HasFlag(Marks.Repeated) };
-            notes[i] = marks.HasFlag(Marks.Receipt)
-                ? note with { Receipt = new(note.Grant.ValidAt, reader.Long(-Most, Most), reader.Long(-Most, Most)) }
-                : note with { Request = note.Request with { Secret = reader.AnyGuid(), IsHold = marks.HasFlag(Marks.Hold) } };
-        }
-
-        return notes;
-    }
-
-    private static StateWriter WriteFirstPart(StateWriter writer, NotedGrant noted)
-    {
-        var (request, grant) = (noted.Request, noted.Grant);
-        return writer.Add(request.Id).Add(request.Call).Add(request.Content).Add(request.Units).Add(request.ReturnsAtEnd ? 1L : 0)
-            .Add(grant.Permits).Add(grant.ValidAt).Add(grant.ExpiresAt).Add(grant.LeaseId).Add(noted.EndsAt).Add(noted.CountsUntil)
-            .Add(noted.Settlement?.Charged ?? -1).Add(noted.Settlement?.Uncharged ?? 0).Add(noted.Settlement?.IsLate == true ? 1L : 0);
-    }
-
-    private static NotedGrant ReadFirstPart(ref StateReader reader)
-    {
-        var (id, call) = (reader.Guid(), reader.Long(long.MinValue, long.MaxValue));
-        var request = new RequestNote(id, reader.Long(long.MinValue, long.MaxValue), reader.Long(0, Limits.MaxPermits), 0, reader.Long(0, 1) == 1) { Call = call };
-        var grant = new Grant(reader.Long(0, Limits.MaxPermits), reader.Instant(), reader.Long(0, Ticks.Never), reader.AnyGuid());
-        var (endsAt, countsUntil, charged) = (reader.Long(0, Ticks.Never), reader.Long(0, Ticks.Never), reader.Long(-1, Limits.MaxPermits));
-        var settlement = new Settlement(charged, reader.Long(0, Limits.MaxPermits), reader.Long(0, 1) == 1);
-        return new(request, grant, endsAt, countsUntil) { Settlement = charged < 0 ? null : settlement };
     }
 
     private static void WriteSpec(StateWriter writer, LimiterSpec spec)

@@ -81,6 +81,7 @@ public ref partial struct BucketRef<TState>
         if (onChange == OnChange.Reset)
         {
             _waiting?.ForgetReservations(Now);
+            _ledger = null;
         }
 
         _waiting?.Reservations?.CarryOver(onChange, Now);

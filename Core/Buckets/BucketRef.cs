@@ -16,16 +16,17 @@ public ref partial struct BucketRef<TState>
 {
     private readonly ref TState _state;
     private Waiting<TState>? _waiting;
+    private Ledger? _ledger;
 
-    internal BucketRef(ref TState state, ILimiter<TState> limiter, Waiting<TState>? waiting, long now)
+    internal BucketRef(ref TState state, ILimiter<TState> limiter, Waiting<TState>? waiting, Ledger? ledger, long now)
     {
         _state = ref state;
-        (Limiter, _waiting, Now) = (limiter, waiting, now);
+        (Limiter, _waiting, _ledger, Now) = (limiter, waiting, ledger, now);
         waiting?.Prefetched?.Settle(ref state, limiter, now);
-        waiting?.Resting?.ForgetQuotas(now);
-        if (waiting?.Noted is not null)
+        ledger?.Resting?.ForgetQuotas(now);
+        if (ledger?.Ids is { } ids)
         {
-            ForgetNoted();
+            Expire(ids);
         }
     }
 
@@ -44,15 +45,19 @@ public ref partial struct BucketRef<TState>
 
     /// <summary>Whether the bucket will always answer like an unused one, has no waiting callers, no reservations, no prefetched permits,
     /// no ids to remember, and no state of another limit.</summary>
-    public readonly bool IsFresh =>
-        Limiter.IsFresh(_state, Now)
-        && (_waiting is null || (_waiting is { Detached: null, Line: null, Prefetched: null, Noted: null, Resting: null } && _waiting.Reservations?.HasAny(Now) != true));
+    public readonly bool IsFresh => IsUnused && Ledger is null && _waiting is null or { Detached: null, Line: null };
 
     /// <inheritdoc cref="Bucket.IsUnused"/>
     internal readonly bool IsUnused => Limiter.IsFresh(_state, Now) && _waiting?.Prefetched is null && _waiting?.Reservations?.HasAny(Now) != true;
 
     /// <summary>The limit of a bucket that has its own; null in a table whose buckets share one.</summary>
     internal LimiterSpec? Spec { get; set; }
+
+    /// <summary>The ids and the resting limits; null when there are none. The bucket's owner keeps them next to the state.</summary>
+    internal readonly Ledger? Ledger => _ledger is { IsEmpty: false } ? _ledger : null;
+
+    /// <summary>The facts that the owner tells the operation.</summary>
+    internal OpContext Context { get; init; }
 
     /// <summary>The operation that takes the change of this call back if it cannot be stored; null if the change stays.</summary>
     internal IBucketOp<bool>? Undo { get; private set; }
@@ -99,12 +104,12 @@ public ref partial struct BucketRef<TState>
         }
     }
 
-    private readonly bool ReturnToResting(in Grant grant) => _waiting?.Resting?.Return(grant, Now) == true;
+    private readonly bool ReturnToResting(in Grant grant) => _ledger?.Resting?.Return(grant, Now) == true;
 
     /// <summary>Counts granted permits in the quotas that rest; see <see cref="KeyLimit.CountsUse"/>.</summary>
     private readonly LimiterDecision CountInResting(in LimiterDecision decision)
     {
-        if (_waiting?.Resting is { } resting && CountsUse)
+        if (_ledger?.Resting is { } resting && CountsUse)
         {
             resting.Count(decision.Grant.Permits);
         }
@@ -158,11 +163,12 @@ public ref partial struct BucketRef<TState>
     /// <returns>Whether there was anything to forget.</returns>
     public bool Reset()
     {
-        var wasUsed = !Limiter.IsFresh(_state, Now) || _waiting?.Resting is not null;
+        var wasUsed = !Limiter.IsFresh(_state, Now) || _ledger?.Resting is not null;
 
         // The limiter creates the state, because it keeps the latest instant that it has seen.
         _state = Limiter.CarryOver(_state, Limiter, OnChange.Reset, Now);
         _waiting?.ForgetReservations(Now);
+        _ledger = null;
         ServeLine();
         return wasUsed;
     }

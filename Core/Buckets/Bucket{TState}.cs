@@ -18,39 +18,38 @@ internal sealed class Bucket<TState> : Bucket
     private SavedBucket? _stored;
     private SavedBucket? _pending;
 
-    public Bucket(SharedLimiter.With<TState> shared, TState state, Waiting<TState>? waiting = null) =>
-        (_shared, _state, _waiting) = (shared, state, waiting);
+    public Bucket(SharedLimiter.With<TState> shared, TState state, Waiting<TState>? waiting = null, Ledger? ledger = null) =>
+        (_shared, _state, _waiting, Ledger) = (shared, state, waiting, ledger);
 
     public override LimiterSpec Spec => _shared.Spec;
 
     /// <summary>The limiter's state.</summary>
     public ref TState State => ref _state;
 
-    /// <summary>Everything beside the limiter's state; null if there is nothing.</summary>
+    /// <summary>The waiting callers, the reservations and the prefetched permits; null if there are none.</summary>
     public Waiting<TState>? Waiting => _waiting is { IsEmpty: false } ? _waiting : null;
-
-    internal override NotedGrants? Noted => _waiting?.Noted;
-
-    internal override RestingLimits? Resting => _waiting?.Resting;
 
     public override bool IsLeased => Limiter is ILeaseLimiter<TState>;
 
     public override int WaiterCount => _waiting?.Count ?? 0;
 
-    public override long NextDueAt => _waiting?.NextDueAt ?? Time.Ticks.Never;
+    public override long NextDueAt => Math.Min(_waiting?.NextDueAt ?? Time.Ticks.Never, Ledger?.NextDueAt ?? Time.Ticks.Never);
 
     public ILimiter<TState> Limiter => _shared.Limiter;
 
+    /// <summary>Whether the state of the limiter is all that the bucket has.</summary>
+    private bool IsPlain => _waiting is null && Ledger is null;
+
     public override LimiterDecision Acquire(long permits, long now, long maxWaitTicks = 0)
     {
-        if (_waiting is null && maxWaitTicks == 0)
+        if (IsPlain && maxWaitTicks == 0)
         {
             return Limiter.Acquire(ref _state, permits, now);
         }
 
         var bucket = At(now);
         var decision = bucket.Acquire(permits, maxWaitTicks);
-        _waiting = bucket.Waiting;
+        Keep(bucket);
         return decision;
     }
 
@@ -59,7 +58,7 @@ internal sealed class Bucket<TState> : Bucket
         decision = default;
 
         // A copy puts the state back only if the state refers to nothing else.
-        if (_waiting is not null || RuntimeHelpers.IsReferenceOrContainsReferences<TState>())
+        if (!IsPlain || RuntimeHelpers.IsReferenceOrContainsReferences<TState>())
         {
             return false;
         }
@@ -85,7 +84,7 @@ internal sealed class Bucket<TState> : Bucket
         }
 
         // Holds that have ended give permits back, which the owner must store. So may returned reservations.
-        decision = _waiting is null ? Limiter.Peek(_state, permits, now) : NextDueAt > now ? Peek(permits, now) : default;
+        decision = IsPlain ? Limiter.Peek(_state, permits, now) : NextDueAt > now ? Peek(permits, now) : default;
         return NextDueAt > now && (decision.IsAllowed ? !mustBeDurable || permits == 0 : _waiting?.Reservations is null);
     }
 
@@ -95,7 +94,7 @@ internal sealed class Bucket<TState> : Bucket
     {
         var bucket = At(now);
         var isReturned = bucket.Return(grant);
-        _waiting = bucket.Waiting;
+        Keep(bucket);
         return isReturned;
     }
 
@@ -105,14 +104,14 @@ internal sealed class Bucket<TState> : Bucket
     {
         var bucket = At(now);
         bucket.TakeBack(grant, isOfBalance);
-        _waiting = bucket.Waiting;
+        Keep(bucket);
     }
 
     public override BucketWaiter Wait(long permits, long now, long maxWaitTicks)
     {
         var bucket = At(now);
         var waiter = bucket.Wait(permits, maxWaitTicks);
-        _waiting = bucket.Waiting;
+        Keep(bucket);
         return waiter;
     }
 
@@ -121,7 +120,7 @@ internal sealed class Bucket<TState> : Bucket
         ArgumentNullException.ThrowIfNull(waiter);
         var bucket = At(now);
         var hasLeft = bucket.Leave(waiter, cancellationToken);
-        _waiting = bucket.Waiting;
+        Keep(bucket);
         return hasLeft;
     }
 
@@ -129,41 +128,31 @@ internal sealed class Bucket<TState> : Bucket
     {
         var bucket = At(now);
         bucket.Serve();
-        _waiting = bucket.Waiting;
+        Keep(bucket);
     }
 
-    public override TResult Run<TResult>(IBucketOp<TResult> op, long now) => Run(op, now, out _);
+    public override TResult Run<TResult>(IBucketOp<TResult> op, long now) => Run(op, now, default, out _);
 
-    internal override TResult Run<TResult>(IBucketOp<TResult> op, long now, out IBucketOp<bool>? undo)
+    internal override TResult Run<TResult>(IBucketOp<TResult> op, long now, OpContext context, out IBucketOp<bool>? undo)
     {
         ArgumentNullException.ThrowIfNull(op);
-        var bucket = At(now);
-        bucket.Spec = Spec;
+        var bucket = new BucketRef<TState>(ref _state, Limiter, _waiting, Ledger, now) { Spec = Spec, Context = context };
         var result = op.Run(ref bucket);
-        (_waiting, undo) = (bucket.Waiting, bucket.Undo);
+        Keep(bucket);
+        undo = bucket.Undo;
         return result;
     }
 
     public override bool IsFresh(long now) => At(now).IsFresh;
 
     public override long FreshAfter(long now) =>
-        Math.Max(Peek(0, now).ResetAfterTicks, Math.Max(Noted?.LastEndAt ?? 0, Resting?.All.Max(limit => limit.Until) ?? 0) switch
+        Math.Max(Peek(0, now).ResetAfterTicks, (Ledger?.EndsAt ?? 0) switch
         {
             Time.Ticks.Never => Time.Ticks.Never,
             var until => until - now,
         });
 
     internal override bool IsUnused(long now) => At(now).IsUnused;
-
-    internal override void Keep(NotedGrants? noted, RestingLimits? resting)
-    {
-        if (_waiting is not null || noted is not null || resting is not null)
-        {
-            _waiting ??= new();
-            (_waiting.Noted, _waiting.Resting) = (noted, resting);
-            _waiting = Waiting;
-        }
-    }
 
     internal override Bucket CopyState() =>
         new Bucket<TState>(_shared, RuntimeHelpers.IsReferenceOrContainsReferences<TState>() && !IsBalance ? Limiter.Restore(Limiter.Save(_state)) : _state);
@@ -181,7 +170,7 @@ internal sealed class Bucket<TState> : Bucket
         var shared = SharedLimiter.Of(spec);
         if (shared is not SharedLimiter.With<TState> same)
         {
-            var next = shared.Adopt(Limiter.Peek(_state, 0, now), _waiting?.DetachWaiters(now), _waiting?.Noted, onChange, now);
+            var next = shared.Adopt(Limiter.Peek(_state, 0, now), _waiting?.DetachWaiters(now), Ids, onChange, now);
             if (Spec.HasLockout || spec.HasLockout)
             {
                 next.ContinueFrom(LockoutChange.Convert(Limiter.Save(StateToSave()), Spec, spec, onChange, now));
@@ -199,18 +188,18 @@ internal sealed class Bucket<TState> : Bucket
             (_stored, _pending) = (null, null);
             var bucket = At(now);
             bucket.CarryOver(old, onChange);
-            _waiting = bucket.Waiting;
+            Keep(bucket);
         }
 
         return this;
     }
 
-    public override byte[] Save() => BucketFormat.Write(Limiter.Save(StateToSave()), Noted, Resting);
+    public override byte[] Save() => BucketFormat.Write(Limiter.Save(StateToSave()), Ids, Resting);
 
     internal override byte[] SaveInFirstFormat(SavedBucket? ahead = null)
     {
         var state = ahead?.State ?? StateToSave();
-        return BucketFormat.WriteFirst(Limiter.Save((TState)(state is CreditsState balance ? Credits.InFirstFormat(balance) : state)), Noted);
+        return BucketFormat.WriteFirst(Limiter.Save((TState)(state is CreditsState balance ? Credits.InFirstFormat(balance) : state)), Ids);
     }
 
     public override SavedBucket SaveAhead(long permits, long now) => SaveAhead(permits, now, isPaged: false);
@@ -224,7 +213,7 @@ internal sealed class Bucket<TState> : Bucket
 
         // Without a report, nobody knows whether the previous write reached storage.
         _stored = _pending is null ? _stored : null;
-        _pending = Snapshot(BucketFormat.Write(saved, Noted, Resting, ahead, isPaged), saved, ahead);
+        _pending = Snapshot(BucketFormat.Write(saved, Ids, Resting, ahead, isPaged), saved, ahead);
         return _pending;
     }
 
@@ -259,7 +248,9 @@ internal sealed class Bucket<TState> : Bucket
         return this;
     }
 
-    private BucketRef<TState> At(long now) => new(ref _state, Limiter, _waiting, now);
+    private BucketRef<TState> At(long now) => new(ref _state, Limiter, _waiting, Ledger, now);
+
+    private void Keep(in BucketRef<TState> bucket) => (_waiting, Ledger) = (bucket.Waiting, bucket.Ledger);
 
     private TState StateToSave()
     {
@@ -270,11 +261,17 @@ internal sealed class Bucket<TState> : Bucket
 
     // The copy is made from the bytes. So it shares nothing with the bucket, and equals what storage will return.
     private SavedBucket Snapshot(byte[] bytes, ReadOnlySpan<byte> state, long ahead) =>
-        new(bytes, Limiter.Restore(state), Limiter, Noted?.Version) { Resting = Resting?.Version, Counted = (Resting?.Counted ?? 0) + Math.Min(ahead, Limits.MaxPermits), Ahead = ahead };
+        new(bytes, Limiter.Restore(state), Limiter)
+        {
+            Ids = (Ids, Ids?.Version),
+            Resting = Resting?.Version,
+            Counted = (Resting?.Counted ?? 0) + Math.Min(ahead, Limits.MaxPermits),
+            Ahead = ahead,
+        };
 
     private bool IsAtLeastAsStrict(SavedBucket? saved, long now) =>
         saved?.State is TState stored
-        && ReferenceEquals(saved.Noted, Noted?.Version)
+        && saved.Ids == (Ids, Ids?.Version)
         && (Resting is not { } resting || (ReferenceEquals(saved.Resting, resting.Version) && resting.Counted <= saved.Counted))
         && Limiter.IsAtLeastAsStrict(stored, _state, now);
 }

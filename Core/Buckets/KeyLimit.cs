@@ -20,7 +20,7 @@ internal static class KeyLimit
 
     /// <summary>Whether a bucket holds something that outlives its rule: a balance, the use of a quota, or a receipt.</summary>
     public static bool IsLasting(Bucket bucket, long now) =>
-        !bucket.IsFresh(now) && (bucket.IsBalance || IsQuota(bucket.Spec) || bucket.Resting is not null || bucket.Noted is { HasReceipts: true });
+        !bucket.IsFresh(now) && (bucket.IsBalance || IsQuota(bucket.Spec) || bucket.Resting is not null || bucket.Ids is { HasReceipts: true });
 
     /// <summary>Whether the permits of a limit also count in resting quotas.</summary>
     public static bool CountsUse(LimiterSpec limit) => IsConvertible(limit) && limit is not ConcurrencySpec;
@@ -74,11 +74,11 @@ internal static class KeyLimit
         }
 
         var (from, isUnused) = (bucket.Spec, bucket.IsUnused(now));
-        var (noted, resting) = (bucket.Noted, bucket.Resting);
+        var (ids, resting) = (bucket.Ids, bucket.Resting);
         var resumed = resting is not null && FindResumable(resting, from, limit) is { } found ? resting.Resume(found, now) : null;
 
         // A bucket that only exists for its ids or resting limits would have been forgotten without them.
-        startsAnew |= isUnused && (bucket.IsBalance || noted is not null || resting is not null);
+        startsAnew |= isUnused && (bucket.IsBalance || ids is not null || resting is not null);
         bucket = Convert(bucket, limit, startsAnew ? null : onChange, isStay, ref resting, now);
         if (resumed is not null)
         {
@@ -86,8 +86,8 @@ internal static class KeyLimit
         }
 
         // The ids of a short limit end with its buckets.
-        var isLasting = IsQuota(from) || from is CreditsSpec || !from.HasBuckets || resting is { All.Count: > 0 } || noted is { HasReceipts: true };
-        bucket.Keep(isLasting || (limit.HasBuckets && limit is not QueueSpec) ? noted : null, resting);
+        var isLasting = IsQuota(from) || from is CreditsSpec || !from.HasBuckets || resting is { All.Count: > 0 } || ids is { HasReceipts: true };
+        bucket.Ledger = Ledger.Of(isLasting || (limit.HasBuckets && limit is not QueueSpec) ? ids : null, resting);
         return bucket;
     }
 
@@ -98,9 +98,9 @@ internal static class KeyLimit
         bucket.Resting?.ForgetQuotas(Ticks.Never);
         if (!bucket.IsBalance)
         {
-            var (noted, resting) = (bucket.Noted, bucket.Resting);
+            var (ids, resting) = (bucket.Ids, bucket.Resting);
             bucket.Run(new ResetOp(), now);
-            bucket.Keep(resting is null ? bucket.Noted : noted, resting);
+            bucket.Ledger = Ledger.Of(resting is null ? bucket.Ids : ids, resting);
         }
     }
 
@@ -108,7 +108,7 @@ internal static class KeyLimit
     public static void Purge(Bucket bucket, long now)
     {
         bucket.Run(new ResetOp(), now);
-        bucket.Keep(null, null);
+        bucket.Ledger = null;
     }
 
     /// <summary>Adds an earlier state of the key to a bucket that began without knowing it.</summary>
@@ -129,10 +129,10 @@ internal static class KeyLimit
             earlier.Resting?.Count(used);
         }
 
-        var noted = earlier.Noted ?? new();
-        foreach (var note in bucket.Noted?.All ?? [])
+        var ids = earlier.Ids ?? new();
+        foreach (var entry in bucket.Ids?.All ?? [])
         {
-            noted.Set(note);
+            ids.Set(entry);
         }
 
         if (!bucket.IsLeased)
@@ -140,7 +140,7 @@ internal static class KeyLimit
             bucket.ContinueFrom(earlier);
         }
 
-        bucket.Keep(noted, earlier.Resting);
+        bucket.Ledger = Ledger.Of(ids, earlier.Resting);
     }
 
     private static bool HasOwnBuckets(Rule rule) => rule.AllLimits.Any(limit => limit.HasBuckets && limit is not QueueSpec);

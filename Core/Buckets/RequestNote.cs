@@ -41,8 +41,8 @@ public sealed record RequestNote(Guid Id, long Content, long Units, long LifeTic
     /// <summary>Returns the note for another call with the same request.</summary>
     internal RequestNote Again() => this with { Call = NextCall() };
 
-    /// <summary>Whether a call was this one, or an earlier one of the same process.</summary>
-    internal bool IsSameOrAfter(long call) => unchecked((ulong)(Call - call)) < MostCalls;
+    /// <summary>Whether a call is another one itself, or a later call of the same process.</summary>
+    internal static bool IsSameOrAfter(long call, long other) => unchecked((ulong)(call - other)) < MostCalls;
 
     /// <summary>Returns the note of a request that has an id.</summary>
     /// <exception cref="ArgumentException">The id is out of range.</exception>

@@ -6,8 +6,7 @@ namespace Throttle.Core.Buckets;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SavedBucket
 {
-    internal SavedBucket(byte[] bytes, object state, object limiter, object? noted) =>
-        (Bytes, State, Limiter, Noted) = (bytes, state, limiter, noted);
+    internal SavedBucket(byte[] bytes, object state, object limiter) => (Bytes, State, Limiter) = (bytes, state, limiter);
 
     /// <summary>The bytes to store. <see cref="Bucket.Restore"/> needs them and the same spec.</summary>
     public byte[] Bytes { get; }
@@ -18,8 +17,8 @@ public sealed class SavedBucket
     /// <summary>The limiter that defines the units of the state.</summary>
     internal object Limiter { get; }
 
-    /// <summary>The <see cref="NotedGrants.Version"/> of the requests that the bytes hold; null when there are none.</summary>
-    internal object? Noted { get; }
+    /// <summary>The ids that the bytes hold, and their <see cref="RememberedIds.Version"/>; null when there are none.</summary>
+    internal (RememberedIds? Table, long? Version) Ids { get; init; }
 
     /// <summary>The <see cref="RestingLimits.Version"/> that the bytes hold; null when no limit rests.</summary>
     internal object? Resting { get; init; }

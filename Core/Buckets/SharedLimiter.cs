@@ -27,13 +27,13 @@ internal abstract class SharedLimiter
     /// <summary>Continues a bucket of another algorithm under this one.</summary>
     /// <param name="present">The other bucket's answer to a request for 0 permits.</param>
     /// <param name="waiters">The callers that wait there for their instants, or null.</param>
-    /// <param name="noted">The requests that the bucket remembers, or null.</param>
+    /// <param name="ids">The requests that the bucket remembers, or null.</param>
     /// <param name="onChange">How the bucket's state is carried over.</param>
     /// <param name="now">The current time.</param>
-    public abstract Bucket Adopt(in LimiterDecision present, WaiterQueue? waiters, NotedGrants? noted, OnChange onChange, long now);
+    public abstract Bucket Adopt(in LimiterDecision present, WaiterQueue? waiters, RememberedIds? ids, OnChange onChange, long now);
 
     /// <exception cref="FormatException">The bytes are not a state of this limiter.</exception>
-    public abstract Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<NotedGrant>? paged = null);
+    public abstract Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<LedgerEntry>? paged = null);
 
     /// <summary>A spec and its limiter, with a typed state.</summary>
     internal sealed class With<TState>(LimiterSpec spec, ILimiter<TState> limiter) : SharedLimiter(spec)
@@ -45,16 +45,17 @@ internal abstract class SharedLimiter
 
         public override Bucket CreateWith(long remaining, long now) => new Bucket<TState>(this, Limiter.CreateWith(remaining, now));
 
-        public override Bucket Adopt(in LimiterDecision present, WaiterQueue? waiters, NotedGrants? noted, OnChange onChange, long now) =>
+        public override Bucket Adopt(in LimiterDecision present, WaiterQueue? waiters, RememberedIds? ids, OnChange onChange, long now) =>
             new Bucket<TState>(
                 this,
                 onChange == OnChange.Reset ? Limiter.Create(now) : Limiter.CreateWith(present.CarriedTo(Limiter.Limit, onChange), now),
-                Waiting<TState>.Of(waiters, noted));
+                Waiting<TState>.Of(waiters),
+                Ledger.Of(ids, null));
 
-        public override Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<NotedGrant>? paged = null)
+        public override Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<LedgerEntry>? paged = null)
         {
-            var (noted, resting) = BucketFormat.Split(ref saved, Spec, paged);
-            return new Bucket<TState>(this, Limiter.Restore(saved), Waiting<TState>.Of(null, noted, resting)).RestoredFrom(saved);
+            var ledger = BucketFormat.Split(ref saved, Spec, paged);
+            return new Bucket<TState>(this, Limiter.Restore(saved), null, ledger).RestoredFrom(saved);
         }
     }
 

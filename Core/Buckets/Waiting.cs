@@ -3,8 +3,8 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Buckets;
 
 /// <summary>
-/// The parts of a bucket that few buckets need: waiting callers, reservations, permits that clients have taken ahead, requests to remember
-/// by their ids, and resting limits. The object exists only while it holds any of them.
+/// The parts of a bucket that few buckets need: waiting callers, reservations, and permits that clients have taken ahead. The object exists
+/// only while it holds any of them.
 /// </summary>
 internal sealed class Waiting<TState>
     where TState : struct
@@ -13,8 +13,6 @@ internal sealed class Waiting<TState>
     private WaiterQueue? _detached;
     private LeaseLine? _line;
     private PrefetchedPermits? _prefetched;
-    private NotedGrants? _noted;
-    private RestingLimits? _resting;
 
     /// <summary>Callers that wait for instants which the bucket has forgotten.</summary>
     public WaiterQueue? Detached
@@ -44,38 +42,20 @@ internal sealed class Waiting<TState>
         set => _prefetched = value;
     }
 
-    /// <summary>Requests with an id that were granted.</summary>
-    public NotedGrants? Noted
-    {
-        get => _noted is { IsEmpty: false } ? _noted : null;
-        set => _noted = value;
-    }
-
-    /// <summary>The limits that the key has left.</summary>
-    public RestingLimits? Resting
-    {
-        get => _resting is { All.Count: > 0 } ? _resting : null;
-        set => _resting = value;
-    }
-
-    public bool IsEmpty => Detached is null && Reservations is null && Line is null && Prefetched is null && Noted is null && Resting is null;
+    public bool IsEmpty => Detached is null && Reservations is null && Line is null && Prefetched is null;
 
     /// <summary>The number of waiting callers.</summary>
     public int Count => (Detached?.Count ?? 0) + (Reservations?.WaiterCount ?? 0) + (Line?.Count ?? 0);
 
-    /// <summary>
-    /// The next instant at which a caller must be served, prefetched permits expire, or a request is forgotten; <see cref="Ticks.Never"/> when
-    /// there is none.
-    /// </summary>
+    /// <summary>The next instant at which a caller must be served, or prefetched permits expire; <see cref="Ticks.Never"/> when there is none.</summary>
     public long NextDueAt => Math.Min(
-        Math.Min(Prefetched?.NextExpiryAt ?? Ticks.Never, Noted?.NextEndAt ?? Ticks.Never),
+        Prefetched?.NextExpiryAt ?? Ticks.Never,
         Math.Min(
             Math.Min(Detached?.NextDueAt ?? Ticks.Never, Reservations?.NextDueAt ?? Ticks.Never),
             Math.Min(Line?.NextLeaseAt ?? Ticks.Never, Line?.NextDeadlineAt ?? Ticks.Never)));
 
     /// <summary>Creates what a bucket keeps that replaces one of another algorithm; null if that is nothing.</summary>
-    public static Waiting<TState>? Of(WaiterQueue? kept, NotedGrants? noted, RestingLimits? resting = null) =>
-        new Waiting<TState> { Detached = kept, Noted = noted, Resting = resting } is { IsEmpty: false } waiting ? waiting : null;
+    public static Waiting<TState>? Of(WaiterQueue? kept) => kept is { Count: > 0 } ? new() { Detached = kept } : null;
 
     /// <summary>Serves the callers whose instants have come, in order.</summary>
     public void CompleteDue(long now)
@@ -84,10 +64,8 @@ internal sealed class Waiting<TState>
         Reservations?.CompleteDue(now);
     }
 
-    /// <summary>
-    /// Forgets all reservations, ids and resting limits, because the bucket is reset or removed. Callers that wait for an instant keep it.
-    /// </summary>
-    public void ForgetReservations(long now) => (Detached, Reservations, Noted, Resting) = (DetachWaiters(now), null, null, null);
+    /// <summary>Forgets all reservations, because the bucket is reset or removed. Callers that wait for an instant keep it.</summary>
+    public void ForgetReservations(long now) => (Detached, Reservations) = (DetachWaiters(now), null);
 
     /// <summary>Returns all callers that wait for an instant; null when there are none.</summary>
     public WaiterQueue? DetachWaiters(long now)

@@ -50,7 +50,7 @@ internal sealed partial class BucketMap<TState>
                 stripe.Table.Add(key, hash, typed.State);
                 stripe.SetOwn(key, ReferenceEquals(typed.Spec, Rule.Limit) ? null : (SharedLimiter.With<TState>)SharedLimiter.Of(typed.Spec));
                 Context.Share.Move();
-                KeepWaiting(stripe, key, null, Waiting<TState>.Of(null, typed.Noted, typed.Resting));
+                KeepWaiting(stripe, key, null, null, typed.Ledger);
             }
         }
     }
@@ -80,14 +80,14 @@ internal sealed partial class BucketMap<TState>
             ref var state = ref stripe.Table.At(place, out var key);
             if (key is not null && !stripe.Own.ContainsKey(key))
             {
-                Replace(stripe, key, ref state, KeyLimit.Change(new Bucket<TState>(previous, state, stripe.WaitingOf(key)), next.Spec, onChange, now));
+                Replace(stripe, key, ref state, KeyLimit.Change(stripe.BucketOf(key, previous, state), next.Spec, onChange, now));
             }
         }
 
         // This must be the last step: a timer may fire at once and serve callers that were not carried over yet.
         foreach (var (key, timed) in stripe.Waiting.ToArray())
         {
-            KeepWaiting(stripe, key, timed, timed.Waiting.IsEmpty ? null : timed.Waiting);
+            KeepWaiting(stripe, key, timed, timed.Waiting, timed.Ledger);
         }
     }
 
@@ -96,10 +96,11 @@ internal sealed partial class BucketMap<TState>
     {
         var bucket = (Bucket<TState>)changed;
         state = bucket.State;
-        if (bucket.Waiting is { } waiting && !ReferenceEquals(waiting, stripe.WaitingOf(key)))
+        var timed = stripe.TimedOf(key);
+        if (timed is not null || bucket.Waiting is not null || bucket.Ledger is not null)
         {
-            stripe.Waiting.GetValueOrDefault(key)?.Dispose();
-            stripe.Waiting[key] = new(this, stripe, key, waiting);
+            timed ??= stripe.Waiting[key] = new(this, stripe, key);
+            (timed.Waiting, timed.Ledger) = (bucket.Waiting, bucket.Ledger);
         }
     }
 
@@ -117,7 +118,7 @@ internal sealed partial class BucketMap<TState>
                     ref var state = ref stripe.Table.At(place, out var key);
                     if (key is not null)
                     {
-                        var bucket = new Bucket<TState>(stripe.Own.GetValueOrDefault(key, shared), state, stripe.WaitingOf(key));
+                        var bucket = stripe.BucketOf(key, shared, state);
                         other.Adopt(key, KeyLimit.Edit(bucket.Detach(), Rule, rule, key, Context.Overrides, now), now);
                     }
                 }
@@ -140,8 +141,8 @@ internal sealed partial class BucketMap<TState>
         stripe.Waiting.Clear();
         foreach (var (key, timed) in left)
         {
-            timed.Waiting.End(Context.Clock.Now);
-            KeepWaiting(stripe, key, timed, timed.Waiting.IsEmpty ? null : timed.Waiting);
+            timed.Waiting?.End(Context.Clock.Now);
+            KeepWaiting(stripe, key, timed, timed.Waiting, null);
         }
     }
 

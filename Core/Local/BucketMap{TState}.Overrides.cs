@@ -46,9 +46,9 @@ internal sealed partial class BucketMap<TState>
 
     private void ChangeLimiter(MapStripe stripe, string key, ref TState state, SharedLimiter.With<TState>? next, long now)
     {
-        var bucket = new Bucket<TState>(stripe.Own.GetValueOrDefault(key) ?? new(stripe.Spec, stripe.Limiter), state, stripe.WaitingOf(key));
+        var bucket = stripe.BucketOf(key, new(stripe.Spec, stripe.Limiter), state);
         Replace(stripe, key, ref state, KeyLimit.Follow(bucket, next?.Spec ?? stripe.Spec, Rule.OnChange, now));
         stripe.SetOwn(key, next);
-        KeepWaiting(stripe, key, stripe.Waiting.GetValueOrDefault(key), bucket.Waiting);
+        KeepWaiting(stripe, key, stripe.TimedOf(key), bucket.Waiting, bucket.Ledger);
     }
 }

@@ -2,45 +2,41 @@ using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Tables;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Local;
 
-/// <content>Waiting callers.</content>
+/// <content>Waiting callers and ledgers.</content>
 internal sealed partial class BucketMap<TState>
 {
-    /// <summary>
-    /// Stores the waiting callers of a bucket, and sets the timer for the next one. Call it last: the timer may fire at once.
-    /// </summary>
-    private void KeepWaiting(MapStripe stripe, string key, TimedWaiting? before, Waiting<TState>? waiting)
+    /// <summary>Keeps the waiting callers and the ledger of a bucket, and sets their timer. Call it last: the timer may fire at once.</summary>
+    private void KeepWaiting(MapStripe stripe, string key, TimedWaiting? timed, Waiting<TState>? waiting, Ledger? ledger)
     {
-        if (before is null && waiting is not null)
+        if (waiting is { IsEmpty: false } || ledger is { IsEmpty: false })
         {
-            stripe.Waiting[key] = before = new(this, stripe, key, waiting);
+            timed ??= stripe.Waiting[key] = new(this, stripe, key);
+        }
+        else if (timed is not null && ReferenceEquals(stripe.TimedOf(key), timed))
+        {
+            stripe.Waiting.Remove(key);
         }
 
-        if (waiting is not null)
+        if (timed is not null)
         {
-            before!.Arm();
-        }
-        else if (before is not null)
-        {
-            if (stripe.Waiting.TryGetValue(key, out var present) && ReferenceEquals(present, before))
-            {
-                stripe.Waiting.Remove(key);
-            }
-
-            before.Dispose();
+            (timed.Waiting, timed.Ledger) = (waiting, ledger);
+            timed.Arm();
         }
     }
 
-    /// <summary>The waiting callers of one bucket, and the timer that serves them. The lock of the stripe guards this object.</summary>
+    /// <summary>The waiting callers and the ledger of one bucket, and the timer that serves them. The lock of the stripe guards this object.</summary>
     /// <remarks>
     /// Callers that wait for an instant are served even if their bucket was reset or forgotten. So this object can outlive the bucket.
     /// </remarks>
-    private sealed class TimedWaiting(BucketMap<TState> map, MapStripe stripe, string key, Waiting<TState> waiting)
-        : ServeTimer(map.Context, stripe.Lock)
+    private sealed class TimedWaiting(BucketMap<TState> map, MapStripe stripe, string key) : ServeTimer(map.Context, stripe.Lock)
     {
-        public Waiting<TState> Waiting => waiting;
+        public Waiting<TState>? Waiting { get; set; }
+
+        public Ledger? Ledger { get; set; }
 
         /// <summary>Waits for a caller's answer. On cancellation the caller leaves, and those behind it move up.</summary>
         public async Task<Answer<LimiterDecision>> WaitAsync(BucketWaiter waiter, CancellationToken cancellationToken)
@@ -49,15 +45,15 @@ internal sealed partial class BucketMap<TState>
             return await waiter.Task.ConfigureAwait(false);
         }
 
-        /// <summary>Sets the timer for the next waiting caller.</summary>
-        public void Arm() => Arm(waiting.NextDueAt);
+        /// <summary>Sets the timer for the next event, or ends it if there is none.</summary>
+        public void Arm() => Arm(Math.Min(Waiting?.NextDueAt ?? Ticks.Never, Ledger?.NextDueAt ?? Ticks.Never), Ledger?.Ids);
 
         protected override void Serve()
         {
             var gone = default(TState);
             var bucket = At(ref gone);
             bucket.Serve();
-            map.KeepWaiting(stripe, key, this, bucket.Waiting);
+            map.KeepWaiting(stripe, key, this, bucket.Waiting, bucket.Ledger);
         }
 
         private void Leave(BucketWaiter waiter, CancellationToken token)
@@ -73,7 +69,7 @@ internal sealed partial class BucketMap<TState>
                     map.Remove(stripe, key, BucketTable<TState>.HashOf(key));
                 }
 
-                map.KeepWaiting(stripe, key, this, isForgotten ? null : bucket.Waiting);
+                map.KeepWaiting(stripe, key, this, isForgotten ? null : bucket.Waiting, bucket.Ledger);
             }
         }
 
@@ -84,11 +80,11 @@ internal sealed partial class BucketMap<TState>
             ref var state = ref stripe.Table.Find(key, BucketTable<TState>.HashOf(key));
             if (!Unsafe.IsNullRef(ref state))
             {
-                return new(ref state, stripe.LimiterOf(key), waiting, now);
+                return new(ref state, stripe.LimiterOf(key), Waiting, Ledger, now);
             }
 
             gone = stripe.Limiter.Create(now);
-            return new(ref gone, stripe.Limiter, waiting, now);
+            return new(ref gone, stripe.Limiter, Waiting, Ledger, now);
         }
     }
 }

@@ -38,7 +38,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
             {
                 using (stripe.Lock.Hold())
                 {
-                    count += stripe.Waiting.Values.Sum(waiting => waiting.Waiting.Count);
+                    count += stripe.Waiting.Values.Sum(timed => timed.Waiting?.Count ?? 0);
                 }
             }
 
@@ -113,9 +113,10 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
 
             var limiter = Follow(stripe, key, hash, now)?.Limiter ?? stripe.Limiter;
             ref var state = ref stripe.Table.Find(key, hash);
+            var timed = stripe.TimedOf(key);
             return new(Unsafe.IsNullRef(ref state)
                 ? limiter.Peek(limiter.Create(now), permits, now, maxWaitTicks)
-                : new BucketRef<TState>(ref state, limiter, stripe.WaitingOf(key), now).Peek(permits, maxWaitTicks));
+                : new BucketRef<TState>(ref state, limiter, timed?.Waiting, timed?.Ledger, now).Peek(permits, maxWaitTicks));
         }
     }
 
@@ -164,8 +165,8 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
             return RunFirst<TCall, TResult>(stripe, own, key, hash, call, now);
         }
 
-        var timed = stripe.Waiting.Count > 0 ? stripe.Waiting.GetValueOrDefault(key) : null;
-        var bucket = new BucketRef<TState>(ref state, own?.Limiter ?? stripe.Limiter, timed?.Waiting, now);
+        var timed = stripe.TimedOf(key);
+        var bucket = new BucketRef<TState>(ref state, own?.Limiter ?? stripe.Limiter, timed?.Waiting, timed?.Ledger, now) { Context = new(Context.Ids.IsFull) };
         var result = call.Run(ref bucket);
         var waiting = bucket.Waiting;
         if (TCall.MayMakeNew && bucket.IsFresh)
@@ -175,7 +176,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
             waiting = null;
         }
 
-        KeepWaiting(stripe, key, timed, waiting);
+        KeepWaiting(stripe, key, timed, waiting, bucket.Ledger);
         return new(result);
     }
 
@@ -190,7 +191,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         now = Math.Max(now, Context.Clock.Now);
         var limiter = own?.Limiter ?? stripe.Limiter;
         var state = limiter.Create(now);
-        var bucket = new BucketRef<TState>(ref state, limiter, null, now);
+        var bucket = new BucketRef<TState>(ref state, limiter, null, null, now) { Context = new(Context.Ids.IsFull) };
         var result = call.Run(ref bucket);
         if (!call.LeavesNew(result) && !bucket.IsFresh)
         {
@@ -200,7 +201,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
             }
 
             stripe.SetOwn(key, own);
-            KeepWaiting(stripe, key, null, bucket.Waiting);
+            KeepWaiting(stripe, key, null, bucket.Waiting, bucket.Ledger);
         }
 
         return new(result);
@@ -211,7 +212,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     protected override bool IsFresh(Stripe<TState> stripe, string key, in TState entry, long now)
     {
         var mapStripe = Unsafe.As<MapStripe>(stripe);
-        return mapStripe.LimiterOf(key).IsFresh(entry, now) && mapStripe.WaitingOf(key) is null;
+        return mapStripe.LimiterOf(key).IsFresh(entry, now) && mapStripe.TimedOf(key) is null;
     }
 
     protected override LimiterDecision Show(Stripe<TState> stripe, string key, in TState entry, long now) =>
@@ -222,9 +223,9 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         var mapStripe = Unsafe.As<MapStripe>(stripe);
         foreach (var (key, timed) in mapStripe.Waiting.ToArray())
         {
-            timed.Waiting.CompleteDue(now);
-            timed.Waiting.Resting?.ForgetQuotas(now);
-            KeepWaiting(mapStripe, key, timed, timed.Waiting.IsEmpty ? null : timed.Waiting);
+            timed.Waiting?.CompleteDue(now);
+            timed.Ledger?.Resting?.ForgetQuotas(now);
+            KeepWaiting(mapStripe, key, timed, timed.Waiting, timed.Ledger);
         }
     }
 
@@ -299,6 +300,10 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
             }
         }
 
-        public Waiting<TState>? WaitingOf(string key) => Waiting.Count > 0 ? Waiting.GetValueOrDefault(key)?.Waiting : null;
+        public TimedWaiting? TimedOf(string key) => Waiting.Count > 0 ? Waiting.GetValueOrDefault(key) : null;
+
+        /// <summary>Returns a bucket as an object, for a change of its limit.</summary>
+        public Bucket<TState> BucketOf(string key, SharedLimiter.With<TState> shared, in TState state) =>
+            new(Own.GetValueOrDefault(key, shared), state, TimedOf(key)?.Waiting, TimedOf(key)?.Ledger);
     }
 }

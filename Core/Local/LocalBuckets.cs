@@ -70,6 +70,9 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
 
     public long Count => _budget.Count;
 
+    /// <summary>The number of requests that the buckets remember by their ids.</summary>
+    public long IdCount => _context.Ids.Count;
+
     /// <summary>The maximum number of buckets.</summary>
     public long Max => _budget.Max;
 

@@ -88,6 +88,7 @@ internal sealed partial class MixedBucketMap
                 {
                     onEach(own);
                     own.Bucket = own.Bucket.ChangeTo(KeyLimit.None, OnChange.Reset, Context.Clock.Now);
+                    own.Bucket.Ledger = null;
                     own.Arm();
                 }
 

@@ -86,7 +86,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
 
     public Answer<TResult> Run<TResult>(in BucketCall call, IBucketOp<TResult> op, long now) => op is PeekOp peek
         ? (Answer<TResult>)(object)Peek(call with { Permits = peek.Permits }, now, peek.MaxWaitTicks)
-        : Run(call, now, 0, (OwnBucket own, in BucketCall _, long now, long _) => own.Bucket.Run(op, now));
+        : Run(call, now, 0, (OwnBucket own, in BucketCall _, long now, long _) => own.Bucket.Run(op, now, new(Context.Ids.IsFull), out var _));
 
     protected override bool IsFresh(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Own.Bucket.IsFresh(now);
 
@@ -211,7 +211,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
                 _waiterCount = count;
             }
 
-            Arm(Bucket.NextDueAt);
+            Arm(Bucket.NextDueAt, Bucket.Ids);
         }
 
         protected override void Serve()

@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets;
 using Throttle.Core.Tables;
 using Throttle.Core.Time;
 
@@ -10,6 +11,7 @@ internal abstract class ServeTimer(TableContext context, ReentrantSpinLock gate)
 {
     private ITimer? _timer;
     private long _armedFor = Ticks.Never;
+    private int _countedIds;
 
     public void Dispose()
     {
@@ -20,9 +22,10 @@ internal abstract class ServeTimer(TableContext context, ReentrantSpinLock gate)
     /// <summary>Serves the callers that are due, and sets the timer for the next one. The lock is held.</summary>
     protected abstract void Serve();
 
-    /// <summary>Sets the timer. Call this last, because the timer may fire at once.</summary>
-    protected void Arm(long at)
+    /// <summary>Counts the ids of the bucket, and sets the timer. Call this last, because the timer may fire at once.</summary>
+    protected void Arm(long at, RememberedIds? ids)
     {
+        context.Ids.Update(ref _countedIds, ids);
         if (at == _armedFor)
         {
             return;

@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -15,6 +16,9 @@ internal sealed record TableContext(
 {
     // Several buckets may have to be forgotten before a share can grow.
     private const int MostForgotten = 8;
+
+    /// <summary>Counts the requests with an id in all tables.</summary>
+    public IdBudget Ids { get; } = new();
 
     /// <summary>Adds a bucket, and forgets others if that makes room for it.</summary>
     public bool TryAdd(long now)

@@ -55,11 +55,11 @@ internal sealed class OpRow<TOp, TResult>(
     {
         public override object Op => op;
 
-        public override (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result) => Run(bucket, now, result, out _);
+        public override (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result) => Run(bucket, now, result, default, out _);
 
-        internal override (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result, out IBucketOp<bool>? undo)
+        internal override (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result, OpContext context, out IBucketOp<bool>? undo)
         {
-            var answer = bucket.Run(op, now, out undo);
+            var answer = bucket.Run(op, now, context, out undo);
             writeResult(answer, result);
             return (op.EffectOf(answer), op.ReturnedBy(answer));
         }

@@ -23,5 +23,5 @@ public abstract class ReceivedOp
     public abstract (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result);
 
     /// <summary>The same, and tells how to undo the operation if it cannot be stored.</summary>
-    internal abstract (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result, out IBucketOp<bool>? undo);
+    internal abstract (OpEffect Effect, long Returned) Run(Bucket bucket, long now, PackWriter result, OpContext context, out IBucketOp<bool>? undo);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
@@ -42,6 +43,9 @@ internal sealed class BucketContext(
 
     /// <summary>The buckets on this silo.</summary>
     public OwnedBuckets Owned { get; } = owned;
+
+    /// <summary>Counts the requests with an id that the buckets of the silo remember.</summary>
+    public IdBudget Ids { get; } = new();
 
     /// <summary>The buckets in the store; null if it cannot be read without their grains.</summary>
     public IStoredBuckets? Stored { get; } = services.GetService<IStoredBuckets>();

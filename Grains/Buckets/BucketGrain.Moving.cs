@@ -48,6 +48,7 @@ internal abstract partial class BucketGrain
     public async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         _isEnding = true;
+        Context.Ids.Update(ref _countedIds, null);
         Persistence.TakeBack();
         Context.Owned.Remove(GrainKey, Persistence);
         Room?.Close();

@@ -27,6 +27,7 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
 {
     private WakeTimer? _timer;
     private ActivationHold _hold;
+    private int _countedIds;
     private bool _isEnding;
 
     protected BucketGrain(BucketContext context)
@@ -204,9 +205,10 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
         Arm();
     }
 
-    /// <summary>Sets the timer for the next event, or turns it off if there is none.</summary>
+    /// <summary>Counts the ids of the bucket, and sets the timer for the next event, or turns it off if there is none.</summary>
     public void Arm()
     {
+        Context.Ids.Update(ref _countedIds, _isEnding ? null : Bucket?.Ids);
         var at = _isEnding ? Ticks.Never : Math.Min(
             Math.Min(WakeAt, Room?.LookAt ?? Ticks.Never),
             Math.Min(Bucket?.NextDueAt ?? Ticks.Never, Persistence.Storage?.FlushAt ?? Ticks.Never));
@@ -344,9 +346,9 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
         }
 
         CatchUpWithRules();
-        var hadIds = Bucket?.Noted is not null;
+        var hadIds = Bucket?.Ids is not null;
         Bucket?.Serve(now);
-        if (hadIds && Bucket is { Noted: null })
+        if (hadIds && Bucket is { Ids: null })
         {
             // The activation was kept for late settlements, and none can come any more.
             AllowDeactivation();

@@ -285,7 +285,7 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         var missing = stored.Run(new MissingOp(), writtenAt);
         var bucket = Bucket.CreateWith(stored.Spec, limit - missing, now);
         bucket.Run(new ChargeOp(Math.Max(0, missing - limit)), now);
-        bucket.Keep(stored.Noted, stored.Resting);
+        bucket.Ledger = stored.Ledger;
         IsRestored = false;
         return bucket;
     }

@@ -40,7 +40,7 @@ internal sealed class Repayment(BucketGrain grain, ReceivedOp op)
     /// <summary>Whether the permits may belong to a state that the bucket in memory does not have.</summary>
     private bool MayBeStored() => op.Op switch
     {
-        SettleOp { Id: var id } => (grain.Bucket!.Noted?.FindBySecret(id) ?? grain.Bucket.Noted?.Find(id)) is null,
+        SettleOp { Id: var id } => (grain.Bucket!.Ids?.Find(id) ?? grain.Bucket.Ids?.FindBySecret(id)) is null,
 
         // A grant of this age has stopped counting in memory, so it can only matter to a quota that rests.
         ReturnOp back => back.IsOfBalance == true || !grain.Bucket!.Spec.HasBuckets

@@ -40,7 +40,7 @@ internal sealed partial class BucketRecords(SiloContext context, IStoredBucket o
     public Task Deleting => _pages?.Deleting ?? Task.CompletedTask;
 
     /// <summary>Restores a bucket. It shares the object of an equal limit.</summary>
-    public static Bucket Restore(LimitWire wire, LimiterSpec limit, byte[] state, IEnumerable<NotedGrant>? paged = null)
+    public static Bucket Restore(LimitWire wire, LimiterSpec limit, byte[] state, IEnumerable<LedgerEntry>? paged = null)
     {
         var spec = wire.ToSpec();
         return SharedLimiter.Of(spec == limit ? limit : spec).Restore(state, paged);
@@ -133,14 +133,14 @@ internal sealed partial class BucketRecords(SiloContext context, IStoredBucket o
 
     private async Task WriteAsync(long ahead)
     {
-        if (_pages is not null || (owner.Bucket?.Noted?.All.Count >= IdPages.PageSize && context.Format.Has(ClusterFormat.Ledger)))
+        if (_pages is not null || (owner.Bucket?.Ids?.All.Count >= IdPages.PageSize && context.Format.Has(ClusterFormat.Ledger)))
         {
-            await (_pages ??= new(context, owner.GrainId)).WriteAsync(owner.Bucket?.Noted);
+            await (_pages ??= new(context, owner.GrainId)).WriteAsync(owner.Bucket?.Ids);
         }
 
         // Only now: the bucket may have been replaced while the pages were written.
         var bucket = owner.Bucket ?? throw new InvalidOperationException("the grain no longer has the bucket");
-        _pages?.Follow(bucket.Noted);
+        _pages?.Follow(bucket.Ids);
         var (spec, saved) = (bucket.Spec, bucket.SaveAhead(ahead, WrittenAt = context.Clock.Now, isPaged: _pages is not null));
         var (state, whole) = _pages is null ? ForEverySilo(context.Format, bucket, saved) : (saved.Bytes, null);
         bucket.ReportStored(null);

@@ -24,10 +24,10 @@ internal sealed partial class IdPages(SiloContext context, GrainId owner)
     private const int AtOnce = 64;
     private const int MostPages = 1 << 20;
 
-    private readonly Queue<(long Number, NotedGrant[] Notes)> _pages = [];
+    private readonly Queue<(long Number, LedgerEntry[] Notes)> _pages = [];
     private readonly SortedSet<long> _dropped = [];
     private long _next = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) >>> 2;
-    private NotedGrants? _noted;
+    private RememberedIds? _ids;
 
     // The instant of the first page that was written since the last successful write of the record.
     private long? _unnamedSince;
@@ -48,7 +48,7 @@ internal sealed partial class IdPages(SiloContext context, GrainId owner)
     public void Drop(long[]? runs) => _dropped.UnionWith(FromRuns(runs));
 
     /// <summary>Reads the pages of a record, and restores the bucket from their entries.</summary>
-    public async Task<Bucket> ReadAsync(BucketRecord record, Func<IEnumerable<NotedGrant>, Bucket> restore)
+    public async Task<Bucket> ReadAsync(BucketRecord record, Func<IEnumerable<LedgerEntry>, Bucket> restore)
     {
         Drop(record.DroppedPages);
         foreach (var numbers in FromRuns(record.Pages).Chunk(AtOnce))
@@ -57,24 +57,24 @@ internal sealed partial class IdPages(SiloContext context, GrainId owner)
         }
 
         var bucket = restore(_pages.SelectMany(page => page.Notes));
-        _noted = bucket.Noted;
+        _ids = bucket.Ids;
         return bucket;
     }
 
     /// <summary>Continues with the present ids of the bucket. If they are not those of the pages, as after a reset, the log begins anew.</summary>
-    public void Follow(NotedGrants? noted)
+    public void Follow(RememberedIds? ids)
     {
-        if (noted?.Unpaged is null || !ReferenceEquals(noted, _noted))
+        if (ids?.Unpaged is null || !ReferenceEquals(ids, _ids))
         {
             _dropped.UnionWith(_pages.Select(page => page.Number));
             _pages.Clear();
-            _noted = noted;
-            noted?.Unpaged = noted.All.ToDictionary(note => note.Request.Id);
+            _ids = ids;
+            ids?.Unpaged = ids.All.ToDictionary(note => note.Id);
         }
     }
 
     /// <summary>Moves the changes to new pages, as far as they fill whole ones.</summary>
-    public async Task WriteAsync(NotedGrants? noted)
+    public async Task WriteAsync(RememberedIds? ids)
     {
         var now = context.Clock.Now;
         if (now - _unnamedSince > OrphanTicks / 2)
@@ -83,13 +83,13 @@ internal sealed partial class IdPages(SiloContext context, GrainId owner)
             Follow(null);
         }
 
-        Follow(noted);
-        if (noted?.Unpaged is not { } unpaged)
+        Follow(ids);
+        if (ids?.Unpaged is not { } unpaged)
         {
             return;
         }
 
-        Compact(noted, unpaged);
+        Compact(ids, unpaged);
         foreach (var some in unpaged.Values.ToArray().Chunk(PageSize).Where(notes => notes.Length == PageSize).Chunk(AtOnce))
         {
             // A page counts as dropped until all are written, because a failed write may have stored it.
@@ -99,9 +99,9 @@ internal sealed partial class IdPages(SiloContext context, GrainId owner)
             await Task.WhenAll(pages.Select(page => StoreOf(page.Number).WriteAsync(new() { Notes = BucketFormat.WritePage(page.Notes), WrittenAt = now })));
             _dropped.ExceptWith(pages.Select(page => page.Number));
             Array.ForEach(pages, _pages.Enqueue);
-            foreach (var note in some.SelectMany(notes => notes).Where(note => ReferenceEquals(unpaged[note.Request.Id], note)))
+            foreach (var note in some.SelectMany(notes => notes).Where(note => ReferenceEquals(unpaged[note.Id], note)))
             {
-                unpaged.Remove(note.Request.Id);
+                unpaged.Remove(note.Id);
             }
         }
     }
@@ -163,18 +163,18 @@ internal sealed partial class IdPages(SiloContext context, GrainId owner)
     /// Drops pages from the start of the log, so that no older entry outlives a newer one. While most of the log is outdated, each write also
     /// moves the remaining entries of one page to its end.
     /// </summary>
-    private void Compact(NotedGrants noted, Dictionary<Guid, NotedGrant> unpaged)
+    private void Compact(RememberedIds ids, Dictionary<Guid, LedgerEntry> unpaged)
     {
-        var mayMove = (_pages.Count - 2) * PageSize > 3 * noted.All.Count;
-        while (_pages.TryPeek(out var oldest) && Array.FindAll(oldest.Notes, noted.IsPresent) is var live && (live.Length == 0 || mayMove))
+        var mayMove = (_pages.Count - 2) * PageSize > 3 * ids.All.Count;
+        while (_pages.TryPeek(out var oldest) && Array.FindAll(oldest.Notes, ids.IsPresent) is var live && (live.Length == 0 || mayMove))
         {
             mayMove &= live.Length == 0;
-            Array.ForEach(live, note => unpaged[note.Request.Id] = note);
+            Array.ForEach(live, note => unpaged[note.Id] = note);
             _dropped.Add(_pages.Dequeue().Number);
         }
     }
 
-    private async Task<NotedGrant[]> ReadAsync(long number)
+    private async Task<LedgerEntry[]> ReadAsync(long number)
     {
         if (await ReadIfIntactAsync(StoreOf(number)) is { Notes: { } bytes })
         {

@@ -44,16 +44,15 @@ internal sealed class RecordCodec(Serializer serializer)
     };
 
     /// <summary>Restores a bucket only to look at it; null if its state is unreadable.</summary>
-    public Bucket? Restore(BucketRecord record, IEnumerable<NotedGrant>? paged = null) => Try(() =>
+    public Bucket? Restore(BucketRecord record, IEnumerable<LedgerEntry>? paged = null) => Try(() =>
     {
         var bucket = BucketRecords.Restore(record.Limit!, _lastLimit, (record.WholeState ?? record.State)!, paged);
-        bucket.Noted?.LeaveProcessCount();
         _lastLimit = bucket.Spec;
         return bucket;
     });
 
     /// <summary>Returns the entries of a page; null if it is unreadable.</summary>
-    public static NotedGrant[]? NotesOf(IdPageRecord? page) => page is null ? null : Try(() => BucketFormat.ReadPage(page.Notes));
+    public static LedgerEntry[]? NotesOf(IdPageRecord? page) => page is null ? null : Try(() => BucketFormat.ReadPage(page.Notes));
 
     private static BucketRecord? Checked(RecordName name, BucketRecord? record)
     {

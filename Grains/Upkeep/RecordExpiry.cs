@@ -1,7 +1,6 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Storage;
@@ -46,7 +45,7 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
     private static bool HasEnded(WorkRecord? work, long then) =>
         work is { Items: [], Failed: [], Ended: { } ended } && Array.TrueForAll(ended, item => item.EndedAtTicks <= then - WorkLimits.RememberedTicks);
 
-    private static bool HaveEnded(IEnumerable<NotedGrant>? notes, long then) => notes?.All(note => Ticks.Add(note.EndsAt, note.GraceTicks) <= then) != false;
+    private static bool HaveEnded(IEnumerable<LedgerEntry>? notes, long then) => notes?.All(note => note.ForgottenAt <= then) != false;
 
     private async ValueTask<bool> HasEndedAsync(RecordName name, BucketRecord record, Bucket bucket, RuleSet rules, long then)
     {
@@ -60,7 +59,7 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
             return true;
         }
 
-        if (bucket.IsBalance || !HaveEnded(bucket.Noted?.All, then) || !bucket.IsFresh(then))
+        if (bucket.IsBalance || !HaveEnded(bucket.Ids?.All, then) || !bucket.IsFresh(then))
         {
             return false;
         }

@@ -70,18 +70,18 @@ internal sealed class StoredBuckets(IRecords records, RecordCodec codec, Unreada
     }
 
     /// <summary>Reads the only ids that change a state by themselves: those of holds that return their permits when they expire.</summary>
-    private async Task<List<NotedGrant>> ReadHoldsAsync(RecordName name, BucketRecord record)
+    private async Task<List<LedgerEntry>> ReadHoldsAsync(RecordName name, BucketRecord record)
     {
-        var holds = new Dictionary<Guid, NotedGrant>();
+        var holds = new Dictionary<Guid, LedgerEntry>();
         foreach (var some in name.PagesOf(record).Chunk(PagesAtOnce))
         {
             var pages = await Task.WhenAll(some.Select(records.ReadAsync)).ConfigureAwait(false);
             foreach (var note in pages.SelectMany(page => RecordCodec.NotesOf(codec.Read(page) as IdPageRecord) ?? []))
             {
-                holds.Remove(note.Request.Id);
-                if (note is { Request.ReturnsAtEnd: true, Settlement: null })
+                holds.Remove(note.Id);
+                if (note is RequestEntry { ReturnsAtEnd: true, HasEnded: false })
                 {
-                    holds.Add(note.Request.Id, note);
+                    holds.Add(note.Id, note);
                 }
             }
         }

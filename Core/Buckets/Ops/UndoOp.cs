@@ -39,7 +39,7 @@ internal abstract record UndoOp : IBucketOp<bool>
     }
 
     /// <summary>Goes back to a saved state.</summary>
-    public sealed record OfState(object Limiter, byte[] State, NotedGrants? Noted, RestingLimits? Resting) : UndoOp
+    public sealed record OfState(object Limiter, byte[] State, Ledger? Ledger) : UndoOp
     {
         protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.Rewind(this);
     }

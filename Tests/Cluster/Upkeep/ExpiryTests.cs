@@ -120,7 +120,7 @@ public sealed class ExpiryTests
         async Task<long> WriteAfterAsync(string time)
         {
             await server.SendAsync($"POST /v1/clock {{'advance':'{time}'}}");
-            await pages.WriteAsync(bucket.Noted);
+            await pages.WriteAsync(bucket.Ids);
             return IdPages.FromRuns(pages.Live).Single();
         }
     }

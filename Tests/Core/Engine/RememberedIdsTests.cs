@@ -7,7 +7,7 @@ using Throttle.Core.Time;
 namespace Throttle.Tests.Core.Engine;
 
 /// <summary>A bucket that remembers requests by their ids, through storage and changes.</summary>
-public sealed class NotedGrantsTests
+public sealed class RememberedIdsTests
 {
     private const long Now = 1_000 * Ticks.PerSecond;
     private static readonly LimiterSpec Daily = new FixedWindowSpec(1_000_000, Ticks.PerDay);
@@ -46,7 +46,7 @@ public sealed class NotedGrantsTests
 
     [Theory]
     [InlineData(true, RequestId.MaxPerBucket)]
-    [InlineData(false, NotedGrants.MaxOpen)]
+    [InlineData(false, RememberedIds.MaxOpen)]
     public void Ids_MoreThanABucketRemembers_ForgetsThoseThatEndFirstButNoHold(bool areSettled, int most)
     {
         var bucket = Bucket.Create(Daily, Now);

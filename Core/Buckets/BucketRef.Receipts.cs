@@ -1,0 +1,121 @@
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Buckets;
+
+/// <content>Receipts, and the refunds and resets that leave one.</content>
+public ref partial struct BucketRef<TState>
+{
+    // Longer than the longest month, so that a billing run can repeat the whole of the last one.
+    private const long BalanceReceiptTicks = 35 * Ticks.PerDay;
+
+    /// <summary>Runs a <see cref="RefundOp"/>.</summary>
+    internal (OnceOutcome Outcome, bool IsReturned) Refund(RefundOp op)
+    {
+        if (FindReceipt(op.Id) is { } known)
+        {
+            return (known.Amount != op.Grant.Permits ? OnceOutcome.OtherRequest : known.IsOf(op.Call) ? OnceOutcome.New : OnceOutcome.Repeated, false);
+        }
+
+        var (before, missing) = (LevelOf(IsBalance), Limiter.MissingOf(_state, Now));
+        var resting = _ledger?.Resting?.MostUsed(Now) ?? 0;
+        var exhausted = CountsUse && missing >= Limiter.Limit ? Limiter.Save(_state) : null;
+        var isReturned = Return(op.Grant);
+        var returned = missing - Limiter.MissingOf(_state, Now);
+        if (IsBalance && ReadBalance() is var (_, state))
+        {
+            Undo = new UndoOp.OfBalance(op.Id, returned, state.Ids);
+            Credits.MarkUsed(ref state);
+            WriteBalance(state);
+        }
+        else
+        {
+            Undo = new UndoOp.OfRefund(op.Id, Math.Clamp(returned, 0, op.Grant.Permits), resting - (_ledger?.Resting?.MostUsed(Now) ?? 0))
+            {
+                Exhausted = exhausted is null ? null : (Limiter, exhausted),
+            };
+        }
+
+        if (op.Id != default)
+        {
+            KeepReceipt(op.Id, ReceiptKind.Refund, op.Grant.Permits, op.Call, before, IsBalance);
+        }
+
+        return (OnceOutcome.New, isReturned);
+    }
+
+    /// <summary>Runs a <see cref="ResetOnceOp"/>.</summary>
+    internal (bool WasUsed, bool IsRepeated) ResetOnce(Guid id, long call)
+    {
+        if (FindReceipt(id) is { } known)
+        {
+            return (known.Amount == 1, !known.IsOf(call));
+        }
+
+        // A reset forgets all other ids. But the repetition of an earlier reset must not destroy what was bought since.
+        var (before, earlier) = (LevelOf(IsBalance), _ledger?.Ids?.All.Where(entry => entry is ReceiptEntry { Kind: ReceiptKind.Reset }).ToArray());
+        PrepareRewind();
+        var wasUsed = Reset();
+        foreach (var receipt in earlier ?? [])
+        {
+            Remember(receipt);
+        }
+
+        if (id != default)
+        {
+            KeepReceipt(id, ReceiptKind.Reset, wasUsed ? 1 : 0, call, before, IsBalance);
+        }
+
+        return (wasUsed, false);
+    }
+
+    internal readonly ReceiptEntry? FindReceipt(Guid id) => _ledger?.Ids?.Find(id) as ReceiptEntry;
+
+    /// <summary>Makes the present state the one to go back to if the coming change cannot be stored.</summary>
+    internal void PrepareRewind() => Undo = new UndoOp.OfState(Limiter, Limiter.Save(_state), _ledger);
+
+    /// <summary>Goes back to an earlier state. This is not possible if the key has another algorithm by now.</summary>
+    internal void Rewind(UndoOp.OfState earlier)
+    {
+        if (earlier.Limiter is ILimiter<TState> previous)
+        {
+            var state = previous.Restore(earlier.State);
+            _state = ReferenceEquals(previous, Limiter) ? state : Limiter.CarryOver(state, previous, OnChange.CarryOver, Now);
+            _ledger = earlier.Ledger;
+        }
+    }
+
+    internal void TakeBack(UndoOp.OfRefund refund)
+    {
+        var charged = ChargeQuotas(refund.Returned);
+        _ledger?.Resting?.Count(Math.Max(0, refund.ReturnedToResting - charged));
+        if (refund.Exhausted is var (limiter, saved) && ReferenceEquals(limiter, Limiter) && Limiter.Restore(saved) is var before
+            && Limiter.IsAtLeastAsStrict(before, _state, Now))
+        {
+            _state = before;
+        }
+
+        ForgetReceipt(refund.Id);
+    }
+
+    /// <summary>Returns the balance, or the permits that the present limit has left.</summary>
+    private readonly long LevelOf(bool isBalance) => isBalance ? Balance ?? 0 : Peek(0).Remaining;
+
+    private ReceiptEntry KeepReceipt(Guid id, ReceiptKind kind, long amount, long call, long before, bool isOfBalance)
+    {
+        var endsAt = Ticks.Add(Now, isOfBalance ? BalanceReceiptTicks : Ticks.PerDay);
+        var receipt = new ReceiptEntry(id, endsAt, kind, amount, call, new(Now, before, LevelOf(isOfBalance)));
+        Remember(receipt);
+        return receipt;
+    }
+
+    // A receipt that has ended replaces the one that a page in storage may hold.
+    private void ForgetReceipt(Guid id)
+    {
+        if (FindReceipt(id) is { } receipt)
+        {
+            Remember(receipt with { EndsAt = 0 });
+        }
+    }
+}

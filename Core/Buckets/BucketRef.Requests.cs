@@ -1,0 +1,262 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Buckets;
+
+/// <content>Requests with an id. Each operation finds its request, and <see cref="Apply"/> makes the transition.</content>
+public ref partial struct BucketRef<TState>
+{
+    /// <summary>Runs an <see cref="AcquireOnceOp"/>.</summary>
+    internal OnceAnswer AcquireOnce(AcquireOnceOp op)
+    {
+        var request = op.Request;
+        switch (FindRequest(request.Id))
+        {
+            case { State: RequestState.Open or RequestState.Settled } known when known.EndsAt > Now:
+                return Repeat(known, op);
+            case { State: RequestState.Cancelled } cancelled when cancelled.Calls.IsPast(request.Call):
+                return new(OnceOutcome.Late, Peek(0));
+        }
+
+        if (Context.IsOutOfIds)
+        {
+            return new(OnceOutcome.NoRoom, Peek(0));
+        }
+
+        var decision = op.Given is { } given ? Again(given) : Acquire(op.Permits, op.MaxWaitTicks);
+        if (decision.IsAllowed && (request.Units > 0 || request.IsHold))
+        {
+            Remember(Open(request, decision));
+            Undo = new UndoOp.OfRequest(request.Id);
+        }
+
+        return new(OnceOutcome.New, decision) { Secret = request.Secret };
+    }
+
+    /// <summary>Runs a <see cref="SettleOp"/>.</summary>
+    internal SettleAnswer Settle(SettleOp op)
+    {
+        if (FindRequest(op) is not { } request)
+        {
+            return new(null, 0, Peek(0));
+        }
+
+        if (request.HasEnded)
+        {
+            return new(request.Settlement, 0, Peek(0)) { IsRepeated = true };
+        }
+
+        var (grant, units) = (request.Grant, request.Units);
+        var price = op.Price ?? (units > 0 ? grant.Permits / units : op.Units > 0 ? op.FixedPrice : 0);
+        if (price is null || (op.HasUnusedAttributes && units > 1))
+        {
+            return new(null, 0, Peek(0)) { IsInWrongTerms = true };
+        }
+
+        // A lease costs nothing once it has ended.
+        var isLease = grant.LeaseId != default;
+        var cost = isLease ? 0 : (long)Int128.Min((Int128)price.Value * (op.Units ?? Math.Max(1, units)), Limits.MaxPermits);
+        var ended = Apply(request, cost == 0 ? RequestEvent.Cancel : RequestEvent.Settle, cost, op.LastCall);
+        return new(ended.Settlement, isLease ? 0 : request.Cost - ended.Cost, Peek(0));
+    }
+
+    /// <summary>Runs a <see cref="WithdrawOp"/>.</summary>
+    internal long Withdraw(WithdrawOp op)
+    {
+        var request = FindRequest(op.Id);
+        if (request is { Calls.IsShared: false } && request.Calls.Latest == op.Call)
+        {
+            return request.Cost - Apply(request, RequestEvent.Withdraw).Cost;
+        }
+
+        // The call's message may still arrive, and must then take nothing.
+        if (!Context.IsOutOfIds && (request is null || (request.State == RequestState.Cancelled && !request.Calls.IsPast(op.Call))))
+        {
+            var endsAt = Ticks.Add(Now, RequestId.DefaultLifetime.Ticks);
+            Remember(new RequestEntry(op.Id, endsAt) { State = RequestState.Cancelled, Calls = new(op.Call), Units = 1, Grant = new(0, Now) });
+        }
+
+        return 0;
+    }
+
+    /// <summary>Takes back a request whose grant could not be stored. The same id then asks anew.</summary>
+    internal void TakeBack(Guid id)
+    {
+        if (FindRequest(id) is { } request)
+        {
+            Apply(request, RequestEvent.Undo);
+        }
+    }
+
+    private readonly RequestEntry? FindRequest(Guid id) => _ledger?.Ids?.Find(id) as RequestEntry;
+
+    private readonly RequestEntry? FindRequest(SettleOp op) =>
+        FindRequest(op.Id) is { } request && (!op.NeedsSecret || request.Secret == default) ? request : _ledger?.Ids?.FindBySecret(op.Id);
+
+    private readonly RequestEntry Open(RequestNote request, in LimiterDecision decision) => new(request.Id, Ticks.Add(Now, request.LifeTicks))
+    {
+        Content = request.Content,
+        Units = request.Units,
+        Secret = request.Secret,
+        Calls = new(request.Call),
+        Grant = decision.Grant,
+        CountsUntil = Ticks.Add(Now, decision.ResetAfterTicks),
+        GraceTicks = request.IsHold ? Ticks.PerDay : IsBalance || IsLeased ? RequestId.MaxLifetime.Ticks : 0,
+        ReturnsAtEnd = request.ReturnsAtEnd,
+        IsHold = request.IsHold,
+        IsOfBalance = IsBalance,
+    };
+
+    private OnceAnswer Repeat(RequestEntry known, AcquireOnceOp op)
+    {
+        var request = op.Request;
+        if (known.Content != request.Content || known.Units != request.Units)
+        {
+            return new(OnceOutcome.OtherRequest, Peek(0));
+        }
+
+        if (known is { State: RequestState.Open, Calls.IsShared: false } && known.Calls.Latest != request.Call)
+        {
+            Remember(known with { Calls = known.Calls with { IsShared = true } });
+        }
+
+        return new(OnceOutcome.Repeated, Again(known.Grant)) { Secret = known.Secret };
+    }
+
+    /// <summary>Returns the answer to a request that already has its permits.</summary>
+    private readonly LimiterDecision Again(in Grant grant)
+    {
+        var present = Peek(0);
+        return LimiterDecision.Allowed(
+            present.Limit, present.Remaining, Math.Max(0, grant.ValidAt - Now), present.ResetAfterTicks, grant);
+    }
+
+    private void Remember(LedgerEntry entry)
+    {
+        var ids = _ledger?.Ids ?? new();
+        ids.Set(entry);
+        (_ledger ??= new()).Ids = ids;
+        Expire(ids);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Expire(RememberedIds ids)
+    {
+        while (ids.TakeDue(Now) is { } due)
+        {
+            ids.KeepExpired(Apply(due, RequestEvent.Expire), Now);
+        }
+    }
+
+    /// <summary>Makes a transition of <see cref="RequestLife"/>, and moves the permits by which the cost of the request changes.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="happened">The event.</param>
+    /// <param name="amount">The real cost of a settlement, or the permits of a refund.</param>
+    /// <param name="call">The call that ends the request, or a later one; null to keep the request's own.</param>
+    /// <returns>The request afterwards. It is settled, not cancelled, if its limit did not take the permits back.</returns>
+    private RequestEntry Apply(RequestEntry request, RequestEvent happened, long amount = 0, long? call = null)
+    {
+        if (RequestLife.Next(request, happened, amount) is not var (state, cost))
+        {
+            return request;
+        }
+
+        var (balance, before) = (Balance, request.Cost);
+        var settlement = Move(request, happened, state, cost);
+        if (state == RequestState.Expired)
+        {
+            request.State = state;
+        }
+        else
+        {
+            Debug.Assert(RequestEntry.StateOf(settlement) == state || settlement.IsLate || request.Grant.LeaseId != default, "The request has its new state.");
+            request = request with
+            {
+                State = RequestEntry.StateOf(settlement),
+                Settlement = settlement,
+                Calls = request.Calls.EndedBy(call ?? request.Calls.Latest),
+                GraceTicks = request.State == RequestState.Open ? 0 : request.GraceTicks,
+            };
+            Remember(request);
+        }
+
+        AssertBalance(balance, request.IsOfBalance ? before - request.Cost : 0);
+        return request;
+    }
+
+    /// <summary>Takes or gives back permits, so that the request has a new cost.</summary>
+    private Settlement Move(RequestEntry request, RequestEvent happened, RequestState state, long cost)
+    {
+        var before = request.Cost;
+        if (happened is RequestEvent.Withdraw or RequestEvent.Undo)
+        {
+            TakeBack(request.Grant with { Permits = before }, request.IsOfBalance);
+            return default;
+        }
+
+        if (request.Grant.LeaseId != default && (state != RequestState.Expired || request.ReturnsAtEnd))
+        {
+            Return(request.Grant, isOfBalance: false);
+            return default;
+        }
+
+        if (cost > before)
+        {
+            return ChargeMore(request, cost - before);
+        }
+
+        if (cost < before && !GiveBack(request, before - cost))
+        {
+            return new(before, 0, IsLate: true);
+        }
+
+        return state == RequestState.Cancelled ? default : new(cost, 0, IsLate: request.State == RequestState.Expired && happened != RequestEvent.Refund);
+    }
+
+    /// <returns>Whether the limit has taken the permits back.</returns>
+    private bool GiveBack(RequestEntry request, long permits)
+    {
+        var unused = request.Grant with { Permits = permits };
+        if (request.IsOfBalance)
+        {
+            return ReturnToBalance(unused, isProven: true);
+        }
+
+        // A reservation is returned as a whole, so that waiting callers move up. A level may owe permits to others, which must not stop the refund.
+        return IsBalance || (unused.ValidAt > Now && unused == request.Grant)
+            ? Return(unused, isOfBalance: false)
+            : ReturnToResting(unused) | (TryCharge(-permits) || ReturnToLimiter(unused));
+    }
+
+    /// <summary>Charges what a request cost beyond its estimate. If the request's window is over, the present one pays.</summary>
+    private Settlement ChargeMore(RequestEntry request, long more)
+    {
+        // Only algorithms that forget permits by time do not support charges.
+        var isLate = request.State == RequestState.Expired || (!request.IsOfBalance && request.Cost > 0 && !TryCharge(0) && Now >= request.CountsUntil);
+        var charged = request.IsOfBalance ? ChargeBalance(more) : ChargeQuotas(more);
+        return new(request.Cost + charged, more - charged, isLate);
+    }
+
+    /// <summary>Takes as many of the permits as the limit has or may owe, and counts them in the quotas that rest.</summary>
+    private long ChargeQuotas(long permits)
+    {
+        var resting = _ledger?.Resting;
+        if (IsBalance || (!CountsUse && resting is not null))
+        {
+            resting?.Count(permits);
+            return resting is { HasQuotas: true } ? permits : 0;
+        }
+
+        var charged = Math.Clamp(Limiter.Limit - Limiter.MissingOf(_state, Now) + Limiter.MaxDebt, 0, permits);
+        if (charged > 0 && !TryCharge(charged))
+        {
+            Limiter.Acquire(ref _state, charged, Now);
+        }
+
+        resting?.Count(charged);
+        return charged;
+    }
+}

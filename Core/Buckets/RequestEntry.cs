@@ -1,0 +1,64 @@
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Buckets;
+
+/// <summary>A request with an id that a bucket has granted. <see cref="RequestLife"/> has its transitions.</summary>
+/// <param name="Id">See <see cref="RequestNote.Id"/>.</param>
+/// <param name="EndsAt">The instant at which an open request expires, in ticks.</param>
+internal sealed record RequestEntry(Guid Id, long EndsAt) : LedgerEntry(Id, EndsAt)
+{
+    /// <summary>The state. Only expiry sets it in place, because storage derives that state from <see cref="RememberedIds.ExpiredUntil"/>.</summary>
+    public RequestState State { get; set; }
+
+    /// <inheritdoc cref="RequestNote.Content"/>
+    public long Content { get; init; }
+
+    /// <inheritdoc cref="RequestNote.Units"/>
+    public long Units { get; init; }
+
+    /// <inheritdoc cref="RequestNote.Secret"/>
+    public Guid Secret { get; init; }
+
+    /// <summary>The calls that were granted the request.</summary>
+    public RequestCalls Calls { get; init; }
+
+    /// <summary>The permits that the request got at first.</summary>
+    public Grant Grant { get; init; }
+
+    /// <summary>The instant until which the permits count in algorithms that forget them, such as windows, in ticks.</summary>
+    public long CountsUntil { get; init; }
+
+    /// <summary>How long after its end the request can still be settled, in ticks.</summary>
+    public long GraceTicks { get; init; }
+
+    /// <summary>The real cost, once the request has ended.</summary>
+    public Settlement Settlement { get; init; }
+
+    /// <inheritdoc cref="RequestNote.ReturnsAtEnd"/>
+    public bool ReturnsAtEnd { get; init; }
+
+    /// <inheritdoc cref="RequestNote.IsHold"/>
+    public bool IsHold { get; init; }
+
+    /// <summary>Whether the permits came from the key's balance, and not from a limit that refills.</summary>
+    public bool IsOfBalance { get; init; }
+
+    /// <summary>Whether the request is settled or cancelled.</summary>
+    public bool HasEnded => State is RequestState.Settled or RequestState.Cancelled;
+
+    /// <summary>The permits that the request costs now.</summary>
+    public long Cost => State switch
+    {
+        RequestState.Open => Grant.Permits,
+        RequestState.Expired => ReturnsAtEnd && (IsOfBalance || EndsAt < CountsUntil) ? 0 : Grant.Permits,
+        _ => Settlement.Charged,
+    };
+
+    public override long ForgottenAt => Ticks.Add(EndsAt, GraceTicks);
+
+    public override long DueAt => State == RequestState.Open ? EndsAt : ForgottenAt;
+
+    /// <summary>Returns the state of a request that has ended at this cost.</summary>
+    public static RequestState StateOf(in Settlement settlement) => settlement == default ? RequestState.Cancelled : RequestState.Settled;
+}
