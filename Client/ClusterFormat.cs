@@ -22,8 +22,11 @@ internal sealed partial class ClusterFormat(
     /// <summary>Adds resting limits, pages of ids, receipts and the secrets of holds, with their operations and rule fields.</summary>
     public const int Ledger = 2;
 
+    /// <summary>Adds refunds that end a request, and the calls that hold a repeated request.</summary>
+    public const int RequestLife = 3;
+
     /// <summary>The newest format that this version reads.</summary>
-    public const int Latest = Ledger;
+    public const int Latest = RequestLife;
 
     /// <summary>The property of the rule grain in which a silo names its format.</summary>
     public const string Property = "throttle-format";

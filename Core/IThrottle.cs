@@ -76,7 +76,7 @@ public interface IThrottle
     ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default);
 
     /// <summary>Returns permits for callers that did not keep the decision.</summary>
-    /// <param name="request">The request with the same attributes and cost.</param>
+    /// <param name="request">The request with the same attributes and cost. If it has an id, its permits come back only while it is open.</param>
     /// <param name="at">The decision's <see cref="Decision.At"/>. Null means now, which for window rules is the current window.</param>
     /// <param name="cancellationToken">Stops before anything is returned.</param>
     /// <returns>

@@ -43,7 +43,7 @@ public sealed record RequestId(string Text)
     /// <summary>Whether the caller computes the hold from the id, as the gRPC client of version 0.1.0 does.</summary>
     internal bool HasDerivedHold { get; init; }
 
-    /// <summary>Whether the id identifies a refund, and not the request whose permits come back.</summary>
+    /// <summary>Whether the id identifies a refund, which leaves a receipt. If a request has the same id, the refund ends it.</summary>
     internal bool IsOfRefund { get; init; }
 
     /// <summary>Throws unless the text and the time are in range.</summary>

@@ -11,38 +11,29 @@ public ref partial struct BucketRef<TState>
     private const long BalanceReceiptTicks = 35 * Ticks.PerDay;
 
     /// <summary>Runs a <see cref="RefundOp"/>.</summary>
-    internal (OnceOutcome Outcome, bool IsReturned) Refund(RefundOp op)
+    internal RefundResult Refund(RefundOp op)
     {
-        if (FindReceipt(op.Id) is { } known)
+        var (known, request) = (FindReceipt(op.Id), FindRequest(op.Request));
+        if (known is not null && !IsOpenAgain(request, known, op.Call))
         {
-            return (known.Amount != op.Grant.Permits ? OnceOutcome.OtherRequest : known.IsOf(op.Call) ? OnceOutcome.New : OnceOutcome.Repeated, false);
+            return new(known.Amount != op.Grant.Permits ? OnceOutcome.OtherRequest : known.IsOf(op.Call) ? OnceOutcome.New : OnceOutcome.Repeated, false);
         }
 
-        var (before, missing) = (LevelOf(IsBalance), Limiter.MissingOf(_state, Now));
-        var resting = _ledger?.Resting?.MostUsed(Now) ?? 0;
-        var exhausted = CountsUse && missing >= Limiter.Limit ? Limiter.Save(_state) : null;
-        var isReturned = Return(op.Grant);
-        var returned = missing - Limiter.MissingOf(_state, Now);
-        if (IsBalance && ReadBalance() is var (_, state))
+        if (op.NeedsRequest && request?.State != RequestState.Open)
         {
-            Undo = new UndoOp.OfBalance(op.Id, returned, state.Ids);
-            Credits.MarkUsed(ref state);
-            WriteBalance(state);
-        }
-        else
-        {
-            Undo = new UndoOp.OfRefund(op.Id, Math.Clamp(returned, 0, op.Grant.Permits), resting - (_ledger?.Resting?.MostUsed(Now) ?? 0))
-            {
-                Exhausted = exhausted is null ? null : (Limiter, exhausted),
-            };
+            return new(OnceOutcome.New, false);
         }
 
+        var isToBalance = request?.IsOfBalance ?? IsBalance;
+        var before = LevelOf(isToBalance);
+        var result = isToBalance ? RefundBalance(op, request, out var undo) : RefundQuotas(op, request, out undo);
+        Undo = new UndoOp.WithEntries(undo, [known, request]);
         if (op.Id != default)
         {
-            KeepReceipt(op.Id, ReceiptKind.Refund, op.Grant.Permits, op.Call, before, IsBalance);
+            KeepReceipt(op.Id, ReceiptKind.Refund, op.Grant.Permits, op.Call, before, isToBalance);
         }
 
-        return (OnceOutcome.New, isReturned);
+        return result;
     }
 
     /// <summary>Runs a <see cref="ResetOnceOp"/>.</summary>
@@ -57,11 +48,7 @@ public ref partial struct BucketRef<TState>
         var (before, earlier) = (LevelOf(IsBalance), _ledger?.Ids?.All.Where(entry => entry is ReceiptEntry { Kind: ReceiptKind.Reset }).ToArray());
         PrepareRewind();
         var wasUsed = Reset();
-        foreach (var receipt in earlier ?? [])
-        {
-            Remember(receipt);
-        }
-
+        Restore(earlier ?? []);
         if (id != default)
         {
             KeepReceipt(id, ReceiptKind.Reset, wasUsed ? 1 : 0, call, before, IsBalance);
@@ -97,6 +84,57 @@ public ref partial struct BucketRef<TState>
         }
 
         ForgetReceipt(refund.Id);
+    }
+
+    /// <summary>Puts entries back that a change has replaced.</summary>
+    internal void Restore(IEnumerable<LedgerEntry> entries)
+    {
+        foreach (var entry in entries)
+        {
+            Remember(entry);
+        }
+    }
+
+    /// <summary>Whether a request was charged anew after the refund of a receipt, so that a later call with that id is a new refund.</summary>
+    private static bool IsOpenAgain(RequestEntry? request, ReceiptEntry refund, long call) =>
+        request is { HasEnded: false } && refund.Effect.At <= request.Grant.ValidAt && !RequestNote.IsSameOrAfter(refund.Call, call);
+
+    private RefundResult RefundBalance(RefundOp op, RequestEntry? request, out UndoOp undo)
+    {
+        var before = ReadBalance()?.State ?? default;
+        var result = GiveBack(op, request);
+        undo = new UndoOp.OfBalance(op.Id, (Balance ?? 0) - before.Balance, before.Ids);
+        if (request is null && ReadBalance() is var (_, state))
+        {
+            Credits.MarkUsed(ref state);
+            WriteBalance(state);
+        }
+
+        return result;
+    }
+
+    private RefundResult RefundQuotas(RefundOp op, RequestEntry? request, out UndoOp undo)
+    {
+        var (missing, resting) = (Limiter.MissingOf(_state, Now), _ledger?.Resting?.MostUsed(Now) ?? 0);
+        var exhausted = CountsUse && missing >= Limiter.Limit ? Limiter.Save(_state) : null;
+        var result = GiveBack(op, request);
+        var returned = Math.Clamp(missing - Limiter.MissingOf(_state, Now), 0, op.Grant.Permits);
+        undo = new UndoOp.OfRefund(op.Id, returned, resting - (_ledger?.Resting?.MostUsed(Now) ?? 0))
+        {
+            Exhausted = exhausted is null ? null : (Limiter, exhausted),
+        };
+        return result;
+    }
+
+    private RefundResult GiveBack(RefundOp op, RequestEntry? request)
+    {
+        if (request is null)
+        {
+            return new(OnceOutcome.New, Return(op.Grant));
+        }
+
+        var returned = request.Cost - Apply(request, RequestEvent.Refund, op.Grant.Permits, op.Call).Cost;
+        return new(OnceOutcome.New, returned > 0, returned);
     }
 
     /// <summary>Returns the balance, or the permits that the present limit has left.</summary>

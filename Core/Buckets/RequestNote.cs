@@ -58,7 +58,7 @@ public sealed record RequestNote(Guid Id, long Content, long Units, long LifeTic
         }
 
         return new(
-            new Guid(HashOf(id.Text).AsSpan(0, 16)),
+            IdOf(id.Text),
             BinaryPrimitives.ReadInt64LittleEndian(HashOf(content.ToString())),
             request.Cost,
             id.Lifetime.Ticks,
@@ -69,6 +69,9 @@ public sealed record RequestNote(Guid Id, long Content, long Units, long LifeTic
             IsHold = id.IsHold || id.OnExpiry == OnExpiry.Return || id.Lifetime != RequestId.DefaultLifetime,
         };
     }
+
+    /// <summary>Returns the <see cref="Id"/> of a request.</summary>
+    internal static Guid IdOf(string id) => new(HashOf(id).AsSpan(0, 16));
 
     /// <summary>Returns the id of a receipt. It is the other half of the hash, so that no request can occupy the id of a purchase.</summary>
     internal static Guid ReceiptId(string kind, string id) => new(HashOf($"{kind}\n{id}").AsSpan(16));

@@ -101,24 +101,25 @@ public sealed partial class ThrottleEngine
     /// <returns>Whether the bucket had done that before.</returns>
     private async ValueTask<Answer<bool>> RefundAsync(ThrottleRequest request, BucketCall call, Grant grant, CancellationToken cancellationToken)
     {
-        var granted = request.Id is { IsOfRefund: false } ? RequestNote.Of(request) : null;
-        if (granted is null)
+        var id = request.Id;
+        var op = new RefundOp(grant, id is { IsOfRefund: true } ? RequestNote.ReceiptId("refund", id.Text) : default, RequestNote.NextCall())
         {
-            var op = new RefundOp(grant, request.Id is { } id ? RequestNote.ReceiptId("refund", id.Text) : default, RequestNote.NextCall());
-            var refund = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
-            if (refund.Value.Outcome == OnceOutcome.OtherRequest)
-            {
-                throw new ArgumentException("The id was used for a refund of another amount. Use a new id for each refund.", nameof(request));
-            }
-
-            if (refund.Error?.Reason != FailureReason.Upgrading)
-            {
-                Count(call, op.ReturnedBy(refund.Value));
-                return refund.IsAnswered ? new(refund.Value.Outcome == OnceOutcome.Repeated) : refund.Without<bool>();
-            }
+            Request = id is null ? default : RequestNote.IdOf(id.Text),
+        };
+        var refund = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        if (refund.Value.Outcome == OnceOutcome.OtherRequest)
+        {
+            throw new ArgumentException("The id was used for a refund of another amount. Use a new id for each refund.", nameof(request));
         }
 
-        var answer = await ReturnAsync(BucketsOf(granted), call, new(grant), cancellationToken).ConfigureAwait(false);
+        if (refund.Error?.Reason != FailureReason.Upgrading)
+        {
+            Count(call, op.ReturnedBy(refund.Value));
+            return refund.IsAnswered ? new(refund.Value.Outcome == OnceOutcome.Repeated) : refund.Without<bool>();
+        }
+
+        // Older silos can only return the grant, or cancel the whole request.
+        var answer = await ReturnAsync(BucketsOf(op.NeedsRequest ? RequestNote.Of(request) : null), call, new(grant), cancellationToken).ConfigureAwait(false);
         return answer.IsAnswered ? new(false) : answer.Without<bool>();
     }
 

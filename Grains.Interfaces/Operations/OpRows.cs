@@ -155,16 +155,17 @@ internal static class OpRows
             static pack => new(pack.Text(), pack.Flag()),
             static (receipt, pack) => pack.Add(receipt),
             static pack => pack.Receipt()),
-        new OpRow<RefundOp, (OnceOutcome Outcome, bool IsReturned)>(
+        new OpRow<RefundOp, RefundResult>(
             "refund",
             static (op, pack) =>
             {
                 pack.Add(op.Grant).Add(op.Id);
                 pack.Add(op.Call);
+                pack.AddMore(op);
             },
-            static pack => new(pack.Grant(), pack.Guid(), pack.Number()),
-            static (refund, pack) => pack.Add((long)refund.Outcome, refund.IsReturned ? 1 : 0),
-            static pack => ((OnceOutcome)pack.Number(), pack.Flag())),
+            static pack => pack.More(new RefundOp(pack.Grant(), pack.Guid(), pack.Number())),
+            static (refund, pack) => pack.Add((long)refund.Outcome, refund.IsReturned ? 1 : 0).AddMore(refund),
+            static pack => new((OnceOutcome)pack.Number(), pack.Flag(), pack.TryNumber(out var permits) ? permits : null)),
         new OpRow<ResetOnceOp, (bool WasUsed, bool IsRepeated)>(
             "reset-once",
             static (op, pack) => pack.AddId(op.Id, op.Call),
@@ -197,6 +198,13 @@ internal static class OpRows
             ? (OpRow<TResult>)row
             : throw new ArgumentException($"{op.GetType().Name} does not go over the wire: {nameof(OpRows)} has no row for it.", nameof(op));
     }
+
+    /// <summary>Returns an operation without the parts that version 0.2.0 cannot read; null if it would then mean something else.</summary>
+    public static IBucketOp<TResult>? InSecondFormat<TResult>(IBucketOp<TResult> op) => (IBucketOp<TResult>?)(op switch
+    {
+        RefundOp refund => refund.NeedsRequest ? null : refund with { Request = default },
+        _ => (object)op,
+    });
 
     /// <summary>Returns an operation without the parts that version 0.1.0 cannot read; null if that version does not have the operation.</summary>
     public static IBucketOp<TResult>? InFirstFormat<TResult>(IBucketOp<TResult> op) => (IBucketOp<TResult>?)(op switch

@@ -6,8 +6,8 @@ using Throttle.Core.Limiters;
 namespace Throttle.Grains.Interfaces.Operations;
 
 /// <summary>
-/// Packs the parts of operations and results that format 2 added. They stand at the end, and are left out while they have their defaults. The rest
-/// is then exactly format 1.
+/// Packs the parts of operations and results that formats 2 and 3 added. They stand at the end, and are left out while they have their
+/// defaults. The rest is then exactly the older format.
 /// </summary>
 internal static class PackedAdditions
 {
@@ -64,6 +64,24 @@ internal static class PackedAdditions
 
     public static SettleAnswer More(this PackReader pack, in SettleAnswer answer) =>
         pack.TryNumber(out var flag) ? answer with { IsRepeated = flag != 0, IsInWrongTerms = pack.Flag() } : answer;
+
+    public static void AddMore(this PackWriter pack, RefundOp op)
+    {
+        if (op.Request != default)
+        {
+            pack.Add(true).Add(op.Request);
+        }
+    }
+
+    public static RefundOp More(this PackReader pack, RefundOp op) => pack.TryNumber(out _) ? op with { Request = pack.Guid() } : op;
+
+    public static void AddMore(this PackWriter pack, in RefundResult result)
+    {
+        if (result.Permits is { } permits)
+        {
+            pack.Add(permits);
+        }
+    }
 
     /// <summary>Adds the id of a change, and the number of its call if it has one.</summary>
     public static void AddId(this PackWriter pack, string id, long call)

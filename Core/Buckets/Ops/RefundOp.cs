@@ -3,21 +3,26 @@ using Throttle.Core.Limiters;
 namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>
-/// Gives permits back without a proof that they were taken. Its caller repeats it after a failure, unlike a <see cref="ReturnOp"/>. So it is stored
-/// exactly, or undone.
+/// Gives permits back, to the request that it names or without a proof that they were taken. Its caller repeats it after a failure, unlike a
+/// <see cref="ReturnOp"/>. So it is stored exactly, or undone.
 /// </summary>
 /// <param name="Grant">The permits, and the instant at which they were granted.</param>
 /// <param name="Id">The id of the receipt; empty for none.</param>
 /// <param name="Call">See <see cref="RequestNote.Call"/>.</param>
-internal sealed record RefundOp(Grant Grant, Guid Id, long Call) : IBucketOp<(OnceOutcome Outcome, bool IsReturned)>
+internal sealed record RefundOp(Grant Grant, Guid Id, long Call) : IBucketOp<RefundResult>
 {
-    public bool IsRepeatable => Id != default;
+    /// <summary>The <see cref="RequestNote.Id"/> of the request with the same id, if there is one; empty if the refund has no id.</summary>
+    public Guid Request { get; init; }
 
-    public (OnceOutcome Outcome, bool IsReturned) Run<TState>(ref BucketRef<TState> bucket)
+    /// <summary>Whether only the request keeps the refund from counting twice. It then does nothing unless that request is open.</summary>
+    public bool NeedsRequest => Id == default && Request != default;
+
+    public bool IsRepeatable => Id != default || Request != default;
+
+    public RefundResult Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct => bucket.Refund(this);
 
-    public OpEffect EffectOf((OnceOutcome Outcome, bool IsReturned) result) =>
-        result.Outcome == OnceOutcome.OtherRequest ? OpEffect.None : OpEffect.SaveExactlyFirst;
+    public OpEffect EffectOf(RefundResult result) => result.Outcome == OnceOutcome.OtherRequest ? OpEffect.None : OpEffect.SaveExactlyFirst;
 
-    public long ReturnedBy((OnceOutcome Outcome, bool IsReturned) result) => result.IsReturned ? Grant.Permits : 0;
+    public long ReturnedBy(RefundResult result) => result.IsReturned ? result.Permits ?? Grant.Permits : 0;
 }

@@ -38,6 +38,16 @@ internal abstract record UndoOp : IBucketOp<bool>
         protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.TakeBack(this);
     }
 
+    /// <summary>Takes back a change, and puts back the entries of the ledger that it has replaced.</summary>
+    public sealed record WithEntries(UndoOp Change, LedgerEntry?[] Replaced) : UndoOp
+    {
+        protected override void Undo<TState>(ref BucketRef<TState> bucket)
+        {
+            Change.Undo(ref bucket);
+            bucket.Restore(Replaced.OfType<LedgerEntry>());
+        }
+    }
+
     /// <summary>Goes back to a saved state.</summary>
     public sealed record OfState(object Limiter, byte[] State, Ledger? Ledger) : UndoOp
     {

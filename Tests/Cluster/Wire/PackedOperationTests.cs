@@ -82,10 +82,11 @@ public sealed class PackedOperationTests
             "debit 5 6 'order-1'",
             (new(CreditOutcome.Added, LimiterDecision.TooLarge(10, 0, 80)) { Balance = -2, Receipt = new(9, 3, -2) }, "0 0 1 10 0 0 80 0 0 0 0 0 -2 1 9 3 -2")),
         Of(new FindReceiptOp("order-1", IsOfRefund: true), "receipt 1 'order-1'", (new Receipt(9, 3, -2), "1 9 3 -2"), (null, "0")),
-        Of(new RefundOp(Granted, Guid.AllBitsSet, 6), $"refund {PackedGrant} -1 -1 6", ((OnceOutcome.OtherRequest, true), "2 1")),
+        Of(new RefundOp(Granted, Guid.AllBitsSet, 6), $"refund {PackedGrant} -1 -1 6", (new(OnceOutcome.OtherRequest, true), "2 1")),
         Of(new ResetOnceOp("a") { Call = 6 }, "reset-once 6 'a'", ((true, false), "1 0")),
         Of(new StandingOp(), "standing", (new(true, -2, new UnlimitedSpec()), "1 1 -2 1 0 0 'unlimited'"), (new(false, null, null), "0 0 0")),
         Of(new WithdrawOp(Id, 6), $"withdraw {PackedId} 6", (7, "7")),
+        Of(new RefundOp(Granted, default, 6) { Request = Id }, $"refund {PackedGrant} 0 0 6 1 {PackedId}", (new(OnceOutcome.New, true, 2), "0 1 2")),
     ];
 
     public static TheoryData<string> Forms => [.. Pins.Select(pin => pin.Packed)];
