@@ -47,9 +47,9 @@ public sealed partial class Decision
     }
 
     /// <summary>Creates the answer of several rules, or of a shadow rule.</summary>
-    internal Decision(RuleDecision[] all, int decisive, bool isAllowed, long delayTicks, long at, RequestNote? request = null)
+    internal Decision(RuleDecision[] all, int decisive, bool isAllowed, long delayTicks, long at, RequestNote? request = null, GrantedCall? granted = null)
     {
-        _ofId = request is null ? null : new(request, null, IsRepeated: false);
+        _ofId = request is null ? null : new(request, granted, granted is { IsAnyRepeated: true });
         IsAllowed = isAllowed;
         Key = "";
         _all = all;
@@ -138,14 +138,13 @@ public sealed partial class Decision
     /// One text for the permits of all rules, with which the request can be settled; see <see cref="IThrottle.SettleAsync"/>. Null when refused,
     /// and when the request had no id.
     /// </summary>
-    public string? Hold => !IsAllowed ? null : _ofId?.Hold ?? (Request is { } request ? HoldWith(_ => request.Id) : null);
+    public string? Hold => !IsAllowed || _ofId is not { } ofId ? null : ofId.Hold ??= FormatHold(ofId);
 
     /// <summary>Whether an earlier call with the same id was granted, so that this one was not charged again.</summary>
     public bool IsRepeated => _ofId is { IsRepeated: true };
 
-    /// <summary>Returns the text of the hold, with the number by which each bucket knows it.</summary>
-    internal string? HoldWith(Func<RuleDecision, Guid> numberOf) =>
-        LeaseText.Join(Rules, rule => rule.Limiter.IsAllowed ? LeaseText.Format(rule.Rule.BucketsId, rule.Key, numberOf(rule)) : null);
+    /// <summary>The buckets that have granted the request, if it had an id and this process has asked them.</summary>
+    internal GrantedCall? Granted => _ofId?.Granted;
 
     /// <summary>The request, if it had an id.</summary>
     internal RequestNote? Request => _ofId?.Request;
@@ -155,7 +154,7 @@ public sealed partial class Decision
     /// <param name="isRepeated">See <see cref="IsRepeated"/>.</param>
     internal Decision WithAnswerOfId(string? hold, bool isRepeated)
     {
-        _ofId = new(Request, hold, isRepeated);
+        _ofId = new(Request, Granted, isRepeated) { Hold = hold };
         return this;
     }
 
@@ -199,6 +198,20 @@ public sealed partial class Decision
     private static long EndOf(in RuleDecision rule) =>
         rule.Limiter.Grant is { Permits: > 0 } grant && rule.Rule.Mode == RuleMode.Enforce ? grant.ExpiresAt : Ticks.Never;
 
-    // One field for all three, because most requests have no id.
-    private sealed record AnswerOfId(RequestNote? Request, string? Hold, bool IsRepeated);
+    /// <summary>Returns the text of the hold, with the number by which each bucket knows it.</summary>
+    private string? FormatHold(AnswerOfId ofId)
+    {
+        return ofId.Request is null ? null
+            : LeaseText.Join(Rules, rule => rule.Limiter.IsAllowed ? LeaseText.Format(rule.Rule.BucketsId, rule.Key, NumberOf(rule)) : null);
+
+        Guid NumberOf(in RuleDecision rule) => ofId.Granted is not null && !rule.Rule.Limit.HasBuckets
+            ? GrantedCall.NothingHeld
+            : ofId.Granted?.Find(rule.Rule.BucketsId, rule.Key)?.Hold ?? ofId.Request.Id;
+    }
+
+    // One field for all of these, because most requests have no id. The text of the hold is made on first use, because most are never settled.
+    private sealed record AnswerOfId(RequestNote? Request, GrantedCall? Granted, bool IsRepeated)
+    {
+        public string? Hold { get; set; }
+    }
 }

@@ -67,9 +67,20 @@ public ref partial struct BucketRef<TState>
     internal long Withdraw(WithdrawOp op)
     {
         var request = FindRequest(op.Id);
-        if (request is { Calls.IsShared: false } && request.Calls.Latest == op.Call)
+        if (request is { HasEnded: false })
         {
-            return request.Cost - Apply(request, RequestEvent.Withdraw).Cost;
+            if (request.Calls.Without(op.Call) is not { } others)
+            {
+                var ended = Apply(request, op.Cause == WithdrawCause.Refused ? RequestEvent.Cancel : RequestEvent.Withdraw);
+                return request.Grant.LeaseId == default ? request.Cost - ended.Cost : 0;
+            }
+
+            if (request.State == RequestState.Open && !others.AreUnknown && (op.Cause != WithdrawCause.NotSaid || request.Calls.Contains(op.Call)))
+            {
+                Remember(request with { Calls = others });
+            }
+
+            return 0;
         }
 
         // The call's message may still arrive, and must then take nothing.
@@ -118,9 +129,15 @@ public ref partial struct BucketRef<TState>
             return new(OnceOutcome.OtherRequest, Peek(0));
         }
 
-        if (known is { State: RequestState.Open, Calls.IsShared: false } && known.Calls.Latest != request.Call)
+        if (known is { State: RequestState.Open, Calls.AreUnknown: false } && !known.Calls.Contains(request.Call))
         {
-            Remember(known with { Calls = known.Calls with { IsShared = true } });
+            // An overtaken call may have been withdrawn already. If its caller still waits, it asks again under a new number.
+            if (op.IsWithdrawable && known.Calls.IsPast(request.Call))
+            {
+                return new(OnceOutcome.Late, Peek(0));
+            }
+
+            Remember(known with { Calls = op.IsWithdrawable ? known.Calls.With(request.Call) : known.Calls with { Holding = [] } });
         }
 
         return new(OnceOutcome.Repeated, Again(known.Grant)) { Secret = known.Secret };

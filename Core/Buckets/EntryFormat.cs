@@ -18,7 +18,10 @@ internal static class EntryFormat
         OfBalance = 2,
         Repeated = 4,
         Receipt = 8,
-        All = Hold | OfBalance | Repeated | Receipt,
+
+        // Format 3: the calls that hold the request follow its columns.
+        Calls = 16,
+        All = Hold | OfBalance | Repeated | Receipt | Calls,
     }
 
     public static StateWriter Write(StateWriter writer, IReadOnlyCollection<LedgerEntry> entries)
@@ -53,7 +56,8 @@ internal static class EntryFormat
             }
             else
             {
-                entries[i] = columns.ToRequest(marks, grace, reader.AnyGuid());
+                var request = columns.ToRequest(marks, grace, reader.AnyGuid());
+                entries[i] = marks.HasFlag(Marks.Calls) ? request with { Calls = new(columns.Call, ReadCalls(ref reader)) } : request;
             }
         }
 
@@ -83,8 +87,24 @@ internal static class EntryFormat
     private static void Write(StateWriter writer, RequestEntry request)
     {
         var marks = (request.IsHold ? Marks.Hold : Marks.None) | (request.IsOfBalance ? Marks.OfBalance : Marks.None)
-            | (request.Calls.IsShared ? Marks.Repeated : Marks.None);
+            | request.Calls.Holding switch { null => Marks.None, [] => Marks.Repeated, _ => Marks.Calls };
         Columns.Of(request).Write(writer).Add((long)marks).Add(request.GraceTicks).Add(request.Secret);
+        if (request.Calls.Holding is { Length: > 0 } calls)
+        {
+            writer.Add((long)calls.Length);
+            Array.ForEach(calls, call => writer.Add(call));
+        }
+    }
+
+    private static long[] ReadCalls(ref StateReader reader)
+    {
+        var calls = new long[reader.Long(1, RequestCalls.MaxKnown)];
+        for (var i = 0; i < calls.Length; i++)
+        {
+            calls[i] = reader.Long(long.MinValue, long.MaxValue);
+        }
+
+        return calls;
     }
 
     /// <summary>The columns of format 1. A receipt has its amount in <c>Content</c>, its kind in <c>Units</c>, and its instant in <c>Grant</c>.</summary>
@@ -130,7 +150,7 @@ internal static class EntryFormat
             Content = Content,
             Units = Units,
             Secret = secret,
-            Calls = new(Call, marks.HasFlag(Marks.Repeated)),
+            Calls = new(Call, marks.HasFlag(Marks.Repeated) ? [] : null),
             Grant = Grant,
             CountsUntil = CountsUntil,
             GraceTicks = graceTicks,

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
@@ -15,41 +14,31 @@ namespace Throttle.Core.Engine;
 /// <param name="inner">The buckets.</param>
 /// <param name="clock">Tells how much of the wait is left.</param>
 /// <param name="request">The request.</param>
-internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestNote request) : IBuckets
+/// <param name="granted">The buckets that have granted the call so far.</param>
+internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestNote request, GrantedCall? granted = null) : IBuckets
 {
-    /// <summary>The number of a hold under an unlimited rule. Its settlement need not look for a resting bucket.</summary>
-    public static readonly Guid NothingHeld = Guid.AllBitsSet;
+    // A shadow rule may answer while the decision is being made, so the list is replaced atomically.
+    private GrantedCall? _granted = granted;
 
-    // The buckets that have granted the request, with the number of the call that asked and the number of the hold. A shadow rule
-    // may answer while the decision is being made.
-    private readonly ConcurrentDictionary<(string RuleId, string Key), (long Call, Guid Hold, bool IsRepeated)> _granted = new(concurrencyLevel: 1, capacity: 3);
+    public RequestNote Request => request;
+
+    /// <summary>The buckets that have granted the call.</summary>
+    public GrantedCall? Granted => Volatile.Read(ref _granted);
 
     /// <summary>Whether the bucket granted this request before, so that it must not be counted again.</summary>
-    public bool IsRepeated(in BucketCall call) => _granted.GetValueOrDefault((call.Rule.BucketsId, call.Key)).IsRepeated;
-
-    /// <summary>Adds the hold to the decision, and tells whether it is a repeated one.</summary>
-    public void Complete(Decision decision)
-    {
-        if (decision.IsAllowed)
-        {
-            decision.WithAnswerOfId(
-                decision.HoldWith(rule => !rule.Rule.Limit.HasBuckets ? NothingHeld
-                    : _granted.TryGetValue((rule.Rule.BucketsId, rule.Key), out var granted) ? granted.Hold : request.Id),
-                _granted.Values.Any(granted => granted.IsRepeated));
-        }
-    }
+    public bool IsRepeated(in BucketCall call) => Granted?.Find(call.Rule.BucketsId, call.Key) is { IsRepeated: true };
 
     public async ValueTask<Answer<LimiterDecision>> AcquireAsync(
         BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
     {
         var isLeased = call.Rule.Limit is ConcurrencySpec;
-        var answer = await AskAsync(call, new(request, call.Permits, isLeased ? 0 : maxWaitTicks), cancellationToken).ConfigureAwait(false);
+        var answer = await AskAsync(call, Op(call, isLeased ? 0 : maxWaitTicks), cancellationToken).ConfigureAwait(false);
         if (isLeased && maxWaitTicks > 0 && answer is { IsAnswered: true, Value.RetryAfterTicks: > 0 })
         {
             // The caller waits in line for a lease as usual, and the bucket notes the lease afterwards.
             answer = await inner.AcquireAsync(call, maxWaitTicks, waitUntilDue, cancellationToken).ConfigureAwait(false);
             return answer.IsGranted()
-                ? await AskAsync(call, new(request, call.Permits, Given: answer.Value.Grant), CancellationToken.None).ConfigureAwait(false)
+                ? await AskAsync(call, Op(call, 0) with { Given = answer.Value.Grant }, CancellationToken.None).ConfigureAwait(false)
                 : answer;
         }
 
@@ -69,17 +58,17 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
         {
             try
             {
-                answers[i] = await AskAsync(calls[i], new(request, calls[i].Permits, maxWaitTicks), cancellationToken).ConfigureAwait(false);
+                answers[i] = await AskAsync(calls[i], Op(calls[i], maxWaitTicks), cancellationToken).ConfigureAwait(false);
             }
             catch
             {
-                await ReturnAsync(calls.AsMemory(0, i), isRefused: false).ConfigureAwait(false);
+                await ReturnAsync(calls.AsMemory(0, i), WithdrawCause.Failed).ConfigureAwait(false);
                 throw;
             }
 
             if (answers[i].Stops(calls[i].Rule))
             {
-                await ReturnAsync(calls.AsMemory(0, i), isRefused: answers[i].IsAnswered).ConfigureAwait(false);
+                await ReturnAsync(calls.AsMemory(0, i), answers[i].IsAnswered ? WithdrawCause.Refused : WithdrawCause.Failed).ConfigureAwait(false);
                 return await Task.WhenAll(calls.Select((call, other) => other == i ? Task.FromResult(answers[i])
                     : inner.RunAsync(call, new PeekOp(0), cancellationToken).AsTask())).ConfigureAwait(false);
             }
@@ -88,7 +77,7 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
         return waitUntilDue ? await WaitAsync(calls, answers, cancellationToken).ConfigureAwait(false) : answers;
     }
 
-    /// <summary>Runs an operation. Permits are returned together with the id, so that the same id asks anew.</summary>
+    /// <summary>Runs an operation. A return means that the call as a whole was not allowed, so it withdraws only this call.</summary>
     public async ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
         if (op is not ReturnOp)
@@ -96,10 +85,11 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
             return await inner.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
         }
 
-        var answer = await inner.RunAsync(call, new SettleOp(request.Id, Units: 0), cancellationToken).ConfigureAwait(false);
-        return !answer.IsAnswered ? answer.Without<TResult>()
-            : new((TResult)(object)new ReturnResult(answer.Value.Settlement is { IsLate: false }, answer.Value.Present));
+        var returned = await WithdrawAsync(call, WithdrawCause.Refused).ConfigureAwait(false);
+        return new((TResult)(object)new ReturnResult(returned > 0, default));
     }
+
+    private AcquireOnceOp Op(in BucketCall call, long maxWaitTicks) => new(request, call.Permits, maxWaitTicks) { IsWithdrawable = true };
 
     private async ValueTask<Answer<LimiterDecision>> AskAsync(BucketCall call, AcquireOnceOp op, CancellationToken cancellationToken)
     {
@@ -110,14 +100,14 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
         }
         catch (OperationCanceledException)
         {
-            await WithdrawAsync(call, op.Request.Call, isOwn: true).ConfigureAwait(false);
+            await WithdrawAsync(call, new(request.Id, op.Request.Call, WithdrawCause.Failed), isOwn: true).ConfigureAwait(false);
             throw;
         }
 
         if (!answer.IsAnswered)
         {
             // The caller has waited long enough, so it does not wait for this, too.
-            _ = answer.Error is { IsOutcomeUnknown: true } ? WithdrawAsync(call, op.Request.Call, isOwn: false) : null;
+            _ = answer.Error is { IsOutcomeUnknown: true } ? WithdrawAsync(call, new(request.Id, op.Request.Call, WithdrawCause.Failed), isOwn: false) : null;
             return answer.Without<LimiterDecision>();
         }
 
@@ -133,49 +123,52 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
                 return await AskAsync(call, op with { Request = op.Request.Again() }, cancellationToken).ConfigureAwait(false);
         }
 
-        if (answer.Value is { Decision.IsAllowed: true, Secret: var secret })
+        if (answer.Value.Decision.IsAllowed)
         {
-            // A bucket that knows this call's secret has only seen its message twice.
-            var isRepeated = answer.Value.Outcome == OnceOutcome.Repeated && (secret == default || secret != request.Secret);
-            _granted[(call.Rule.BucketsId, call.Key)] = (op.Request.Call, secret == default ? request.Id : secret, isRepeated);
+            NoteGrant(call, op.Request.Call, answer.Value);
         }
 
         return new(answer.Value.Decision);
     }
 
+    private void NoteGrant(in BucketCall call, long number, in OnceAnswer answer)
+    {
+        // A bucket that knows this call's secret has only seen its message twice.
+        var isRepeated = answer.Outcome == OnceOutcome.Repeated && (answer.Secret == default || answer.Secret != request.Secret);
+        var hold = answer.Secret == default ? request.Id : answer.Secret;
+        GrantedCall? earlier;
+        do
+        {
+            earlier = Granted;
+        }
+        while (!ReferenceEquals(earlier, Interlocked.CompareExchange(ref _granted, new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, earlier), earlier)));
+    }
+
     /// <summary>Waits until all permits may be used. Cancelling before that returns them.</summary>
     private ValueTask<Answer<LimiterDecision>[]> WaitAsync(
         BucketCall[] calls, Answer<LimiterDecision>[] answers, CancellationToken cancellationToken) => GrantedWait.WaitAsync(
-            answers, clock.Now, clock.Time, clock, (place, _) => new(ReturnAsync(calls.AsMemory(place, 1), isRefused: false)), cancellationToken);
+            answers, clock.Now, clock.Time, clock, (place, _) => new(ReturnAsync(calls.AsMemory(place, 1), WithdrawCause.Failed)), cancellationToken);
 
-    /// <summary>Returns what these buckets have granted to the request, the newest first.</summary>
-    /// <param name="calls">The buckets.</param>
-    /// <param name="isRefused">Whether a rule has refused the request. If only this call failed, an earlier one may have been allowed, and stays.</param>
-    private async Task ReturnAsync(ReadOnlyMemory<BucketCall> calls, bool isRefused)
+    /// <summary>Withdraws the call from these buckets, the newest first.</summary>
+    private async Task ReturnAsync(ReadOnlyMemory<BucketCall> calls, WithdrawCause cause)
     {
         for (var i = calls.Length - 1; i >= 0; i--)
         {
-            var call = calls.Span[i];
-            if (isRefused && (await CancelAsync(call).ConfigureAwait(false)).Error is null)
-            {
-                continue;
-            }
-            else if (_granted.TryGetValue((call.Rule.BucketsId, call.Key), out var granted))
-            {
-                await WithdrawAsync(call, granted.Call, isOwn: !granted.IsRepeated).ConfigureAwait(false);
-            }
+            await WithdrawAsync(calls.Span[i], cause).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Takes back what one call took. Silos of version 0.1.0 can only cancel the request, which is right if it is the call's own.</summary>
-    private async Task WithdrawAsync(BucketCall call, long number, bool isOwn)
+    /// <returns>The permits that came back.</returns>
+    private Task<long> WithdrawAsync(BucketCall call, WithdrawCause cause) => Granted?.Find(call.Rule.BucketsId, call.Key) is { } grant
+        ? WithdrawAsync(call, new(request.Id, grant.Call, cause), isOwn: !grant.IsRepeated)
+        : Task.FromResult(0L);
+
+    /// <summary>Takes back one call. Older silos can only cancel the request, which is right if it is the call's own.</summary>
+    private async Task<long> WithdrawAsync(BucketCall call, WithdrawOp op, bool isOwn)
     {
-        var answer = await inner.RunAsync(call, new WithdrawOp(request.Id, number), CancellationToken.None).ConfigureAwait(false);
-        if (isOwn && answer.Error?.Reason == FailureReason.Upgrading)
-        {
-            await CancelAsync(call).ConfigureAwait(false);
-        }
+        var answer = await inner.RunAsync(call, op, CancellationToken.None).ConfigureAwait(false);
+        return isOwn && answer.Error?.Reason == FailureReason.Upgrading
+            ? (await inner.RunAsync(call, new SettleOp(request.Id, Units: 0), CancellationToken.None).ConfigureAwait(false)).Value.Returned
+            : answer.Value;
     }
-
-    private ValueTask<Answer<SettleAnswer>> CancelAsync(BucketCall call) => inner.RunAsync(call, new SettleOp(request.Id, Units: 0), CancellationToken.None);
 }

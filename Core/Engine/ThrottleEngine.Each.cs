@@ -34,7 +34,7 @@ public sealed partial class ThrottleEngine
             {
                 if (decisions[i] is { } taken)
                 {
-                    await ReturnAsync(taken, CancellationToken.None).ConfigureAwait(false);
+                    await WithdrawAsync(taken).ConfigureAwait(false);
                 }
             }
 

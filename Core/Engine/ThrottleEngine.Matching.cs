@@ -93,7 +93,7 @@ public sealed partial class ThrottleEngine
         return new(answered, answered.IsAllowed && answered.Error is null ? answered.Limiter.Grant.ValidAt : _clock.Now);
     }
 
-    private Decision Combine(ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, RequestNote? note = null)
+    private Decision Combine(ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, OnceBuckets? once = null)
     {
         var all = new RuleDecision[calls.Length];
         var (decisive, isAllowed) = (-1, true);
@@ -110,7 +110,7 @@ public sealed partial class ThrottleEngine
             }
         }
 
-        return new(all, decisive, isAllowed, isAllowed ? delay : 0, isAllowed && at > 0 ? at : _clock.Now, note);
+        return new(all, decisive, isAllowed, isAllowed ? delay : 0, isAllowed && at > 0 ? at : _clock.Now, once?.Request, isAllowed ? once?.Granted : null);
     }
 
     /// <summary>

@@ -11,7 +11,14 @@ namespace Throttle.Core.Engine;
 public sealed partial class ThrottleEngine
 {
     /// <inheritdoc/>
-    public async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
+    public ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default) =>
+        ReturnAsync(decision, _buckets, decision.Request, cancellationToken);
+
+    /// <summary>Takes back a decision that its caller never gets. If it has only repeated a request, that request stays.</summary>
+    private ValueTask<bool> WithdrawAsync(Decision decision) => ReturnAsync(
+        decision, decision.Request is { } request ? new OnceBuckets(_buckets, _clock, request, decision.Granted) : _buckets, null, CancellationToken.None);
+
+    private async ValueTask<bool> ReturnAsync(Decision decision, IBuckets buckets, RequestNote? cancelled, CancellationToken cancellationToken)
     {
         if (!decision.IsAllowed)
         {
@@ -19,15 +26,14 @@ public sealed partial class ThrottleEngine
         }
 
         var isReturned = true;
-        var buckets = BucketsOf(decision.Request);
         var rules = decision.Rules;
         for (var i = rules.Count - 1; i >= 0; i--)
         {
             var answered = rules[i];
             if (answered.Limiter.Grant.Permits > 0 && CallToReturn(answered) is { } call)
             {
-                var answer = await ReturnAsync(buckets, call, ReturnOp.Of(answered.Limiter), cancellationToken).ConfigureAwait(false);
-                isReturned &= answer.Value.IsReturned || (call.IsToResting && answer.Error is null);
+                var answer = await ReturnAsync(buckets, call, ReturnOp.Of(answered.Limiter), cancelled?.Id, cancellationToken).ConfigureAwait(false);
+                isReturned &= answer.Value || (call.IsToResting && answer.Error is null);
             }
         }
 
@@ -119,20 +125,24 @@ public sealed partial class ThrottleEngine
         }
 
         // Older silos can only return the grant, or cancel the whole request.
-        var answer = await ReturnAsync(BucketsOf(op.NeedsRequest ? RequestNote.Of(request) : null), call, new(grant), cancellationToken).ConfigureAwait(false);
-        return answer.IsAnswered ? new(false) : answer.Without<bool>();
+        var answer = await ReturnAsync(_buckets, call, new(grant), op.NeedsRequest ? op.Request : null, cancellationToken).ConfigureAwait(false);
+        return answer.IsAnswered ? new(false) : answer;
     }
 
-    /// <summary>Returns a grant and counts it. Leases are not counted, because they always come back.</summary>
-    private async ValueTask<Answer<ReturnResult>> ReturnAsync(IBuckets buckets, BucketCall call, ReturnOp op, CancellationToken cancellationToken)
+    /// <summary>Returns a grant, or cancels the request that has it. Leases are not counted, because they always come back.</summary>
+    /// <returns>Whether the permits came back.</returns>
+    private async ValueTask<Answer<bool>> ReturnAsync(IBuckets buckets, BucketCall call, ReturnOp op, Guid? request, CancellationToken cancellationToken)
     {
-        var answer = await buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
-        if (answer.Value.IsReturned && op.Grant.LeaseId == default)
+        if (request is { } id)
         {
-            Count(call, op.Grant.Permits);
+            var settled = await buckets.RunAsync(call, new SettleOp(id, Units: 0), cancellationToken).ConfigureAwait(false);
+            Count(call, settled.Value.Returned);
+            return settled.IsAnswered ? new(settled.Value.Settlement is { IsLate: false }) : settled.Without<bool>();
         }
 
-        return answer;
+        var answer = await buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        Count(call, answer.Value.IsReturned && op.Grant.LeaseId == default ? op.Grant.Permits : 0);
+        return answer.IsAnswered ? new(answer.Value.IsReturned) : answer.Without<bool>();
     }
 
     /// <inheritdoc/>
@@ -154,7 +164,7 @@ public sealed partial class ThrottleEngine
             }
 
             if (answer is { Error: null, Value: { Settlement: null, IsInWrongTerms: false } } && call.Rule.Limit is QueueSpec or { HasBuckets: false }
-                && op.Id != OnceBuckets.NothingHeld)
+                && op.Id != GrantedCall.NothingHeld)
             {
                 var resting = await _buckets.RunAsync(BucketCall.ToResting(call.Set, call.Rule, call.Key), op, cancellationToken).ConfigureAwait(false);
                 answer = resting.IsStale ? answer : resting;
@@ -219,6 +229,4 @@ public sealed partial class ThrottleEngine
             _instruments.Usage.Count(call.Rule.Id, new UsageCounts(0, 0, 0, 0, -returned));
         }
     }
-
-    private IBuckets BucketsOf(RequestNote? request) => request is null ? _buckets : new OnceBuckets(_buckets, _clock, request);
 }

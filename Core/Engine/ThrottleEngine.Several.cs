@@ -61,8 +61,8 @@ public sealed partial class ThrottleEngine
         ThrottleRequest request, BucketCall[] calls, bool waitUntilDue, CancellationToken cancellationToken)
     {
         var deadline = Ticks.Add(_clock.Now, request.MaxWait.Ticks);
-        var note = request.Id is null ? null : RequestNote.Of(request);
-        var buckets = BucketsOf(note);
+        var once = request.Id is null ? null : new OnceBuckets(_buckets, _clock, RequestNote.Of(request));
+        var buckets = once ?? _buckets;
         var enforced = Array.FindAll(calls, c => c.Rule.Mode == RuleMode.Enforce);
         var enforcedAnswers = enforced.Length == 0
             ? []
@@ -81,9 +81,7 @@ public sealed partial class ThrottleEngine
                 : await AskShadowAsync(buckets, calls[i], isTaken, request.MaxWait.Ticks).ConfigureAwait(false);
         }
 
-        var decision = Combine(calls, answers, note);
-        var once = buckets as OnceBuckets;
-        once?.Complete(decision);
+        var decision = Combine(calls, answers, once);
         Count(calls, answers, isTaken, once);
         return Counted(decision);
     }

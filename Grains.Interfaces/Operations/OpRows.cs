@@ -178,8 +178,9 @@ internal static class OpRows
             {
                 pack.Add(op.Id);
                 pack.Add(op.Call);
+                pack.AddMore(op);
             },
-            static pack => new(pack.Guid(), pack.Number()),
+            static pack => pack.More(new WithdrawOp(pack.Guid(), pack.Number())),
             static (returned, pack) => pack.Add(returned),
             static pack => pack.Number()),
         new OpRow<StandingOp, Standing>("standing", static (_, _) => { }, static _ => new(), PackedStanding.Write, PackedStanding.Read),
@@ -202,6 +203,8 @@ internal static class OpRows
     /// <summary>Returns an operation without the parts that version 0.2.0 cannot read; null if it would then mean something else.</summary>
     public static IBucketOp<TResult>? InSecondFormat<TResult>(IBucketOp<TResult> op) => (IBucketOp<TResult>?)(op switch
     {
+        AcquireOnceOp once => once with { IsWithdrawable = false },
+        WithdrawOp withdraw => withdraw.Cause == WithdrawCause.Refused ? null : withdraw with { Cause = WithdrawCause.NotSaid },
         RefundOp refund => refund.NeedsRequest ? null : refund with { Request = default },
         _ => (object)op,
     });
@@ -211,7 +214,7 @@ internal static class OpRows
     {
         ReturnOp back => back with { IsOfBalance = null },
         CreditOp credit => credit with { Call = 0 },
-        AcquireOnceOp once => once with { Request = once.Request with { Secret = default, IsHold = false } },
+        AcquireOnceOp once => once with { Request = once.Request with { Secret = default, IsHold = false }, IsWithdrawable = false },
         SettleOp settle => settle with { NeedsSecret = false, HasUnusedAttributes = false, FixedPrice = null },
         DebitOp or FindReceiptOp or RefundOp or ResetOnceOp or StandingOp or WithdrawOp => null,
         _ => (object)op,

@@ -23,14 +23,31 @@ internal static class PackedAdditions
 
     public static void AddMore(this PackWriter pack, AcquireOnceOp op)
     {
-        if (op.Request.IsHold || op.Request.Secret != default)
+        if (op.Request.IsHold || op.Request.Secret != default || op.IsWithdrawable)
         {
             pack.Add(op.Request.IsHold).Add(op.Request.Secret);
         }
+
+        if (op.IsWithdrawable)
+        {
+            pack.Add(true);
+        }
     }
 
-    public static AcquireOnceOp More(this PackReader pack, AcquireOnceOp op) =>
-        pack.TryNumber(out var flag) ? op with { Request = op.Request with { IsHold = flag != 0, Secret = pack.Guid() } } : op;
+    public static AcquireOnceOp More(this PackReader pack, AcquireOnceOp op) => pack.TryNumber(out var flag)
+        ? op with { Request = op.Request with { IsHold = flag != 0, Secret = pack.Guid() }, IsWithdrawable = pack.TryNumber(out _) }
+        : op;
+
+    public static void AddMore(this PackWriter pack, WithdrawOp op)
+    {
+        if (op.Cause != WithdrawCause.NotSaid)
+        {
+            pack.Add((long)op.Cause);
+        }
+    }
+
+    public static WithdrawOp More(this PackReader pack, WithdrawOp op) =>
+        pack.TryNumber(out var cause) ? op with { Cause = cause == (long)WithdrawCause.Refused ? WithdrawCause.Refused : WithdrawCause.Failed } : op;
 
     public static void AddMore(this PackWriter pack, in OnceAnswer answer)
     {

@@ -18,6 +18,6 @@ public enum OnceOutcome
     /// <summary>The process cannot remember more ids. Nothing was decided.</summary>
     NoRoom,
 
-    /// <summary>The call began before the permits of its request were given back. Nothing was decided. A caller that still waits asks anew.</summary>
+    /// <summary>A later call has overtaken this one, or has given the permits back. Nothing was decided. A caller that still waits asks anew.</summary>
     Late,
 }

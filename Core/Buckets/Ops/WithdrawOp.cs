@@ -1,12 +1,13 @@
 namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>
-/// Takes back what one call took for a request with an id, because the call failed. A request that an earlier call was granted, or that a later
-/// call has repeated, stays. The result is the number of permits that came back.
+/// Takes back one call for a request with an id, because the call failed or another rule refused it. The request stays while another call holds
+/// it; see <see cref="RequestCalls"/>. The result is the number of permits that came back.
 /// </summary>
 /// <param name="Id">See <see cref="RequestNote.Id"/>.</param>
 /// <param name="Call">See <see cref="RequestNote.Call"/>.</param>
-internal sealed record WithdrawOp(Guid Id, long Call) : IBucketOp<long>
+/// <param name="Cause">The reason.</param>
+internal sealed record WithdrawOp(Guid Id, long Call, WithdrawCause Cause = WithdrawCause.NotSaid) : IBucketOp<long>
 {
     public bool IsRepeatable => true;
 

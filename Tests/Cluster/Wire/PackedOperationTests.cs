@@ -64,7 +64,7 @@ public sealed class PackedOperationTests
         Of(new SettleOp(Id, Price: 6) { LastCall = 14 }, $"settle {PackedId} 14 0 1 6", (new(null, 0, Allowed), $"0 0 {PackedAllowed}")),
     ];
 
-    private static readonly Pin[] Pins =
+    private static readonly Pin[] SecondPins =
     [
         .. FirstPins,
         Of(new ReturnOp(Granted) { IsOfBalance = true }, $"return {PackedGrant} 1", (new(true, Allowed), $"1 {PackedAllowed}")),
@@ -86,6 +86,18 @@ public sealed class PackedOperationTests
         Of(new ResetOnceOp("a") { Call = 6 }, "reset-once 6 'a'", ((true, false), "1 0")),
         Of(new StandingOp(), "standing", (new(true, -2, new UnlimitedSpec()), "1 1 -2 1 0 0 'unlimited'"), (new(false, null, null), "0 0 0")),
         Of(new WithdrawOp(Id, 6), $"withdraw {PackedId} 6", (7, "7")),
+    ];
+
+    private static readonly Pin[] Pins =
+    [
+        .. SecondPins,
+        Of(new RefundOp(Granted, Guid.AllBitsSet, 6) { Request = Id }, $"refund {PackedGrant} -1 -1 6 1 {PackedId}", (new(OnceOutcome.New, false, 0), "0 0 0")),
+        Of(new WithdrawOp(Id, 6, WithdrawCause.Failed), $"withdraw {PackedId} 6 1", (7, "7")),
+        Of(new WithdrawOp(Id, 6, WithdrawCause.Refused), $"withdraw {PackedId} 6 2", (7, "7")),
+        Of(
+            new AcquireOnceOp(Note, 7, 8) { IsWithdrawable = true },
+            $"once {PackedId} 11 5 1 60 12 7 8 0 0 0 0 1",
+            (new(OnceOutcome.New, Allowed), $"0 {PackedAllowed}")),
         Of(new RefundOp(Granted, default, 6) { Request = Id }, $"refund {PackedGrant} 0 0 6 1 {PackedId}", (new(OnceOutcome.New, true, 2), "0 1 2")),
     ];
 
@@ -135,9 +147,12 @@ public sealed class PackedOperationTests
             var wire = OpWire.From(op);
             Assert.Equal(packed, $"{wire.Name} {Show(wire.Numbers, wire.Texts)}".TrimEnd());
             Assert.Equal(op, wire.ToOp().Op);
-            if (OpRows.InFirstFormat(op) is { } first && OpWire.From(first) is var old)
+            foreach (var (older, pins) in new[] { (OpRows.InFirstFormat(op), FirstPins), (OpRows.InSecondFormat(op), SecondPins) })
             {
-                Assert.Contains($"{old.Name} {Show(old.Numbers, old.Texts)}".TrimEnd(), FirstPins.Select(pin => pin.Packed));
+                if (older is not null && OpWire.From(older) is var old)
+                {
+                    Assert.Contains($"{old.Name} {Show(old.Numbers, old.Texts)}".TrimEnd(), pins.Select(pin => pin.Packed));
+                }
             }
 
             Assert.NotEmpty(results);

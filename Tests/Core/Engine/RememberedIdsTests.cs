@@ -80,6 +80,23 @@ public sealed class RememberedIdsTests
         Assert.Equal(999_900, bucket.Peek(0, Now).Remaining);
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public void Withdraw_OfTwoCallsAcrossARestart_ReturnsThePermitsWithTheLast(long first, long last)
+    {
+        var bucket = Bucket.Create(Daily, Now);
+        bucket.Run(Ask(1) with { IsWithdrawable = true }, Now);
+        bucket.Run(Ask(2) with { IsWithdrawable = true }, Now);
+        bucket = Bucket.Restore(Daily, bucket.Save());
+
+        // Each message arrives twice, and the request of a third call comes after its withdrawal.
+        Assert.All([first, first, 3], call => Assert.Equal(0, bucket.Run(new WithdrawOp(IdOf(1), call, WithdrawCause.Refused), Now)));
+        Assert.All([first, 3], call => Assert.Equal(OnceOutcome.Late, bucket.Run(Ask(call) with { IsWithdrawable = true }, Now).Outcome));
+
+        Assert.Equal(100, bucket.Run(new WithdrawOp(IdOf(1), last, WithdrawCause.Refused), Now));
+    }
+
     /// <summary>Messages were so late that their request was sent again by a third call, and its permits were given back during a fifth.</summary>
     [Theory]
     [InlineData(2, OnceOutcome.Late)]

@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
 namespace Throttle.Testing;
@@ -49,6 +50,48 @@ public abstract partial class EngineContract
 
         Assert.Equal(300, (await engine.Throttle.SettleAsync(held.Hold!, 0)).Single().Settlement?.Charged);
         Assert.Equal(4700, await WalletAsync(engine.Throttle));
+    }
+
+    [Theory]
+    [InlineData("a new rule")]
+    [InlineData("an override")]
+    [InlineData("a lease that is waited for")]
+    [InlineData("an invalid batch")]
+    public async Task Repeat_ThatIsNotAllowed_LeavesTheFirstHold(string obstacle)
+    {
+        Rule[] rules = [Wallet, LimitBy.TokenBucket("rate", 1000, "1000/s", "user"), LimitBy.Concurrency("running", 1000, "1m", "user")];
+        await using var engine = await StartAsync(rules);
+        var throttle = engine.Throttle;
+        var held = await throttle.AcquireAsync(Render);
+
+        if (obstacle == "an invalid batch")
+        {
+            await Assert.ThrowsAnyAsync<ArgumentException>(async () => await throttle.ReserveEachAsync([Render, Render with { Cost = 1 }]));
+        }
+        else
+        {
+            await (obstacle == "an override"
+                ? engine.Rules.SetOverrideAsync(new("rate", "ann", new BlockSpec(), EditNote.Program)).AsTask()
+                : (Task)engine.Rules.ReplaceAsync([.. rules, LimitBy.FixedWindow("small", 1, "1s", "user")]).AsTask());
+            await engine.SpreadOverridesAsync();
+            var wait = TimeSpan.FromSeconds(obstacle == "a lease that is waited for" ? 1 : 0);
+            Assert.False((await throttle.AcquireAsync(Render with { MaxWait = wait })).IsAllowed);
+        }
+
+        Assert.Equal(500, (await throttle.InspectAsync("running", "ann"))!.Value.Limiter.Remaining);
+        Assert.Equal(500, (await throttle.SettleAsync(held.Hold!, 500))[0].Settlement?.Charged);
+        Assert.Equal(4500, await WalletAsync(throttle));
+    }
+
+    [Fact]
+    public async Task Request_SentSeveralTimesAtOnceAndRefused_CostsNothing()
+    {
+        await using var engine = await StartAsync(Wallet, LimitBy.FixedWindow("small", 1, "1s", "user"));
+
+        var decisions = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => engine.Throttle.AcquireAsync(Render).AsTask()));
+
+        Assert.All(decisions, decision => Assert.False(decision.IsAllowed));
+        Assert.Equal(5000, await WalletAsync(engine.Throttle));
     }
 
     private static async Task<long> WalletAsync(IThrottle throttle) => (await throttle.InspectAsync("wallet", "ann"))!.Value.Limiter.Remaining;
