@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
-using Throttle.Core.Buckets;
-using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
 namespace Throttle.Grains.Interfaces;
@@ -34,11 +32,13 @@ public sealed record RuleSetWire(
     {
         ArgumentNullException.ThrowIfNull(next);
         var before = Rules.ToDictionary(rule => rule.ToRule().BucketsId, StringComparer.Ordinal);
-        return new(next.Version, [.. next.Rules.Select(rule => RuleWire.From(rule) with
+        RuleWire Marked(Rule rule)
         {
-            BucketsSince = before.TryGetValue(rule.BucketsId, out var old) && !BeginsNewBuckets(old.ToRule(), rule) ? old.BucketsSince : next.Version,
-            QuotasSince = old is null ? 0 : ResetsQuotas(old.ToRule(), rule) ? next.Version : old.QuotasSince ?? old.BucketsSince,
-        })])
+            var marks = before.TryGetValue(rule.BucketsId, out var old) ? MarksOf(old).After(old.ToRule(), rule, next.Version) : new(next.Version, 0);
+            return RuleWire.From(rule) with { BucketsSince = marks.BucketsSince, QuotasSince = marks.QuotasSince };
+        }
+
+        return new(next.Version, [.. next.Rules.Select(Marked)])
         {
             Purges = next.Purges.IsEmpty ? Purges : new(next.Purges, StringComparer.Ordinal),
         };
@@ -47,11 +47,16 @@ public sealed record RuleSetWire(
     /// <summary>Converts the wire form back to a compiled set.</summary>
     /// <exception cref="FormatException">A rule uses something that this version does not know, or is missing.</exception>
     /// <exception cref="InvalidRulesException">A rule is invalid.</exception>
-    public RuleSet ToRuleSet() => Rules?.Contains(null) == false
-        ? new(Rules.Select(r => r.ToRule()), Version) { Purges = (Purges ?? []).ToImmutableDictionary(StringComparer.Ordinal) }
-        : throw new FormatException("The record lacks a rule.");
+    public RuleSet ToRuleSet()
+    {
+        var rules = Rules?.Contains(null) == false ? Array.ConvertAll(Rules, rule => rule.ToRule()) : throw new FormatException("The record lacks a rule.");
+        return new(rules, Version)
+        {
+            Purges = (Purges ?? []).ToImmutableDictionary(StringComparer.Ordinal),
+            Resets = rules.Zip(Rules).ToImmutableDictionary(pair => pair.First.BucketsId, pair => MarksOf(pair.Second), StringComparer.Ordinal),
+        };
+    }
 
-    private static bool BeginsNewBuckets(Rule old, Rule rule) => (rule.Limit != old.Limit || rule.Plans != old.Plans) && rule.OnChangeFrom(old) == OnChange.Reset;
-
-    private static bool ResetsQuotas(Rule old, Rule rule) => BeginsNewBuckets(old, rule) && KeyLimit.OnEdit(old, rule) == OnChange.Reset;
+    // Under version 0.1.0, every edit that began new buckets also reset the quotas.
+    private static RuleMarks MarksOf(RuleWire rule) => new(rule.BucketsSince, rule.QuotasSince ?? rule.BucketsSince);
 }

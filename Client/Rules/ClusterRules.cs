@@ -86,12 +86,8 @@ public sealed partial class ClusterRules : IRules, IDisposable
     public long? BucketsSince(RuleSet set, string ruleId)
     {
         ArgumentNullException.ThrowIfNull(set);
-        return WireOf(set, ruleId)?.BucketsSince;
+        return ReferenceEquals(_known?.Set, set) && set.IndexOf(ruleId) >= 0 ? set.MarksOf(set.BucketsIdOf(ruleId)).BucketsSince : null;
     }
-
-    /// <summary>Returns a rule with the versions that reset its buckets. Null when the set is not the current one, or has no such rule.</summary>
-    internal RuleWire? WireOf(RuleSet set, string ruleId) =>
-        _known is { } known && ReferenceEquals(known.Set, set) && set.IndexOf(ruleId) is >= 0 and var index ? known.Wire.Rules[index] : null;
 
     /// <summary>Waits until the rules are known, however long that takes, and follows their changes from then on.</summary>
     /// <param name="seed">

@@ -17,6 +17,9 @@ public abstract partial class Bucket
     /// <inheritdoc cref="Ledger.Resting"/>
     internal RestingLimits? Resting => Ledger?.Resting;
 
+    /// <summary>The key's balance, whether it rests or not; null if it has none.</summary>
+    internal long? Balance => ((Resting?.Balance?.Bucket ?? this) as Bucket<CreditsState>)?.State.Balance;
+
     /// <summary>Whether the state of the present limit equals a new one, whatever else the bucket remembers.</summary>
     internal abstract bool IsUnused(long now);
 

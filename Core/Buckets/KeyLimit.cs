@@ -1,15 +1,10 @@
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
-/// <summary>Moves the bucket of a key from one limit to another: after an edit, and between plans and overrides. Every engine uses it.</summary>
-/// <remarks>
-/// A balance is never converted: it rests while the key has another algorithm. A quota is converted as the rule says, but it also rests if the
-/// new limit would forget its use sooner. So a stay under another limit neither destroys nor creates permits.
-/// </remarks>
+/// <summary>Chooses the limit of a key, and brings its bucket up to date with that limit. Every engine, and the list of stored buckets, uses it.</summary>
 internal static class KeyLimit
 {
     /// <summary>The limit of a bucket whose rule was removed.</summary>
@@ -25,6 +20,34 @@ internal static class KeyLimit
     /// <summary>Whether the permits of a limit also count in resting quotas.</summary>
     public static bool CountsUse(LimiterSpec limit) => IsConvertible(limit) && limit is not ConcurrencySpec;
 
+    /// <summary>Whether the state of a limit can become that of another algorithm.</summary>
+    public static bool IsConvertible(LimiterSpec limit) => limit.HasBuckets && limit is not (CreditsSpec or QueueSpec);
+
+    /// <summary>Returns a rule with the limit of one key: that of its override, or else that of the caller's plan.</summary>
+    /// <param name="rule">The rule.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="caller">See <see cref="RuleSet.RuleFor"/>.</param>
+    /// <param name="overrides">The overrides.</param>
+    /// <param name="now">The current time in ticks.</param>
+    /// <param name="isForBucket">
+    /// Whether to pass over <c>block</c> and <c>unlimited</c>. They answer a request without its bucket, which keeps a limit that has state.
+    /// </param>
+    /// <returns>The same object for as long as the choice stays the same.</returns>
+    public static Rule Choose(PlacedRule rule, string key, string? caller, KeyOverrides overrides, long now, bool isForBucket = true)
+    {
+        if (overrides.Find(rule.Rule, key, now) is { } own && (own.Limit.HasBuckets || !isForBucket))
+        {
+            return own;
+        }
+
+        var planned = rule.For(key, caller);
+        return planned.Limit.HasBuckets || !isForBucket ? planned : rule.For(key, null);
+    }
+
+    /// <summary>Returns the caller whose limit a bucket follows. A call that does not know its plan keeps that of the last one.</summary>
+    public static string? Recall(Rule rule, string? caller, string? last) =>
+        CallerText.PlanOf(caller) is not null ? caller : rule is { Plans: null, Override: null } ? null : last;
+
     /// <summary>Returns the plan that a bucket had, by its limit; an empty text for the default, and null if the rule has no such plan.</summary>
     public static string? PlanOf(Rule rule, Bucket bucket)
     {
@@ -32,104 +55,54 @@ internal static class KeyLimit
         return rule.Plans is null || !last.HasBuckets ? null : rule.Limit == last ? "" : rule.Plans.All.FirstOrDefault(plan => plan.Limit == last)?.Value;
     }
 
-    /// <summary>Moves a bucket to the limit that its key has under an edited rule.</summary>
+    /// <summary>Applies the edits and purges that a bucket has missed, however many they were, and moves it to the limit that its key has now.</summary>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="version">The version of the rules that last applied to it.</param>
+    /// <param name="chosen">The result of <see cref="Choose"/>.</param>
+    /// <param name="marks">The versions that have ended state of the rule.</param>
+    /// <param name="now">The current time in ticks.</param>
     /// <returns>The bucket to use from now on.</returns>
-    public static Bucket Edit(Bucket bucket, Rule before, Rule rule, string key, KeyOverrides overrides, long now) =>
-        Change(bucket, overrides.FindLimit(rule, key, now) ?? rule.LimitFor(PlanOf(rule, bucket)), OnEdit(before, rule), now);
-
-    /// <summary>Returns how an edit converts buckets. A rule that loses its buckets or gets them back resets none, so that a rollback is whole.</summary>
-    public static OnChange OnEdit(Rule before, Rule rule) =>
-        rule.OnChange == OnChange.Reset && !(HasOwnBuckets(before) && HasOwnBuckets(rule)) ? OnChange.CarryOver : rule.OnChange;
+    public static Bucket CatchUp(Bucket bucket, long version, Rule chosen, RuleMarks marks, long now) =>
+        LimitChange.Apply(bucket, chosen.Limit, EndMarkedState(bucket, version, chosen, marks, now), now);
 
     /// <summary>
     /// Moves a bucket to the limit of a plan or an override. An unused bucket starts anew, because its owner could have forgotten it already.
     /// </summary>
     /// <returns>The bucket to use from now on.</returns>
     public static Bucket Follow(Bucket bucket, LimiterSpec limit, OnChange onChange, long now) =>
-        ReferenceEquals(bucket.Spec, limit) ? bucket : Change(bucket, limit, onChange, now, isStay: true);
+        ReferenceEquals(bucket.Spec, limit) ? bucket : LimitChange.Apply(bucket, limit, onChange, now, isStay: true);
 
     /// <summary>Tells a bucket the billing cycle of its caller, if there is one. The state does not change.</summary>
     /// <returns>The same bucket.</returns>
     public static Bucket WithCycle(Bucket bucket, string? caller, long now) =>
         CallerText.CycleOf(caller) is { } cycle ? bucket.ChangeTo(cycle.ApplyTo(bucket.Spec), OnChange.CarryOver, now) : bucket;
 
-    /// <summary>Moves a bucket to a limit.</summary>
+    /// <summary>Adds a stored state of the key to a bucket that began without knowing it.</summary>
     /// <param name="bucket">The bucket.</param>
-    /// <param name="limit">The new limit.</param>
-    /// <param name="onChange">How to convert the state, unless it is a balance.</param>
-    /// <param name="now">The current time in ticks.</param>
-    /// <param name="isStay">Whether a plan or an override brings the limit, not an edit.</param>
-    /// <returns>The bucket to use from now on.</returns>
-    public static Bucket Change(Bucket bucket, LimiterSpec limit, OnChange onChange, long now, bool isStay = false)
-    {
-        if (bucket.Spec == limit)
-        {
-            return bucket.ChangeTo(limit, onChange, now);
-        }
-
-        var startsAnew = isStay && bucket.IsUnused(now);
-        if (onChange == OnChange.Reset)
-        {
-            ForgetUse(bucket, now);
-        }
-
-        var (from, isUnused) = (bucket.Spec, bucket.IsUnused(now));
-        var (ids, resting) = (bucket.Ids, bucket.Resting);
-        var resumed = resting is not null && FindResumable(resting, from, limit) is { } found ? resting.Resume(found, now) : null;
-
-        // A bucket that only exists for its ids or resting limits would have been forgotten without them.
-        startsAnew |= isUnused && (bucket.IsBalance || ids is not null || resting is not null);
-        bucket = Convert(bucket, limit, startsAnew ? null : onChange, isStay, ref resting, now);
-        if (resumed is not null)
-        {
-            bucket.ContinueFrom(resumed.Spec == limit ? resumed : Convert(resumed, limit, onChange, isStay, ref resting, now));
-        }
-
-        // The ids of a short limit end with its buckets.
-        var isLasting = IsQuota(from) || from is CreditsSpec || !from.HasBuckets || resting is { All.Count: > 0 } || ids is { HasReceipts: true };
-        bucket.Ledger = Ledger.Of(isLasting || (limit.HasBuckets && limit is not QueueSpec) ? ids : null, resting);
-        return bucket;
-    }
-
-    /// <summary>Resets everything but the balance, which keeps its ids.</summary>
-    public static void ForgetUse(Bucket bucket, long now)
-    {
-        bucket.Peek(0, now);
-        bucket.Resting?.ForgetQuotas(Ticks.Never);
-        if (!bucket.IsBalance)
-        {
-            var (ids, resting) = (bucket.Ids, bucket.Resting);
-            bucket.Run(new ResetOp(), now);
-            bucket.Ledger = Ledger.Of(resting is null ? bucket.Ids : ids, resting);
-        }
-    }
-
-    /// <summary>Resets everything, with the balance and all ids.</summary>
-    public static void Purge(Bucket bucket, long now)
-    {
-        bucket.Run(new ResetOp(), now);
-        bucket.Ledger = null;
-    }
-
-    /// <summary>Adds an earlier state of the key to a bucket that began without knowing it.</summary>
-    /// <param name="bucket">The bucket.</param>
-    /// <param name="earlier">The earlier state. Do not use it again.</param>
     /// <param name="used">The permits that the bucket has granted and still counted under its own limit.</param>
-    /// <param name="onChange">How to convert the earlier state.</param>
+    /// <param name="earlier">The stored state, and the version of the rules that last applied to it. Do not use it again.</param>
+    /// <param name="chosen">The rule of the bucket.</param>
+    /// <param name="marks">The versions that have ended state of the rule.</param>
     /// <param name="now">The current time in ticks.</param>
-    public static void Merge(Bucket bucket, Bucket earlier, long used, OnChange onChange, long now)
+    public static void Merge(Bucket bucket, long used, (Bucket State, long Version) earlier, Rule chosen, RuleMarks marks, long now)
     {
-        earlier = Change(earlier, bucket.Spec, onChange, now);
+        var onChange = EndMarkedState(earlier.State, earlier.Version, chosen, marks, now);
+        if (!IsLasting(earlier.State, now))
+        {
+            return;
+        }
+
+        var merged = LimitChange.Apply(earlier.State, bucket.Spec, onChange, now);
         if (CountsUse(bucket.Spec))
         {
-            earlier.TakeUpTo(used, now);
+            merged.TakeUpTo(used, now);
         }
         else
         {
-            earlier.Resting?.Count(used);
+            merged.Resting?.Count(used);
         }
 
-        var ids = earlier.Ids ?? new();
+        var ids = merged.Ids ?? new();
         foreach (var entry in bucket.Ids?.All ?? [])
         {
             ids.Set(entry);
@@ -137,79 +110,35 @@ internal static class KeyLimit
 
         if (!bucket.IsLeased)
         {
-            bucket.ContinueFrom(earlier);
+            bucket.ContinueFrom(merged);
         }
 
-        bucket.Ledger = Ledger.Of(ids, earlier.Resting);
+        bucket.Ledger = Ledger.Of(ids, merged.Resting);
     }
 
-    private static bool HasOwnBuckets(Rule rule) => rule.AllLimits.Any(limit => limit.HasBuckets && limit is not QueueSpec);
-
-    private static bool IsConvertible(LimiterSpec limit) => limit.HasBuckets && limit is not (CreditsSpec or QueueSpec);
-
-    /// <summary>Converts a state, or starts a new one if there is no way to convert. The old state rests if the new one would lose it.</summary>
-    private static Bucket Convert(Bucket bucket, LimiterSpec limit, OnChange? onChange, bool isStay, ref RestingLimits? resting, long now)
+    /// <summary>Ends the state that a later purge or edit has ended.</summary>
+    /// <returns>How to convert the rest.</returns>
+    private static OnChange EndMarkedState(Bucket bucket, long version, Rule chosen, RuleMarks marks, long now)
     {
-        var from = bucket.Spec;
-        if (bucket.IsBalance && limit is CreditsSpec)
+        if (marks.PurgedAt > version)
         {
-            return bucket.ChangeTo(limit, bucket.IsUnused(now) ? OnChange.Reset : OnChange.CarryOver, now);
+            bucket.Run(new EraseOp(), now);
         }
 
-        // A short limit rests, too, while the key spends its balance. Otherwise each change of the plan would refill it.
-        var mayRest = bucket.IsBalance || IsQuota(from) || (limit is CreditsSpec && CountsUse(from));
-        var left = mayRest && !bucket.IsUnused(now) ? bucket.CopyState() : null;
-        var isConverted = onChange is not null && (from.Kind == limit.Kind || (IsConvertible(from) && IsConvertible(limit)));
-        var used = isConverted && CountsOnlyUse(from, limit, onChange, isStay) ? bucket.Run(new MissingOp(), now) : (long?)null;
-        bucket = bucket.ChangeTo(limit, isConverted ? onChange!.Value : OnChange.Reset, now);
-        if (used is { } most && bucket.Run(new MissingOp(), now) > most)
+        // Quotas outlive a time without their rule, so only an edit that asks for it resets them.
+        if (marks.BucketsSince > version && (marks.QuotasSince > version || !IsLasting(bucket, now)))
         {
-            var counted = Bucket.Create(limit, now);
-            counted.TakeUpTo(most, now);
-            bucket.ContinueFrom(counted);
+            LimitChange.ForgetUse(bucket, now);
+            return OnChange.Reset;
         }
 
-        if (left?.FreshAfter(now) is { } lasts
-            && (!isConverted || limit.RefillTicks < from.RefillTicks || used is not null
-                || (onChange == OnChange.CarryOver && bucket.Peek(0, now).ResetAfterTicks < lasts)))
+        // The owner could have forgotten a full bucket. With another algorithm, it therefore continues as a new one would.
+        if (bucket.Spec.Kind != chosen.Limit.Kind && bucket.IsUnused(now) && bucket.Ledger is null)
         {
-            (resting ??= new()).Add(new(left, now, Ticks.Add(now, lasts)));
+            return OnChange.Reset;
         }
 
-        return bucket;
-    }
-
-    /// <summary>
-    /// Whether a quota counts only what a smaller limit of a shorter period has granted. If it got just the remainder of that limit, one request
-    /// without its plan would cost a customer the month. An edit of the numbers converts as the rule says.
-    /// </summary>
-    private static bool CountsOnlyUse(LimiterSpec from, LimiterSpec to, OnChange? onChange, bool isStay) =>
-        onChange != OnChange.Reset && IsQuota(to) && CountsUse(from) && to.Quota.Permits > from.Quota.Permits
-        && from.RefillTicks <= to.RefillTicks / 2 && (isStay || from.Kind != to.Kind) && !HasSameRate(from, to);
-
-    /// <summary>Whether two limits refill alike, and differ only in their burst.</summary>
-    private static bool HasSameRate(LimiterSpec from, LimiterSpec to) => (from, to) switch
-    {
-        (TokenBucketSpec a, TokenBucketSpec b) => a.Bandwidths.Select(each => each.Refill).SequenceEqual(b.Bandwidths.Select(each => each.Refill)),
-        (GcraSpec a, GcraSpec b) => a.Rate == b.Rate,
-        (LeakyBucketSpec a, LeakyBucketSpec b) => a.Leak == b.Leak,
-        (FairShareSpec a, FairShareSpec b) => a.Rate == b.Rate,
-        _ => false,
-    };
-
-    /// <summary>Finds the resting limit that knows more about the new limit's period than the present one.</summary>
-    private static RestingLimit? FindResumable(RestingLimits resting, LimiterSpec from, LimiterSpec limit)
-    {
-        if (!CountsUse(limit))
-        {
-            return limit is CreditsSpec ? resting.Balance : null;
-        }
-
-        // The limit may have been edited meanwhile. Periods within a factor of two, such as a month and 30 days, count as the same.
-        var period = CountsUse(from) ? from.RefillTicks : 0;
-        return resting.All.FirstOrDefault(other => other.Bucket.Spec == limit) ?? resting.All
-            .Where(other => other.Bucket is { IsBalance: false, Spec: var spec } && spec.RefillTicks >= period && spec.RefillTicks / 2 < limit.RefillTicks
-                && (limit.RefillTicks > period || limit.Quota.Permits >= spec.Quota.Permits))
-            .MaxBy(other => other.Bucket.Spec.RefillTicks);
+        // An edit resets by its mark alone. An override has none.
+        return chosen.OnChange == OnChange.Reset && (chosen.Override is null || !bucket.Spec.HasBuckets) ? OnChange.CarryOver : chosen.OnChange;
     }
 }

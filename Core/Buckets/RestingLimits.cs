@@ -2,7 +2,7 @@ using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets;
 
-/// <summary>The limits that a key has left and may return to; see <see cref="KeyLimit"/>. At most one of them is a balance.</summary>
+/// <summary>The limits that a key has left and may return to; see <see cref="LimitChange"/>. At most one of them is a balance.</summary>
 internal sealed class RestingLimits
 {
     // Only a long series of edits leaves more quotas behind. The one that ends first makes room.

@@ -51,7 +51,7 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
     {
         ArgumentNullException.ThrowIfNull(overrides);
         ArgumentNullException.ThrowIfNull(clock);
-        return overrides.Count > 0 && overrides.Find(Set.Rules[Index], Key, clock.Now) is { } own
+        return overrides.Count > 0 && KeyLimit.Choose(new(Set, Index), Key, Caller, overrides, clock.Now, isForBucket: false) is { Override: not null } own
             ? this with { Rule = own.Mode == Rule.Mode ? own : own with { Mode = Rule.Mode } }
             : this;
     }

@@ -9,22 +9,21 @@ namespace Throttle.Core.Local;
 /// <content>Changes of the rule, and the end of the map.</content>
 internal sealed partial class BucketMap<TState>
 {
-    public IRuleBuckets ChangeTo(Rule rule, long now)
+    public IRuleBuckets ChangeTo(PlacedRule rule, long now)
     {
-        if (RuleBuckets.IsMixed(rule, Context))
+        var next = new MapRule(rule, Context.Overrides);
+        if (RuleBuckets.IsMixed(next.Rule, Context))
         {
-            return MoveTo(rule, now);
+            return MoveTo(next, now);
         }
 
-        if (rule.Limit == Rule.Limit)
+        if (next.Rule.Limit == Rule.Limit)
         {
-            Rule = rule;
+            _rule = next;
             return this;
         }
 
-        var changed = rule.Limit.Accept(new Changer(this, rule, now), Context.NewLeaseId);
-        Rule = rule;
-        return changed;
+        return next.Rule.Limit.Accept(new Changer(this, next, now), Context.NewLeaseId);
     }
 
     public void Retire()
@@ -48,16 +47,17 @@ internal sealed partial class BucketMap<TState>
             if (!typed.IsFresh(now))
             {
                 stripe.Table.Add(key, hash, typed.State);
-                stripe.SetOwn(key, ReferenceEquals(typed.Spec, Rule.Limit) ? null : (SharedLimiter.With<TState>)SharedLimiter.Of(typed.Spec));
+                stripe.SetOwn(key, OwnLimiterOf(typed));
                 Context.Share.Move();
                 KeepWaiting(stripe, key, null, null, typed.Ledger);
             }
         }
     }
 
-    private void ChangeNumbers(ILimiter<TState> limiter, Rule rule, long now)
+    private void ChangeNumbers(ILimiter<TState> limiter, MapRule rule, long now)
     {
-        Change(() => (_spec, _limiter) = (rule.Limit, limiter));
+        var edit = RuleMarks.OfEdit(Rule, rule.Rule);
+        Change(() => (_rule, _spec, _limiter) = (rule, rule.Rule.Limit, limiter));
         foreach (var stripe in MapStripes())
         {
             using (stripe.Lock.Hold())
@@ -65,22 +65,24 @@ internal sealed partial class BucketMap<TState>
                 // A stripe that was created in the meantime already has the new limiter.
                 if (!ReferenceEquals(stripe.Limiter, limiter))
                 {
-                    ChangeNumbers(stripe, new(rule.Limit, limiter), KeyLimit.OnEdit(Rule, rule), now);
+                    ChangeNumbers(stripe, edit, now);
                 }
             }
         }
     }
 
-    private void ChangeNumbers(MapStripe stripe, SharedLimiter.With<TState> next, OnChange onChange, long now)
+    private void ChangeNumbers(MapStripe stripe, RuleMarks edit, long now)
     {
         var previous = new SharedLimiter.With<TState>(stripe.Spec, stripe.Limiter);
-        (stripe.Spec, stripe.Limiter) = (next.Spec, next.Limiter);
+        (stripe.Spec, stripe.Limiter) = (_spec, _limiter);
         for (var place = 0; place < stripe.Table.Places; place++)
         {
             ref var state = ref stripe.Table.At(place, out var key);
-            if (key is not null && !stripe.Own.ContainsKey(key))
+            if (key is not null)
             {
-                Replace(stripe, key, ref state, KeyLimit.Change(stripe.BucketOf(key, previous, state), next.Spec, onChange, now));
+                var changed = _rule.CatchUp(stripe.BucketOf(key, previous, state), key, null, edit, now);
+                Replace(stripe, key, ref state, changed);
+                stripe.SetOwn(key, OwnLimiterOf(changed));
             }
         }
 
@@ -90,6 +92,9 @@ internal sealed partial class BucketMap<TState>
             KeepWaiting(stripe, key, timed, timed.Waiting, timed.Ledger);
         }
     }
+
+    private SharedLimiter.With<TState>? OwnLimiterOf(Bucket bucket) =>
+        ReferenceEquals(bucket.Spec, Rule.Limit) ? null : (SharedLimiter.With<TState>)SharedLimiter.Of(bucket.Spec);
 
     /// <summary>Puts a changed bucket back into the table. Its timer is not set.</summary>
     private void Replace(MapStripe stripe, string key, ref TState state, Bucket changed)
@@ -105,9 +110,9 @@ internal sealed partial class BucketMap<TState>
     }
 
     /// <summary>Moves all buckets to a new map for a changed rule, and ends this one.</summary>
-    private IRuleBuckets MoveTo(Rule rule, long now)
+    private IRuleBuckets MoveTo(MapRule rule, long now)
     {
-        var other = RuleBuckets.Create(rule, Context, Sequence);
+        var (other, edit) = (RuleBuckets.Create(rule.Placed, Context, Sequence), RuleMarks.OfEdit(Rule, rule.Rule));
         var shared = (SharedLimiter.With<TState>)SharedLimiter.Of(Rule.Limit);
         foreach (var stripe in AllStripes())
         {
@@ -119,7 +124,7 @@ internal sealed partial class BucketMap<TState>
                     if (key is not null)
                     {
                         var bucket = stripe.BucketOf(key, shared, state);
-                        other.Adopt(key, KeyLimit.Edit(bucket.Detach(), Rule, rule, key, Context.Overrides, now), now);
+                        other.Adopt(key, rule.CatchUp(bucket.Detach(), key, null, edit, now), now);
                     }
                 }
 
@@ -149,7 +154,7 @@ internal sealed partial class BucketMap<TState>
     /// <summary>Returns every stripe. Missing ones are created, so that none can appear later and be missed.</summary>
     private IEnumerable<MapStripe> AllStripes() => Enumerable.Range(0, MaxStripes).Select(index => Unsafe.As<MapStripe>(StripeAt(index)));
 
-    private sealed class Changer(BucketMap<TState> map, Rule rule, long now) : ILimiterVisitor<IRuleBuckets>
+    private sealed class Changer(BucketMap<TState> map, MapRule rule, long now) : ILimiterVisitor<IRuleBuckets>
     {
         public IRuleBuckets Visit<TOther>(ILimiter<TOther> limiter)
             where TOther : struct

@@ -22,7 +22,7 @@ internal sealed partial class BucketMap<TState>
         }
 
         var present = stripe.Own.GetValueOrDefault(key);
-        var limit = Context.Overrides.FindLimit(Rule, key, now);
+        var limit = _rule.Choose(key, null, now) is { Override: not null } own ? own.Limit : null;
         if (ReferenceEquals(present?.Spec, limit))
         {
             return present;

@@ -14,18 +14,19 @@ namespace Throttle.Core.Local;
 internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuckets
     where TState : struct
 {
+    private volatile MapRule _rule;
     private LimiterSpec _spec;
     private ILimiter<TState> _limiter;
 
-    public BucketMap(Rule rule, ILimiter<TState> limiter, TableContext context, long sequence)
-        : base(context, rule.Key.Count == 0 ? 1 : StripeCount)
+    public BucketMap(PlacedRule rule, ILimiter<TState> limiter, TableContext context, long sequence)
+        : base(context, rule.Rule.Key.Count == 0 ? 1 : StripeCount)
     {
-        (Rule, Sequence, _spec, _limiter) = (rule, sequence, rule.Limit, limiter);
+        (_rule, Sequence, _spec, _limiter) = (new(rule, context.Overrides), sequence, rule.Rule.Limit, limiter);
     }
 
     public long Sequence { get; }
 
-    public Rule Rule { get; private set; }
+    public Rule Rule => _rule.Rule;
 
     public long Refused => Context.Share.Refused;
 

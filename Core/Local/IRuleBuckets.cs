@@ -62,7 +62,7 @@ internal interface IRuleBuckets
     /// Continues under a changed rule with the same key attributes. If the algorithm keeps the same kind of state, the result is this map;
     /// otherwise it is a new one.
     /// </summary>
-    IRuleBuckets ChangeTo(Rule rule, long now);
+    IRuleBuckets ChangeTo(PlacedRule rule, long now);
 
     /// <summary>Ends the map. It gives no more answers, and callers in line are told to ask again.</summary>
     void Retire();

@@ -45,7 +45,7 @@ internal sealed partial class LocalBuckets
             var earlier = _map.Maps.Concat(_resting).Where(left.Contains).ToLookup(map => map.Rule.BucketsId, StringComparer.Ordinal);
             for (var i = 0; i < maps.Length; i++)
             {
-                maps[i] = byId[set.Rules[i].BucketsId] = MapFor(set.Rules[i], earlier[set.Rules[i].BucketsId], left, now);
+                maps[i] = byId[set.Rules[i].BucketsId] = MapFor(new(set, i), earlier[set.Rules[i].BucketsId], left, now);
             }
 
             _budget.Rules = maps.Length;
@@ -56,8 +56,10 @@ internal sealed partial class LocalBuckets
     }
 
     /// <summary>Continues one of the earlier maps of a rule, and removes it from those that are left. Otherwise creates a new one.</summary>
-    private IRuleBuckets MapFor(Rule rule, IEnumerable<IRuleBuckets> earlier, HashSet<IRuleBuckets> left, long now)
+    private IRuleBuckets MapFor(PlacedRule placed, IEnumerable<IRuleBuckets> earlier, HashSet<IRuleBuckets> left, long now)
     {
+        var rule = placed.Rule;
+
         // If the key attributes changed, the old buckets cannot be matched to new ones. But a balance stays with the text of its key.
         var map = earlier.FirstOrDefault(map => map.Rule.Key == rule.Key || _prepaid.Contains(rule.BucketsId));
         if (rule.AllLimits.Any(limit => limit is CreditsSpec))
@@ -66,14 +68,14 @@ internal sealed partial class LocalBuckets
         }
 
         return map is not null && left.Remove(map)
-            ? map.ChangeTo(rule, now)
-            : RuleBuckets.Create(rule, _context with { Share = ShareOf(rule.Id) }, _sequence++);
+            ? map.ChangeTo(placed, now)
+            : RuleBuckets.Create(placed, _context with { Share = ShareOf(rule.Id) }, _sequence++);
     }
 
     /// <summary>Ends the map of a removed rule, and returns one with its balances and quotas; null if there are none.</summary>
     private static IRuleBuckets? Rest(IRuleBuckets map, long now)
     {
-        map = map.Count == 0 ? map : map.ChangeTo(map.Rule with { Limit = KeyLimit.None, Plans = null }, now);
+        map = map.Count == 0 ? map : map.ChangeTo(PlacedRule.Removed(map.Rule.BucketsId, map.Rule.Key), now);
         if (map.Count > 0)
         {
             return map;

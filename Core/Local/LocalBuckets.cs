@@ -55,7 +55,7 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         _budget = new(maxBuckets, SetSweep);
         _context = new(time, new(time), ShareOf(InlineCall.CountedAs("")), TryForget, rules.Overrides, newLeaseId);
         Inline = new(_context, _budget);
-        _bucketless = new(LimitBy.Unlimited("unlimited"), _context, _sequence++);
+        _bucketless = new(PlacedRule.Removed("unlimited"), _context, _sequence++);
         _sweepTimer = time.CreateTimer(_ => SweepAll(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _map = NoMaps;
         _rules.Changed += OnRulesChanged;

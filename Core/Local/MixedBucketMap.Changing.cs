@@ -8,18 +8,18 @@ namespace Throttle.Core.Local;
 /// <content>Changes of the rule, and the end of the map.</content>
 internal sealed partial class MixedBucketMap
 {
-    public IRuleBuckets ChangeTo(Rule rule, long now)
+    public IRuleBuckets ChangeTo(PlacedRule rule, long now)
     {
-        var (before, onChange) = (Rule, KeyLimit.OnEdit(Rule, rule));
-        if (!RuleBuckets.IsMixed(rule, Context))
+        var (before, next, edit) = (Rule, new MapRule(rule, Context.Overrides), RuleMarks.OfEdit(Rule, rule.Rule));
+        if (!RuleBuckets.IsMixed(next.Rule, Context))
         {
             var other = RuleBuckets.Create(rule, Context, Sequence);
-            End(own => other.Adopt(own.Key, KeyLimit.Edit(own.Bucket.Detach(), before, rule, own.Key, Context.Overrides, now), now));
+            End(own => other.Adopt(own.Key, next.CatchUp(own.Bucket.Detach(), own.Key, null, edit, now), now));
             return other;
         }
 
-        Rule = rule;
-        if (rule.Limit != before.Limit || rule.Plans != before.Plans)
+        _rule = next;
+        if (Rule.Limit != before.Limit || Rule.Plans != before.Plans)
         {
             foreach (var stripe in Stripes())
             {
@@ -27,8 +27,7 @@ internal sealed partial class MixedBucketMap
                 {
                     foreach (var own in BucketsOf(stripe))
                     {
-                        // A limit without buckets leaves the bucket as it is for other callers.
-                        own.Bucket = !own.IsOverridden && rule.LimitFor(own.Caller) is { HasBuckets: true } limit ? KeyLimit.Change(own.Bucket, limit, onChange, now) : own.Bucket;
+                        own.Bucket = next.CatchUp(own.Bucket, own.Key, own.Caller, edit, now);
                         own.Arm();
                     }
                 }
@@ -48,11 +47,7 @@ internal sealed partial class MixedBucketMap
         {
             if (!bucket.IsFresh(now))
             {
-                var own = new OwnBucket(this, stripe, key, bucket)
-                {
-                    Caller = KeyLimit.PlanOf(Rule, bucket),
-                    IsOverridden = ReferenceEquals(bucket.Spec, Context.Overrides.FindLimit(Rule, key, now)),
-                };
+                var own = new OwnBucket(this, stripe, key, bucket) { Caller = KeyLimit.PlanOf(Rule, bucket) };
                 stripe.Table.Add(key, hash, new(own));
                 Context.Share.Move();
                 own.Arm();

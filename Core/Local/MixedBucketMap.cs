@@ -17,18 +17,19 @@ namespace Throttle.Core.Local;
 /// <remarks>Each bucket is an object, so it needs more memory than in a <see cref="BucketMap{TState}"/>.</remarks>
 internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry>, IRuleBuckets
 {
+    private volatile MapRule _rule;
     private int _waiterCount;
     private volatile bool _isRetired;
 
-    public MixedBucketMap(Rule rule, TableContext context, long sequence)
-        : base(context, rule.Key.Count == 0 ? 1 : StripeCount) => (Rule, Sequence) = (rule, sequence);
+    public MixedBucketMap(PlacedRule rule, TableContext context, long sequence)
+        : base(context, rule.Rule.Key.Count == 0 ? 1 : StripeCount) => (_rule, Sequence) = (new(rule, context.Overrides), sequence);
 
     /// <summary>Uses a bucket. The lock of its stripe is held.</summary>
     private delegate TResult Use<TResult>(OwnBucket own, in BucketCall call, long now, long maxWaitTicks);
 
     public long Sequence { get; }
 
-    public Rule Rule { get; private set; }
+    public Rule Rule => _rule.Rule;
 
     public long Refused => Context.Share.Refused;
 
@@ -78,8 +79,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             }
 
             // A look changes nothing, so only a copy follows the caller.
-            var bucket = entry.Own.Bucket;
-            bucket = entry.Own.LimitFor(call, now, out _) is { } limit && !ReferenceEquals(bucket.Spec, limit) ? KeyLimit.Follow(bucket.CopyToLookAt(now), limit, Rule.OnChange, now) : bucket;
+            var (bucket, limit) = (entry.Own.Bucket, LimitOf(call, KeyLimit.Recall(Rule, call.Caller, entry.Own.Caller), now));
+            bucket = ReferenceEquals(bucket.Spec, limit) ? bucket : KeyLimit.Follow(bucket.CopyToLookAt(now), limit, Rule.OnChange, now);
             return new(KeyLimit.WithCycle(bucket, call.Caller, now).Peek(call.Permits, now, maxWaitTicks));
         }
     }
@@ -91,6 +92,12 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     protected override bool IsFresh(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Own.Bucket.IsFresh(now);
 
     protected override LimiterDecision Show(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Own.Bucket.Peek(0, now);
+
+    /// <summary>Returns the limit of a bucket. Most calls have chosen it already, but an operation by rule and key does not bring the override along.</summary>
+    private LimiterSpec LimitOf(in BucketCall call, string? caller, long now) =>
+        Context.Overrides.Count == 0 && ReferenceEquals(caller, call.Caller) && ReferenceEquals(call.Set, _rule.Placed.Set)
+            ? call.Rule.Limit
+            : _rule.Choose(call.Key, caller, now).Limit;
 
     /// <summary>Uses a bucket, which is stored only if it is not fresh afterwards.</summary>
     private Answer<TResult> Run<TResult>(in BucketCall call, long now, long maxWaitTicks, Use<TResult> use)
@@ -111,7 +118,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             }
 
             var own = entry.Own;
-            own.Follow(call, now);
+            own.Caller = KeyLimit.Recall(Rule, call.Caller, own.Caller);
+            own.Bucket = KeyLimit.Follow(own.Bucket, LimitOf(call, own.Caller, now), Rule.OnChange, now);
             KeyLimit.WithCycle(own.Bucket, call.Caller, now);
             var result = use(own, call, now, maxWaitTicks);
             Keep(stripe, own, now);
@@ -126,11 +134,9 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     private Answer<TResult> RunFirst<TResult>(Stripe<Entry> stripe, in BucketCall call, int hash, long maxWaitTicks, Use<TResult> use)
     {
         var now = Context.Clock.Now;
-
-        // An operation by rule and key, such as a credit, does not bring the key's override along.
-        var overridden = call.Rule.Limit.HasBuckets ? Context.Overrides.FindLimit(Rule, call.Key, now) : null;
-        var bucket = KeyLimit.WithCycle(Bucket.Create(overridden ?? call.Rule.Limit, now), call.Caller, now);
-        var own = new OwnBucket(this, stripe, call.Key, bucket) { Caller = CallerText.PlanOf(call.Caller), IsOverridden = overridden is not null };
+        var caller = KeyLimit.Recall(Rule, call.Caller, null);
+        var bucket = Bucket.Create(call.Rule.Limit.HasBuckets ? LimitOf(call, caller, now) : call.Rule.Limit, now);
+        var own = new OwnBucket(this, stripe, call.Key, KeyLimit.WithCycle(bucket, call.Caller, now)) { Caller = caller };
         var result = use(own, call, now, maxWaitTicks);
         if (!call.Rule.Limit.HasBuckets)
         {
@@ -172,27 +178,6 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
 
         /// <summary>The value that chooses the limit; see <see cref="BucketCall.Caller"/>. Null until a caller gives it.</summary>
         public string? Caller { get; set; }
-
-        /// <summary>Whether the bucket has the limit of an override, and not that of a caller.</summary>
-        public bool IsOverridden { get; set; }
-
-        /// <summary>Returns the limit that the bucket must have for a call; null to keep the one that it has.</summary>
-        public LimiterSpec? LimitFor(in BucketCall call, long now, out bool isOverridden)
-        {
-            var overridden = map.Context.Overrides.FindLimit(map.Rule, key, now);
-            isOverridden = overridden is not null;
-            return overridden ?? (!call.KeepsLimit ? call.Rule.Limit : IsOverridden ? map.Rule.LimitFor(Caller) : null);
-        }
-
-        /// <summary>Changes to the limit of the key's override, or of a caller that knows its limit.</summary>
-        public void Follow(in BucketCall call, long now)
-        {
-            if (LimitFor(call, now, out var isOverridden) is { } limit)
-            {
-                (Caller, IsOverridden) = (call.KeepsLimit ? Caller : CallerText.PlanOf(call.Caller), isOverridden);
-                Bucket = KeyLimit.Follow(Bucket, limit, map.Rule.OnChange, now);
-            }
-        }
 
         /// <summary>Waits for a caller's answer. On cancellation the caller leaves, and those behind it move up.</summary>
         public async Task<Answer<LimiterDecision>> WaitAsync(BucketWaiter waiter, CancellationToken cancellationToken)

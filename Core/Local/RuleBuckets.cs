@@ -12,9 +12,9 @@ internal static class RuleBuckets
     /// <param name="rule">The rule.</param>
     /// <param name="context">The objects that all maps share.</param>
     /// <param name="sequence">See <see cref="IRuleBuckets.Sequence"/>.</param>
-    public static IRuleBuckets Create(Rule rule, TableContext context, long sequence) => IsMixed(rule, context)
+    public static IRuleBuckets Create(PlacedRule rule, TableContext context, long sequence) => IsMixed(rule.Rule, context)
         ? new MixedBucketMap(rule, context, sequence)
-        : rule.Limit.Accept(new Maker(rule, context, sequence), context.NewLeaseId);
+        : rule.Rule.Limit.Accept(new Maker(rule, context, sequence), context.NewLeaseId);
 
     /// <summary>Whether the keys of a rule can have different types of state, so that they need a <see cref="MixedBucketMap"/>.</summary>
     public static bool IsMixed(Rule rule, TableContext context) =>
@@ -24,7 +24,7 @@ internal static class RuleBuckets
     public static bool HasOtherState(Rule rule, KeyOverride value) =>
         value.Limit.Kind == rule.Limit.Kind && rule.Limit.Kind.StateKinds.Count > 1 && SharedLimiter.Of(value.Limit).GetType() != SharedLimiter.Of(rule.Limit).GetType();
 
-    private sealed class Maker(Rule rule, TableContext context, long sequence) : ILimiterVisitor<IRuleBuckets>
+    private sealed class Maker(PlacedRule rule, TableContext context, long sequence) : ILimiterVisitor<IRuleBuckets>
     {
         public IRuleBuckets Visit<TState>(ILimiter<TState> limiter)
             where TState : struct => new BucketMap<TState>(rule, limiter, context, sequence);

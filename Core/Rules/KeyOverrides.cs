@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
-using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Rules;
 
@@ -41,10 +40,6 @@ public sealed class KeyOverrides
         ArgumentNullException.ThrowIfNull(rule);
         return _count > 0 && _rules.TryGetValue(rule.BucketsId, out var overrides) ? overrides.Find(rule, key, now) : null;
     }
-
-    /// <summary>Returns the limit of the override for a key, if the limit needs buckets. Otherwise null.</summary>
-    /// <inheritdoc cref="Find"/>
-    internal LimiterSpec? FindLimit(Rule rule, string key, long now) => Find(rule, key, now) is { Limit: { HasBuckets: true } limit } ? limit : null;
 
     /// <summary>Returns the override with this name; null if there is none, or if it has ended.</summary>
     public KeyOverride? Get(string rule, string key, long now) =>

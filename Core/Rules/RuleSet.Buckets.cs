@@ -14,6 +14,12 @@ public sealed partial class RuleSet
     /// </summary>
     internal ImmutableDictionary<string, long> Purges { get; init; } = ImmutableDictionary<string, long>.Empty;
 
+    /// <summary>The edits that have reset buckets, by <see cref="Rule.BucketsId"/>. Only a cluster has them, whose buckets follow an edit later.</summary>
+    internal ImmutableDictionary<string, RuleMarks> Resets { get; init; } = ImmutableDictionary<string, RuleMarks>.Empty;
+
+    /// <summary>Returns the versions that have ended state of these buckets.</summary>
+    internal RuleMarks MarksOf(string bucketsId) => Resets.GetValueOrDefault(bucketsId) with { PurgedAt = PurgedAt(bucketsId) };
+
     /// <summary>Returns the version before which the state of these buckets no longer counts; 0 if they were never purged.</summary>
     internal long PurgedAt(string bucketsId) => Purges.GetValueOrDefault(bucketsId);
 

@@ -24,27 +24,25 @@ internal sealed partial class DurableBucket
     /// <summary>Adapts the bucket to its current rule.</summary>
     public void Adapt(Rule rule)
     {
-        var (bucket, now) = (Bucket!, grain.Now);
-        if (grain.Binding.IsPurgedAfter(grain.Binding.BucketVersion))
+        var (bucket, now, version) = (Bucket!, grain.Now, grain.Binding.BucketVersion);
+        var (before, marks) = (bucket.Spec, IsInline ? default : grain.Binding.Marks);
+        CheckForRecord(rule, now);
+        if (marks.PurgedAt > version)
         {
             Storage?.DisownChanges();
-            KeyLimit.Purge(bucket, now);
-            _usedUnread = -1;
-            grain.Touch();
+            _usedUnread = Math.Min(_usedUnread, 0);
         }
 
-        CheckForRecord(rule, now);
-        var (onChange, isOutdated) = grain.Binding.ChangeOf(bucket, grain.Binding.BucketVersion, now);
-        if (isOutdated)
+        // An equal limit is replaced, too, so that all buckets of a rule share one object.
+        bucket = IsInline ? ChangeInline(bucket, rule, now) : KeyLimit.CatchUp(bucket, version, rule, marks, now);
+        if (!ReferenceEquals(before, rule.Limit))
         {
-            KeyLimit.ForgetUse(bucket, now);
-            grain.Touch();
+            Replace(bucket, now);
         }
 
-        // Replace an equal limit, too, so that all buckets of a rule share one object.
-        if (!ReferenceEquals(bucket.Spec, rule.Limit))
+        if (Math.Max(marks.PurgedAt, marks.BucketsSince) > version)
         {
-            Replace(IsInline ? ChangeInline(bucket, rule.Limit, onChange, now) : KeyLimit.Change(bucket, rule.Limit, onChange, now), now);
+            grain.Touch();
         }
 
         // A silo whose rules lag must not date the state back, or the same purge would hit it twice.
@@ -87,9 +85,17 @@ internal sealed partial class DurableBucket
         }
     }
 
-    private Bucket ChangeInline(Bucket bucket, LimiterSpec limit, OnChange onChange, long now) => onChange == OnChange.Reset
-        ? bucket.ChangeTo(limit, onChange, now)
-        : InlineChange.Apply(BucketGrainKey.Parse(grain.GrainKey).RuleId[1..], bucket, limit, now);
+    private Bucket ChangeInline(Bucket bucket, Rule rule, long now)
+    {
+        if (ReferenceEquals(bucket.Spec, rule.Limit))
+        {
+            return bucket;
+        }
+
+        return rule.OnChange == OnChange.Reset || (bucket.Spec.Kind != rule.Limit.Kind && bucket.IsFresh(now))
+            ? bucket.ChangeTo(rule.Limit, OnChange.Reset, now)
+            : InlineChange.Apply(BucketGrainKey.Parse(grain.GrainKey).RuleId[1..], bucket, rule.Limit, now);
+    }
 
     private void Replace(Bucket changed, long now)
     {
@@ -133,23 +139,9 @@ internal sealed partial class DurableBucket
         (var now, var used, _isUnread, _usedUnread) = (grain.Now, _usedUnread, false, -1);
         if (earlier is not null)
         {
-            var (onChange, isOutdated) = grain.Rule is null ? (OnChange.KeepUse, false) : grain.Binding.ChangeOf(earlier, record!.RulesVersion, now);
-            if (isOutdated)
-            {
-                KeyLimit.ForgetUse(earlier, now);
-            }
-
-            if (grain.Binding.IsPurgedAfter(record!.RulesVersion))
-            {
-                KeyLimit.Purge(earlier, now);
-            }
-
             OpenStorage();
-            if (KeyLimit.IsLasting(earlier, now))
-            {
-                KeyLimit.Merge(bucket, earlier, used, onChange, now);
-            }
-
+            var rule = grain.Rule ?? LimitBy.Unlimited("removed") with { OnChange = OnChange.KeepUse };
+            KeyLimit.Merge(bucket, used, (earlier, record!.RulesVersion), rule, grain.Binding.Marks, now);
             grain.Touch();
         }
     }

@@ -71,6 +71,6 @@ internal sealed class Repayment(BucketGrain grain, ReceivedOp op)
         }
 
         grain.Context.Owned.Add(grain.GrainKey, kept, isMoved: true);
-        return grain.Binding.IsPurgedAfter(grain.Binding.BucketVersion) ? stale : await new BucketAnswers(grain).RunAsync(op, cancellationToken);
+        return grain.Binding.Marks.PurgedAt > grain.Binding.BucketVersion ? stale : await new BucketAnswers(grain).RunAsync(op, cancellationToken);
     }
 }

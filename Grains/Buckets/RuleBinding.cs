@@ -15,9 +15,6 @@ internal sealed class RuleBinding(BucketGrain grain)
     // What the limit of the last caller depended on; null if no caller has told it, or if the rule has one limit for all.
     private string? _caller;
 
-    // The rule with the limit of the key's override; null if there is none.
-    private Rule? _overridden;
-
     // Whether the bucket, and all further state that the rule needs, are in memory.
     private bool _isPrepared;
 
@@ -35,6 +32,9 @@ internal sealed class RuleBinding(BucketGrain grain)
 
     /// <summary>Whether the bucket can be used by the rules that it last followed.</summary>
     public bool IsPrepared => _isPrepared;
+
+    /// <summary>The versions that have ended state of the bucket's rule, also if that rule was removed.</summary>
+    public RuleMarks Marks => _set!.MarksOf(BucketGrainKey.Parse(grain.GrainKey).RuleId);
 
     private RuleSet Current => grain.Context.Silo.Rules.Current;
 
@@ -117,7 +117,6 @@ internal sealed class RuleBinding(BucketGrain grain)
         }
 
         _set = Current;
-        _overridden = FindOverridden();
         if (grain.FindRule() is { } rule && grain.Serves(rule.Limit))
         {
             Apply(rule);
@@ -151,36 +150,9 @@ internal sealed class RuleBinding(BucketGrain grain)
     /// <summary>Returns the bucket, or a copy of it with the limit of another caller.</summary>
     public Bucket BucketFor(string caller, long now)
     {
-        var (bucket, rule) = (grain.Bucket!, Find(CallerText.PlanOf(caller) is null ? _caller : caller)!);
+        var (bucket, rule) = (grain.Bucket!, Find(KeyLimit.Recall(Rule!, caller, _caller))!);
         bucket = ReferenceEquals(bucket.Spec, rule.Limit) ? bucket : KeyLimit.Follow(bucket.CopyToLookAt(now), rule.Limit, rule.OnChange, now);
         return KeyLimit.WithCycle(bucket, caller, now);
-    }
-
-    /// <summary>Whether the buckets of the rule were purged after a version of the rules.</summary>
-    public bool IsPurgedAfter(long version) =>
-        _set!.PurgedAt(Rule?.BucketsId ?? RuleId()) > version && !BucketGrainKey.IsInline(grain.GrainKey);
-
-    /// <summary>
-    /// Returns how to adapt the bucket to its rule. The bucket may have missed several edits since its last call, including one that resets it.
-    /// </summary>
-    /// <param name="bucket">The bucket with its previous limit.</param>
-    /// <param name="version">The version of the rules that last applied to it.</param>
-    /// <param name="now">The current instant in ticks.</param>
-    /// <returns>The kind of change, and whether the bucket missed an edit that resets it.</returns>
-    public (OnChange OnChange, bool IsOutdated) ChangeOf(Bucket bucket, long version, long now) =>
-        ChangeOf(grain.Context.Silo.Rules.WireOf(_set!, Rule!.Id), Rule, bucket, version, now);
-
-    /// <summary>The same for a bucket without an activation.</summary>
-    public static (OnChange OnChange, bool IsOutdated) ChangeOf(RuleWire? wire, Rule rule, Bucket bucket, long version, long now)
-    {
-        // Quotas outlive a time without their rule, so only an edit that asks for it resets them.
-        var isOutdated = wire?.BucketsSince > version && (!(wire.QuotasSince <= version) || !KeyLimit.IsLasting(bucket, now));
-
-        // Orleans could have collected a full bucket. With another algorithm, it therefore continues as a new one would.
-        var onChange = isOutdated || (bucket.Spec.Kind != rule.Limit.Kind && bucket.IsFresh(now)) ? OnChange.Reset
-            : wire is not null && rule is { OnChange: OnChange.Reset, Override: null } ? OnChange.CarryOver
-            : rule.OnChange;
-        return (onChange, isOutdated);
     }
 
     private async Task PrepareAsync(Rule rule)
@@ -219,32 +191,16 @@ internal sealed class RuleBinding(BucketGrain grain)
 
     private Rule? Find(string? caller)
     {
-        if (_overridden is not null)
-        {
-            return _overridden;
-        }
-
         var (id, key) = BucketGrainKey.Parse(grain.GrainKey);
         var index = _set!.IndexOfBuckets(id);
-        if (index < 0)
-        {
-            return null;
-        }
-
-        // Callers with a limit that needs no buckets do not ask. If one does, the bucket stays as it is for the others.
-        var rule = _set.RuleFor(index, key, caller);
-        return rule.Limit.HasBuckets ? rule : _set.RuleFor(index, key, null);
+        return index < 0 ? null : KeyLimit.Choose(new(_set, index), key, caller, grain.Context.Silo.Rules.Overrides, grain.Now);
     }
 
-    /// <summary>
-    /// Changes the bucket to the limit of the key's override, or else to that of a caller. A caller that does not know its plan leaves the
-    /// limit as it is.
-    /// </summary>
+    /// <summary>Changes the bucket to the limit that its key has for a caller, and tells it the caller's billing cycle.</summary>
     private void Follow(string? caller)
     {
-        var hasCycle = CallerText.HasCycle(caller);
-        FollowLimit(hasCycle && CallerText.PlanOf(caller) is null ? null : caller);
-        if (hasCycle && grain.Bucket is { } bucket)
+        FollowLimit(caller);
+        if (CallerText.HasCycle(caller) && grain.Bucket is { } bucket)
         {
             KeyLimit.WithCycle(bucket, caller, grain.Now);
         }
@@ -252,39 +208,28 @@ internal sealed class RuleBinding(BucketGrain grain)
 
     private void FollowLimit(string? caller)
     {
-        var overridden = FindOverridden();
-        var isSame = ReferenceEquals(overridden, _overridden);
-        var isKnown = string.Equals(caller, _caller, StringComparison.Ordinal)
-            || (caller is null && (Rule?.Plans is not null || overridden is not null || _overridden is not null));
-        if (Rule is null || (isSame && isKnown))
+        if (Rule is not { } before)
         {
             return;
         }
 
-        (_caller, _overridden) = (isKnown ? _caller : caller, overridden);
-        Rule = Find();
-        if (grain.Bucket is { } bucket && !ReferenceEquals(bucket.Spec, Rule!.Limit))
+        caller = KeyLimit.Recall(before, caller, _caller);
+        if (string.Equals(caller, _caller, StringComparison.Ordinal) && before.Override is null && grain.Context.Silo.Rules.Overrides.Count == 0)
+        {
+            return;
+        }
+
+        _caller = caller;
+        Rule = grain.FindRule()!;
+        if (!ReferenceEquals(Rule, before) && grain.Bucket is { } bucket && !ReferenceEquals(bucket.Spec, Rule.Limit))
         {
             grain.Persistence.Follow(Rule);
-            if (!isSame)
+            if (!ReferenceEquals(Rule.Override, before.Override))
             {
                 // A bucket with an override can refill so slowly that it must be stored, unlike the other buckets of the rule.
                 grain.Persistence.Adapt(Rule);
             }
         }
-    }
-
-    /// <summary>Returns the rule with the limit of the key's override. An override without buckets does not concern this one.</summary>
-    private Rule? FindOverridden()
-    {
-        var overrides = grain.Context.Silo.Rules.Overrides;
-        if (overrides.Count == 0)
-        {
-            return null;
-        }
-
-        var (id, key) = BucketGrainKey.Parse(grain.GrainKey);
-        return _set!.IndexOfBuckets(id) is >= 0 and var index && overrides.Find(_set.Rules[index], key, grain.Now) is { Limit.HasBuckets: true } rule ? rule : null;
     }
 
     /// <summary>Recognizes the caller of a restored bucket by the limit. The next caller may have another one, which the bucket then follows.</summary>

@@ -1,9 +1,7 @@
 using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
-using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
-using Throttle.Grains.Buckets;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Upkeep;
@@ -35,9 +33,9 @@ internal sealed class StoredBuckets(IRecords records, RecordCodec codec, Unreada
         }
 
         var now = context.Clock.Now;
-        bucket = Adapt(bucket, record.RulesVersion, set, rule, key, now);
-        var shown = new RuleDecision(rule, key, bucket.Peek(0, now));
-        return (shown, (bucket.Resting?.Balance?.Bucket ?? bucket) is Bucket<CreditsState> balance ? balance.State.Balance : null);
+        var chosen = KeyLimit.Choose(new(set, set.IndexOf(rule.Id)), key, KeyLimit.PlanOf(rule, bucket), context.Rules.Overrides, now);
+        bucket = KeyLimit.CatchUp(bucket, record.RulesVersion, chosen, set.MarksOf(rule.BucketsId), now);
+        return (new RuleDecision(rule, key, bucket.Peek(0, now)), bucket.Balance);
     }
 
     public async Task<bool> RemoveUnreadableAsync(GrainId bucket)
@@ -54,20 +52,6 @@ internal sealed class StoredBuckets(IRecords records, RecordCodec codec, Unreada
     }
 
     public void Dispose() => _keys.Dispose();
-
-    /// <summary>Gives a bucket the limit that its owner would give it for a caller without a plan.</summary>
-    private Bucket Adapt(Bucket bucket, long version, RuleSet set, Rule rule, string key, long now)
-    {
-        var index = set.IndexOf(rule.Id);
-        var own = context.Rules.Overrides.Find(rule, key, now) is { Limit.HasBuckets: true } overridden ? overridden : set.RuleFor(index, key, KeyLimit.PlanOf(rule, bucket));
-        var (onChange, isOutdated) = RuleBinding.ChangeOf(context.Rules.WireOf(set, rule.Id), own, bucket, version, now);
-        if (isOutdated)
-        {
-            KeyLimit.ForgetUse(bucket, now);
-        }
-
-        return KeyLimit.Change(bucket, own.Limit, onChange, now);
-    }
 
     /// <summary>Reads the only ids that change a state by themselves: those of holds that return their permits when they expire.</summary>
     private async Task<List<LedgerEntry>> ReadHoldsAsync(RecordName name, BucketRecord record)

@@ -1,6 +1,6 @@
 namespace Throttle.Core.Buckets.Ops;
 
-/// <summary>Makes a bucket of this process fresh. Unlike a reset, it keeps no id of an earlier reset, so the key leaves memory.</summary>
+/// <summary>Makes a bucket fresh, for an erasure or a purge. Unlike a reset, it keeps no id of an earlier reset, so the key leaves memory.</summary>
 internal sealed record EraseOp : IBucketOp<bool>
 {
     public bool IsRepeatable => true;

@@ -232,7 +232,10 @@ public sealed class BucketAndStoreTests
 
             var rule = new Rule { Id = "a", Limit = spec, OnChange = onChange };
             await _rules.ReplaceAsync([rule]);
-            _alone = isForgotten ? Bucket.Create(spec, Now) : _alone.ChangeTo(spec, rule.OnChangeFrom(rule with { Limit = _alone.Spec }), Now);
+
+            // A full bucket continues as a new one under another algorithm, whether it was forgotten or not.
+            onChange = spec.Kind != _alone.Spec.Kind && _alone.IsUnused(Now) ? OnChange.Reset : rule.OnChangeFrom(rule with { Limit = _alone.Spec });
+            _alone = isForgotten ? Bucket.Create(spec, Now) : _alone.ChangeTo(spec, onChange, Now);
             Assert.Equal(spec, _alone.Spec);
         }
 

@@ -16,9 +16,9 @@ public sealed class BucketFormatTests
         var bucket = Bucket.Create(new CreditsSpec(100, 80), Now);
         bucket.Run(new AcquireOnceOp(new(new(1, 0, 0, new byte[8]), 2, 3, 4 * Ticks.PerSecond, true) { Call = 5, IsHold = true, Secret = Guid.AllBitsSet }, 60), Now + 1);
         bucket.Run(new CreditOp(70, "order") { Call = 8 }, Now + 2);
-        bucket = KeyLimit.Change(bucket, new FixedWindowSpec(1_000, Ticks.PerDay), OnChange.CarryOver, Now + 3);
+        bucket = LimitChange.Apply(bucket, new FixedWindowSpec(1_000, Ticks.PerDay), OnChange.CarryOver, Now + 3);
         bucket.Acquire(9, Now + 4);
-        bucket = KeyLimit.Change(bucket, new FixedWindowSpec(50, Ticks.PerSecond), OnChange.CarryOver, Now + 5);
+        bucket = LimitChange.Apply(bucket, new FixedWindowSpec(50, Ticks.PerSecond), OnChange.CarryOver, Now + 5);
         bucket.Acquire(11, Now + 6);
 
         var saved = bucket.Save();

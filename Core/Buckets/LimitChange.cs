@@ -1,0 +1,134 @@
+using System.Diagnostics;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+using static Throttle.Core.Buckets.KeyLimit;
+
+namespace Throttle.Core.Buckets;
+
+/// <summary>Converts the state of a key from one limit to another. <see cref="KeyLimit"/> decides when.</summary>
+/// <remarks>
+/// A balance is never converted: it rests while the key has another algorithm. A quota is converted as the rule says, but it also rests if the
+/// new limit would forget its use sooner. So a stay under another limit neither destroys nor creates permits.
+/// </remarks>
+internal static class LimitChange
+{
+    /// <summary>Moves a bucket to a limit.</summary>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="limit">The new limit.</param>
+    /// <param name="onChange">How to convert the state, unless it is a balance.</param>
+    /// <param name="now">The current time in ticks.</param>
+    /// <param name="isStay">Whether a plan or an override brings the limit, not an edit.</param>
+    /// <returns>The bucket to use from now on.</returns>
+    public static Bucket Apply(Bucket bucket, LimiterSpec limit, OnChange onChange, long now, bool isStay = false)
+    {
+        if (bucket.Spec == limit)
+        {
+            return bucket.ChangeTo(limit, onChange, now);
+        }
+
+        var startsAnew = isStay && bucket.IsUnused(now);
+        if (onChange == OnChange.Reset)
+        {
+            ForgetUse(bucket, now);
+        }
+
+        var (from, isUnused) = (bucket.Spec, bucket.IsUnused(now));
+        var balance = isUnused && bucket.IsBalance ? null : bucket.Balance;
+        var (ids, resting) = (bucket.Ids, bucket.Resting);
+        var resumed = resting is not null && FindResumable(resting, from, limit) is { } found ? resting.Resume(found, now) : null;
+
+        // A bucket that only exists for its ids or resting limits would have been forgotten without them.
+        startsAnew |= isUnused && (bucket.IsBalance || ids is not null || resting is not null);
+        bucket = Convert(bucket, limit, startsAnew ? null : onChange, isStay, ref resting, now);
+        if (resumed is not null)
+        {
+            bucket.ContinueFrom(resumed.Spec == limit ? resumed : Convert(resumed, limit, onChange, isStay, ref resting, now));
+        }
+
+        // The ids of a short limit end with its buckets.
+        var isLasting = IsQuota(from) || from is CreditsSpec || !from.HasBuckets || resting is { All.Count: > 0 } || ids is { HasReceipts: true };
+        bucket.Ledger = Ledger.Of(isLasting || (limit.HasBuckets && limit is not QueueSpec) ? ids : null, resting);
+        Debug.Assert(balance is null || bucket.Balance == balance || bucket.IsUnused(now), "No change of the limit moves a balance.");
+        return bucket;
+    }
+
+    /// <summary>Resets everything but the balance, which keeps its ids.</summary>
+    public static void ForgetUse(Bucket bucket, long now)
+    {
+        bucket.Peek(0, now);
+        bucket.Resting?.ForgetQuotas(Ticks.Never);
+        if (!bucket.IsBalance)
+        {
+            var (ids, resting) = (bucket.Ids, bucket.Resting);
+            bucket.Run(new ResetOp(), now);
+            bucket.Ledger = Ledger.Of(resting is null ? bucket.Ids : ids, resting);
+        }
+    }
+
+    /// <summary>Converts a state, or starts a new one if there is no way to convert. The old state rests if the new one would lose it.</summary>
+    private static Bucket Convert(Bucket bucket, LimiterSpec limit, OnChange? onChange, bool isStay, ref RestingLimits? resting, long now)
+    {
+        var from = bucket.Spec;
+        if (bucket.IsBalance && limit is CreditsSpec)
+        {
+            return bucket.ChangeTo(limit, bucket.IsUnused(now) ? OnChange.Reset : OnChange.CarryOver, now);
+        }
+
+        // A short limit rests, too, while the key spends its balance. Otherwise each change of the plan would refill it.
+        var mayRest = bucket.IsBalance || IsQuota(from) || (limit is CreditsSpec && CountsUse(from));
+        var left = mayRest && !bucket.IsUnused(now) ? bucket.CopyState() : null;
+        var isConverted = onChange is not null && (from.Kind == limit.Kind || (IsConvertible(from) && IsConvertible(limit)));
+        var used = isConverted && CountsOnlyUse(from, limit, onChange, isStay) ? bucket.Run(new MissingOp(), now) : (long?)null;
+        bucket = bucket.ChangeTo(limit, isConverted ? onChange!.Value : OnChange.Reset, now);
+        if (used is { } most && bucket.Run(new MissingOp(), now) > most)
+        {
+            var counted = Bucket.Create(limit, now);
+            counted.TakeUpTo(most, now);
+            bucket.ContinueFrom(counted);
+        }
+
+        if (left?.FreshAfter(now) is { } lasts
+            && (!isConverted || limit.RefillTicks < from.RefillTicks || used is not null
+                || (onChange == OnChange.CarryOver && bucket.Peek(0, now).ResetAfterTicks < lasts)))
+        {
+            (resting ??= new()).Add(new(left, now, Ticks.Add(now, lasts)));
+        }
+
+        return bucket;
+    }
+
+    /// <summary>
+    /// Whether a quota counts only what a smaller limit of a shorter period has granted. If it got just the remainder of that limit, one request
+    /// without its plan would cost a customer the month. An edit of the numbers converts as the rule says.
+    /// </summary>
+    private static bool CountsOnlyUse(LimiterSpec from, LimiterSpec to, OnChange? onChange, bool isStay) =>
+        onChange != OnChange.Reset && IsQuota(to) && CountsUse(from) && to.Quota.Permits > from.Quota.Permits
+        && from.RefillTicks <= to.RefillTicks / 2 && (isStay || from.Kind != to.Kind) && !HasSameRate(from, to);
+
+    /// <summary>Whether two limits refill alike, and differ only in their burst.</summary>
+    private static bool HasSameRate(LimiterSpec from, LimiterSpec to) => (from, to) switch
+    {
+        (TokenBucketSpec a, TokenBucketSpec b) => a.Bandwidths.Select(each => each.Refill).SequenceEqual(b.Bandwidths.Select(each => each.Refill)),
+        (GcraSpec a, GcraSpec b) => a.Rate == b.Rate,
+        (LeakyBucketSpec a, LeakyBucketSpec b) => a.Leak == b.Leak,
+        (FairShareSpec a, FairShareSpec b) => a.Rate == b.Rate,
+        _ => false,
+    };
+
+    /// <summary>Finds the resting limit that knows more about the new limit's period than the present one.</summary>
+    private static RestingLimit? FindResumable(RestingLimits resting, LimiterSpec from, LimiterSpec limit)
+    {
+        if (!CountsUse(limit))
+        {
+            return limit is CreditsSpec ? resting.Balance : null;
+        }
+
+        // The limit may have been edited meanwhile. Periods within a factor of two, such as a month and 30 days, count as the same.
+        var period = CountsUse(from) ? from.RefillTicks : 0;
+        return resting.All.FirstOrDefault(other => other.Bucket.Spec == limit) ?? resting.All
+            .Where(other => other.Bucket is { IsBalance: false, Spec: var spec } && spec.RefillTicks >= period && spec.RefillTicks / 2 < limit.RefillTicks
+                && (limit.RefillTicks > period || limit.Quota.Permits >= spec.Quota.Permits))
+            .MaxBy(other => other.Bucket.Spec.RefillTicks);
+    }
+}
