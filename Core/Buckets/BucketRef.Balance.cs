@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
@@ -20,18 +21,20 @@ public ref partial struct BucketRef<TState>
     /// <param name="call">The number of the call, whose messages all get the first answer; 0 if it has none.</param>
     internal CreditResult Book(long permits, bool isDebit, string id, long call)
     {
-        if (!IsBalance || ReadBalance() is not var (credits, state))
+        var (receiptId, amount) = (CreditOp.ReceiptIdOf(id), Limits.CheckPermits(permits, nameof(permits)) * (isDebit ? -1 : 1));
+        if ((IsBalance ? ReadBalance() : BalanceUnderPlan()) is not var (credits, state))
         {
             return new(CreditOutcome.NotCredits, Peek(0));
         }
 
-        var (receiptId, amount, before) = (CreditOp.ReceiptIdOf(id), Limits.CheckPermits(permits, nameof(permits)) * (isDebit ? -1 : 1), state);
+        var before = state;
         var known = FindReceipt(receiptId);
         var outcome = known is not null ? OutcomeOfRepeat(known, amount, call)
             : isDebit ? credits.Debit(ref state, permits, id)
             : credits.Credit(ref state, permits, id, Now);
         if (known is null && outcome == CreditOutcome.Added)
         {
+            RestUnderPlan();
             WriteBalance(state);
             AssertBalance(before.Balance, amount);
             known = KeepReceipt(receiptId, ReceiptKind.Transfer, amount, call, before.Balance, isOfBalance: true);
@@ -83,6 +86,31 @@ public ref partial struct BucketRef<TState>
         var charged = credits.Charge(ref state, permits);
         WriteBalance(state);
         return charged;
+    }
+
+    /// <summary>Returns the balance that a prepaid plan has, or would start with, while an override gives the key another algorithm.</summary>
+    private readonly (Credits Limiter, CreditsState State)? BalanceUnderPlan()
+    {
+        if (Context.Plan is not CreditsSpec plan)
+        {
+            return null;
+        }
+
+        var credits = (Credits)((SharedLimiter.With<CreditsState>)SharedLimiter.Of(plan)).Limiter;
+        return (credits, ReadBalance() is var (earlier, state) && !earlier.IsFresh(state, Now)
+            ? credits.CarryOver(state, earlier, OnChange.CarryOver, Now)
+            : credits.Create(Now));
+    }
+
+    /// <summary>Makes sure that a balance rests, with the numbers of the plan, unless the present limit is one.</summary>
+    private void RestUnderPlan()
+    {
+        if (!IsBalance)
+        {
+            var resting = _ledger?.Resting ?? new();
+            resting.ReplaceBalance(new(Bucket.Create(Context.Plan!, Now), Now, Ticks.Never));
+            (_ledger ??= new()).Resting = resting;
+        }
     }
 
     private readonly (Credits Limiter, CreditsState State)? ReadBalance()

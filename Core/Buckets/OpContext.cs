@@ -1,5 +1,8 @@
+using Throttle.Core.Limiters;
+
 namespace Throttle.Core.Buckets;
 
 /// <summary>The facts that only the owner of a bucket can tell an operation.</summary>
 /// <param name="IsOutOfIds">Whether the owner can remember no more requests; see <see cref="IdBudget"/>.</param>
-internal readonly record struct OpContext(bool IsOutOfIds);
+/// <param name="Plan">The limit that the key would have without its override; null if it is the present one.</param>
+internal readonly record struct OpContext(bool IsOutOfIds, LimiterSpec? Plan = null);

@@ -34,6 +34,12 @@ internal sealed class RestingLimits
         Touch();
     }
 
+    public void ReplaceBalance(RestingLimit balance)
+    {
+        _all.RemoveAll(limit => limit.Bucket.IsBalance);
+        Add(balance);
+    }
+
     /// <summary>Removes a limit, and returns its state with everything that was used meanwhile.</summary>
     public Bucket Resume(RestingLimit limit, long now)
     {

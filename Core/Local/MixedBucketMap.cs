@@ -87,11 +87,13 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
 
     public Answer<TResult> Run<TResult>(in BucketCall call, IBucketOp<TResult> op, long now) => op is PeekOp peek
         ? (Answer<TResult>)(object)Peek(call with { Permits = peek.Permits }, now, peek.MaxWaitTicks)
-        : Run(call, now, 0, (OwnBucket own, in BucketCall _, long now, long _) => own.Bucket.Run(op, now, new(Context.Ids.IsFull), out var _));
+        : Run(call, now, 0, (OwnBucket own, in BucketCall _, long now, long _) => own.Bucket.Run(op, now, ContextOf(own), out var _));
 
     protected override bool IsFresh(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Own.Bucket.IsFresh(now);
 
     protected override LimiterDecision Show(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Own.Bucket.Peek(0, now);
+
+    private OpContext ContextOf(OwnBucket own) => new(Context.Ids.IsFull, Context.Overrides.Count == 0 ? null : _rule.Placed.For(own.Key, own.Caller).Limit);
 
     /// <summary>Returns the limit of a bucket. Most calls have chosen it already, but an operation by rule and key does not bring the override along.</summary>
     private LimiterSpec LimitOf(in BucketCall call, string? caller, long now) =>

@@ -49,7 +49,7 @@ internal readonly struct BucketAnswers(BucketGrain grain)
     {
         var (now, version) = (grain.Now, grain.RulesVersion);
         var result = new PackWriter();
-        var (effect, returned) = op.Run(grain.Bucket!, now, result, new(grain.Context.Ids.IsFull), out var undo);
+        var (effect, returned) = op.Run(grain.Bucket!, now, result, new(grain.Context.Ids.IsFull, grain.Binding.Plan), out var undo);
         if (effect != OpEffect.None)
         {
             grain.UpdateDeactivation(now);

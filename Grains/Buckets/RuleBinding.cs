@@ -36,6 +36,9 @@ internal sealed class RuleBinding(BucketGrain grain)
     /// <summary>The versions that have ended state of the bucket's rule, also if that rule was removed.</summary>
     public RuleMarks Marks => _set!.MarksOf(BucketGrainKey.Parse(grain.GrainKey).RuleId);
 
+    /// <inheritdoc cref="OpContext.Plan"/>
+    public LimiterSpec? Plan => Rule?.Override is null ? null : _set!.RuleFor(_set.IndexOf(Rule.Id), BucketGrainKey.Parse(grain.GrainKey).Key, _caller).Limit;
+
     private RuleSet Current => grain.Context.Silo.Rules.Current;
 
     /// <summary>

@@ -1,4 +1,6 @@
 using Throttle.Core;
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
@@ -64,6 +66,33 @@ public abstract partial class EngineContract
             var left = edit switch { "none" => row.Unedited, "keep" => row.Kept, "reset" => row.Reset, _ => row.Back };
             Assert.Equal((row.Plan, row.Override, isPurged ? whole : left), (row.Plan, row.Override, decision.Remaining));
         }
+    }
+
+    [Theory]
+    [InlineData("prepaid", true)]
+    [InlineData("prepaid", false)]
+    [InlineData(null, true)]
+    [InlineData(null, false)]
+    public async Task Credit_UnderAnOverrideWithAnotherAlgorithm_ReachesTheRestingBalance(string? plan, bool hadBalance)
+    {
+        await using var engine = await StartAsync(Tariffs(0, OnChange.CarryOver));
+        var (throttle, start) = (engine.Throttle, hadBalance ? 4900 : 5000);
+        await throttle.AcquireAsync(Choosing("prepaid", "vip", 5000 - start));
+        await engine.Rules.SetOverrideAsync(new("tariffs", "prepaid-vip", LimitBy.FixedWindow("any", 3000, "1d").Limit, EditNote.Program));
+        await engine.SpreadOverridesAsync();
+        await throttle.AcquireAsync(Choosing("prepaid", "vip", 1000));
+        async Task<(CreditOutcome, long)> BookAsync(IBucketOp<CreditResult> op) =>
+            (await throttle.RunAsync("tariffs", "prepaid-vip", op))!.Value.Value is var result ? (result.Outcome, result.Balance) : default;
+
+        Assert.Equal((CreditOutcome.TooMuch, start), await BookAsync(new CreditOp(100_000, "too much") { Plan = plan }));
+        Assert.Equal((CreditOutcome.Added, start + 700), await BookAsync(new CreditOp(700, "order") { Plan = plan }));
+        Assert.Equal((CreditOutcome.Repeated, start + 700), await BookAsync(new CreditOp(700, "order") { Plan = plan }));
+        Assert.Equal((CreditOutcome.Added, start + 650), await BookAsync(new DebitOp(50, "chargeback") { Plan = plan }));
+
+        Assert.Equal(2000, (await throttle.AcquireAsync(Choosing("prepaid", "vip", 0))).Remaining);
+        await engine.Rules.RemoveOverrideAsync("tariffs", "prepaid-vip");
+        await engine.SpreadOverridesAsync();
+        Assert.Equal(start + 650, (await throttle.AcquireAsync(Choosing("prepaid", "vip", 0))).Remaining);
     }
 
     private static ThrottleRequest Choosing(string plan, string own, long cost) => new([("user", $"{plan}-{own}"), ("plan", plan)], cost);
