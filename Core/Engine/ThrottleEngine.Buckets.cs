@@ -109,6 +109,11 @@ public sealed partial class ThrottleEngine
             throw new ArgumentException($"Rule '{rule.Id}' has no plan '{ShownText.Of(plan)}'; use {string.Join(", ", plans)}.", nameof(plan));
         }
 
+        if (await CheckKeyAsync(call, call.Key, cancellationToken).ConfigureAwait(false) is { IsAnswered: false } unanswered)
+        {
+            return unanswered.Without<CreditResult>();
+        }
+
         // The numbers of an override count under every plan.
         var keepsPlan = plan is null || rule.Plans is null
             || (!rule.LimitFor(plan).HasBuckets && KeyLimit.Choose(new(call.Set, call.Index), call.Key, plan, _overrides, _clock.Now).Override is not null);
@@ -116,6 +121,20 @@ public sealed partial class ThrottleEngine
         return plan is null && answer.Value.Outcome == CreditOutcome.NotCredits && Array.Find(plans, one => rule.LimitFor(one) is CreditsSpec) is { } prepaid
             ? await _buckets.RunAsync(call.By(prepaid), op, cancellationToken).ConfigureAwait(false)
             : answer;
+    }
+
+    /// <summary>Keeps money from going to a key that no request has. Such a key is fine if it is in use, as after an edit of the rule's key.</summary>
+    /// <returns>The bucket's answer if it had to be asked; otherwise an empty answer.</returns>
+    private async ValueTask<Answer<Standing>> CheckKeyAsync(BucketCall call, string key, CancellationToken cancellationToken)
+    {
+        var rule = call.Set.Rules[call.Index];
+        if (KeyPattern.ObstacleFor(rule, key) is not { } obstacle || !rule.AllLimits.Any(limit => limit is CreditsSpec))
+        {
+            return default;
+        }
+
+        var standing = await _buckets.RunAsync(call.By(null), new StandingOp(), cancellationToken).ConfigureAwait(false);
+        return standing.Value is { IsUsed: false } ? throw new ArgumentException($"Rule '{rule.Id}' has no key '{ShownText.Of(key)}': {obstacle}.", nameof(key)) : standing;
     }
 
     /// <summary>Resets a bucket once. While the cluster has silos of version 0.1.0, the id is not remembered.</summary>

@@ -107,6 +107,11 @@ public sealed partial class ThrottleEngine
     /// <returns>Whether the bucket had done that before.</returns>
     private async ValueTask<Answer<bool>> RefundAsync(ThrottleRequest request, BucketCall call, Grant grant, CancellationToken cancellationToken)
     {
+        if (request.Key is not null && await CheckKeyAsync(call, call.Key, cancellationToken).ConfigureAwait(false) is { IsAnswered: false } unanswered)
+        {
+            return unanswered.Without<bool>();
+        }
+
         var id = request.Id;
         var op = new RefundOp(grant, id is { IsOfRefund: true } ? RequestNote.ReceiptId("refund", id.Text) : default, RequestNote.NextCall())
         {

@@ -35,12 +35,18 @@ internal readonly record struct KeyPattern(string Text, KeyPatternKind Kind)
 
     /// <summary>Explains why the rule makes no key that fits this normalized pattern; null if it can make one. The text continues a sentence.</summary>
     /// <remarks>A rule without key attributes gets any key from requests that name the rule and a key.</remarks>
-    public string? ObstacleIn(Rule rule)
+    public string? ObstacleIn(Rule rule) => ObstacleIn(rule, ", or use a pattern such as 'value|*'");
+
+    /// <summary>Explains why the rule cannot make this normalized key; null if it can.</summary>
+    public static string? ObstacleFor(Rule rule, string key) => new KeyPattern(key, KeyPatternKind.Whole).ObstacleIn(rule, otherWay: "");
+
+    private string? ObstacleIn(Rule rule, string otherWay)
     {
         var (parts, values) = (rule.Key, ValuesFor(rule));
         return parts.Count == 0 ? null
             : values.Count > parts.Count || (Kind == KeyPatternKind.Whole && values.Count < parts.Count)
-                ? $"the keys of the rule have {parts.Count} values, and this one has {values.Count}; join the values of {string.Join(", ", parts.Select(part => part.Attribute))} with |, or use a pattern such as 'value|*'"
+                ? $"the keys of the rule have {parts.Count} values, and this one has {values.Count}; "
+                    + $"join the values of {string.Join(", ", parts.Select(part => part.Attribute))} with |{otherWay}"
             : Kind == KeyPatternKind.Whole ? parts.Zip(values, (part, value) => part.ObstacleFor(value)).FirstOrDefault(obstacle => obstacle is not null)
             : null;
     }

@@ -5,6 +5,8 @@ namespace Throttle.Server.Http;
 /// <summary>Turns exceptions that <see cref="IThrottle"/> throws for misuse into problem responses. Other exceptions pass.</summary>
 internal static class Misuse
 {
+    private const string Key = "key";
+
     public static async ValueTask<T> CatchAsync<T>(
         Func<ThrottleRequest, CancellationToken, ValueTask<T>> ask,
         ThrottleRequest request,
@@ -31,7 +33,7 @@ internal static class Misuse
         catch (ArgumentException e) when (e is not ArgumentNullException)
         {
             var problem = ApiProblem.Misuse(e);
-            problem.Field = field;
+            problem.Field = e.ParamName == Key ? Key : field;
             throw new ApiProblemException(problem);
         }
     }
@@ -42,7 +44,13 @@ internal static class Misuse
     public static ApiProblem ProblemOf(ArgumentException e, string path)
     {
         var problem = ApiProblem.Misuse(e, path.Length == 0 ? "" : path[..^1] + ": ");
-        problem.Field = path + (problem.Field ?? e.ParamName switch { nameof(RequestId.Lifetime) => "ttl", nameof(RequestId.Text) => "id", _ => "attributes" });
+        problem.Field = path + (problem.Field ?? e.ParamName switch
+        {
+            nameof(RequestId.Lifetime) => "ttl",
+            nameof(RequestId.Text) => "id",
+            Key => Key,
+            _ => "attributes",
+        });
         return problem;
     }
 }

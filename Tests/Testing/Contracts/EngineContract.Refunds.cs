@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
@@ -92,6 +93,22 @@ public abstract partial class EngineContract
 
         Assert.All(decisions, decision => Assert.False(decision.IsAllowed));
         Assert.Equal(5000, await WalletAsync(engine.Throttle));
+    }
+
+    [Fact]
+    public async Task Money_ForAKeyThatNoRequestHas_IsRefusedUnlessTheKeyIsInUse()
+    {
+        await using var engine = await StartAsync(Wallet);
+        var throttle = engine.Throttle;
+        await throttle.RunAsync("wallet", "ann", new CreditOp(100, "before"));
+        await engine.Rules.ReplaceAsync([LimitBy.Credits("wallet", 100_000, 5000, "team", "user")]);
+
+        await Assert.ThrowsAnyAsync<ArgumentException>(async () => await throttle.RunAsync("wallet", "bob", new CreditOp(5, "order")));
+        await Assert.ThrowsAnyAsync<ArgumentException>(async () => await throttle.RunAsync("wallet", "a|b|c", new DebitOp(5, "order")));
+        await Assert.ThrowsAnyAsync<ArgumentException>(async () => await throttle.ReturnAsync(new ThrottleRequest([], 5) { Rule = "wallet", Key = "bob" }));
+
+        Assert.Equal(5005, (await throttle.RunAsync("wallet", "red|bob", new CreditOp(5, "order")))!.Value.Value.Balance);
+        Assert.Equal(5000, (await throttle.RunAsync("wallet", "ann", new DebitOp(100, "move")))!.Value.Value.Balance);
     }
 
     private static async Task<long> WalletAsync(IThrottle throttle) => (await throttle.InspectAsync("wallet", "ann"))!.Value.Limiter.Remaining;
