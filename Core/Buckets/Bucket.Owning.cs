@@ -52,7 +52,8 @@ public abstract partial class Bucket
     internal abstract bool IsStoredClosely(long now);
 
     /// <summary>Takes as many of the permits as are left.</summary>
-    internal void TakeUpTo(long permits, long now) => Acquire(Math.Clamp(permits, 0, Peek(0, now).Remaining), now);
+    /// <returns>The permits that were taken.</returns>
+    internal long TakeUpTo(long permits, long now) => Acquire(Math.Clamp(permits, 0, Peek(0, now).Remaining), now).Grant.Permits;
 
     /// <summary>Returns a copy that shows what the key has under any limit. It lacks the ids, which can be many.</summary>
     internal Bucket CopyToLookAt(long now)

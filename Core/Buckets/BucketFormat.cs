@@ -34,7 +34,7 @@ internal static class BucketFormat
         foreach (var limit in resting?.All ?? [])
         {
             WriteSpec(writer, limit.Bucket.Spec);
-            writer.Add(limit.Bucket.Save()).Add(limit.Since).Add(limit.Until).Add(limit.UsedWith(ahead));
+            writer.Add(limit.Bucket.Save()).Add(limit.Since).Add(limit.Until).Add(limit.OwedWith(ahead));
         }
 
         return [.. writer.ToArray(), .. state];
@@ -83,7 +83,7 @@ internal static class BucketFormat
         var resting = new RestingLimits();
         for (var left = reader.Count(sizeof(long)); left > 0; left--)
         {
-            resting.Add(new(ReadResting(ref reader), reader.Instant(), reader.Long(0, Ticks.Never)) { Used = reader.Long(0, Limits.MaxPermits) });
+            resting.Add(new(ReadResting(ref reader), reader.Instant(), reader.Long(0, Ticks.Never)) { Owed = reader.Long(0, Limits.MaxPermits) });
         }
 
         saved = reader.Rest;

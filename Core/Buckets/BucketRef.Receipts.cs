@@ -76,7 +76,7 @@ public ref partial struct BucketRef<TState>
     internal void TakeBack(UndoOp.OfRefund refund)
     {
         var charged = ChargeQuotas(refund.Returned);
-        _ledger?.Resting?.Count(Math.Max(0, refund.ReturnedToResting - charged));
+        _ledger?.Resting?.Count(Math.Max(0, refund.ReturnedToResting - charged), Now);
         if (refund.Exhausted is var (limiter, saved) && ReferenceEquals(limiter, Limiter) && Limiter.Restore(saved) is var before
             && Limiter.IsAtLeastAsStrict(before, _state, Now))
         {

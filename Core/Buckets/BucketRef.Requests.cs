@@ -263,7 +263,7 @@ public ref partial struct BucketRef<TState>
         var resting = _ledger?.Resting;
         if (IsBalance || (!CountsUse && resting is not null))
         {
-            resting?.Count(permits);
+            resting?.Count(permits, Now);
             return resting is { HasQuotas: true } ? permits : 0;
         }
 
@@ -273,7 +273,7 @@ public ref partial struct BucketRef<TState>
             Limiter.Acquire(ref _state, charged, Now);
         }
 
-        resting?.Count(charged);
+        resting?.Count(charged, Now);
         return charged;
     }
 }

@@ -111,7 +111,7 @@ public ref partial struct BucketRef<TState>
     {
         if (_ledger?.Resting is { } resting && CountsUse)
         {
-            resting.Count(decision.Grant.Permits);
+            resting.Count(decision.Grant.Permits, Now);
         }
 
         return decision;

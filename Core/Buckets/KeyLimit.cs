@@ -99,7 +99,7 @@ internal static class KeyLimit
         }
         else
         {
-            merged.Resting?.Count(used);
+            merged.Resting?.Count(used, now);
         }
 
         var ids = merged.Ids ?? new();

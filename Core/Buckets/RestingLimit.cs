@@ -3,14 +3,23 @@ using Throttle.Core.Limiters;
 namespace Throttle.Core.Buckets;
 
 /// <summary>The state of a limit that a key has left: its balance, or a quota whose period still runs.</summary>
-/// <param name="Bucket">The state when the key left, and what was returned to it since.</param>
+/// <param name="Bucket">The state. A quota goes on counting the permits that other limits grant, and goes on refilling.</param>
 /// <param name="Since">The instant at which the key left, in ticks.</param>
 /// <param name="Until">The instant at which the use from before then no longer counts, in ticks.</param>
 internal sealed record RestingLimit(Bucket Bucket, long Since, long Until)
 {
-    /// <summary>The permits that other limits have granted since. A quota is charged for them when the key returns.</summary>
-    public long Used { get; set; }
+    /// <summary>The permits that a quota owes: it was exhausted when they were granted, or they were spent ahead in storage.</summary>
+    public long Owed { get; set; }
 
-    /// <summary>Returns <see cref="Used"/> after more permits.</summary>
-    public long UsedWith(long permits) => Bucket.IsBalance ? 0 : Math.Min(Limits.MaxPermits, Used + Math.Min(Limits.MaxPermits, permits));
+    /// <summary>Returns <see cref="Owed"/> after more permits.</summary>
+    public long OwedWith(long permits) => Bucket.IsBalance ? 0 : Math.Min(Limits.MaxPermits, Owed + Math.Min(Limits.MaxPermits, permits));
+
+    /// <summary>Charges a quota for permits, and for those that it owes.</summary>
+    public void Charge(long permits, long now)
+    {
+        // The debt is older than the refill since the quota was last used. A limiter takes an earlier instant for that of its last use.
+        Owed -= Owed > 0 ? Bucket.TakeUpTo(Owed, Since) : 0;
+        Owed = OwedWith(permits);
+        Owed -= Owed > 0 ? Bucket.TakeUpTo(Owed, now) : 0;
+    }
 }

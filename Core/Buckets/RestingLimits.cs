@@ -45,12 +45,12 @@ internal sealed class RestingLimits
     {
         _all.Remove(limit);
         Touch();
-        limit.Bucket.TakeUpTo(limit.Used, now);
+        limit.Charge(0, now);
         return limit.Bucket;
     }
 
     /// <summary>Counts granted permits in every quota.</summary>
-    public void Count(long permits)
+    public void Count(long permits, long now)
     {
         Counted += permits;
         if (Counted > Limits.MaxPermits)
@@ -60,13 +60,13 @@ internal sealed class RestingLimits
 
         foreach (var limit in _all)
         {
-            limit.Used = limit.UsedWith(permits);
+            limit.Charge(permits, now);
         }
     }
 
     /// <summary>Returns the permits that the most used quota has counted.</summary>
     public long MostUsed(long now) =>
-        _all.Max(limit => limit.Bucket.IsBalance ? 0 : limit.UsedWith(limit.Bucket.Run(new Ops.MissingOp(), now)));
+        _all.Max(limit => limit.Bucket.IsBalance ? 0 : limit.OwedWith(limit.Bucket.Run(new Ops.MissingOp(), now)));
 
     /// <summary>Returns a grant to every quota that has counted it.</summary>
     /// <returns>Whether there was one.</returns>
@@ -75,8 +75,9 @@ internal sealed class RestingLimits
         var isReturned = false;
         foreach (var limit in _all.Where(limit => !limit.Bucket.IsBalance))
         {
-            var meanwhile = grant.ValidAt >= limit.Since ? Math.Min(limit.Used, grant.Permits) : 0;
-            limit.Used -= meanwhile;
+            limit.Charge(0, now);
+            var meanwhile = grant.ValidAt >= limit.Since ? Math.Min(limit.Owed, grant.Permits) : 0;
+            limit.Owed -= meanwhile;
             isReturned |= limit.Bucket.Return(grant with { Permits = grant.Permits - meanwhile }, now) || meanwhile > 0;
         }
 

@@ -1,0 +1,69 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+
+namespace Throttle.Tests.Core.Engine;
+
+/// <summary>A quota of 1,000 while its key has a limit of a minute.</summary>
+public sealed class RestingQuotaTests
+{
+    private static readonly long Now = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero).UtcTicks;
+    private static readonly LimiterSpec Month = new FixedWindowSpec(1000, 0, CalendarUnit.Month);
+    private static readonly LimiterSpec TenDays = LimitBy.TokenBucket("any", 1000, "1000/10d").Limit;
+    private static readonly LimiterSpec Minute = LimitBy.TokenBucket("any", 5000, "5000/m").Limit;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Use_DuringTheStay_RefillsFromThenOn(bool isRestored)
+    {
+        var bucket = Stay(TenDays, used: 200);
+        bucket.Acquire(300, Now);
+        bucket.Return(new(200, Now - 1), Now);
+        bucket = isRestored ? Bucket.Restore(Minute, bucket.Save()) : bucket;
+
+        Assert.Equal(800, LeftUnder(TenDays, bucket, Now + Ticks.PerDay));
+    }
+
+    [Fact]
+    public void Return_OfEarlierPermitsThatWereRefundedAlready_EndsTheUseOfTheStay()
+    {
+        var bucket = Stay(Month, used: 1, leftAt: Now + 1);
+        bucket.Acquire(1, Now + 1);
+
+        bucket.Return(new(18, Now), Now + 2);
+
+        Assert.Equal(1000, LeftUnder(Month, bucket, Now + 3));
+    }
+
+    [Fact]
+    public void Return_OfPermitsThatAnExhaustedQuotaOwes_GivesItNothing()
+    {
+        var bucket = Stay(Month, used: 1000);
+        var later = Now + Ticks.PerDay;
+
+        bucket.Return(bucket.Acquire(300, later).Grant, later);
+
+        Assert.Equal(0, LeftUnder(Month, bucket, later));
+    }
+
+    [Fact]
+    public void Prefetch_DuringTheStay_TakesNothing()
+    {
+        var bucket = Stay(Month, used: 1);
+
+        Assert.Equal(0, bucket.Run(new PrefetchOp(1, 0, 0, 100), Now).Decision.Grant.Permits);
+        Assert.Equal(999, LeftUnder(Month, bucket, Now));
+    }
+
+    private static Bucket Stay(LimiterSpec quota, long used, long? leftAt = null)
+    {
+        var bucket = Bucket.Create(quota, Now);
+        bucket.Acquire(used, Now);
+        return KeyLimit.Follow(bucket, Minute, OnChange.CarryOver, leftAt ?? Now);
+    }
+
+    private static long LeftUnder(LimiterSpec quota, Bucket bucket, long now) => KeyLimit.Follow(bucket, quota, OnChange.CarryOver, now).Peek(0, now).Remaining;
+}
