@@ -22,6 +22,8 @@ internal sealed class BillingWindow(long limit, TimeZoneInfo zone, BillingCycle 
     /// <summary>How long a period is remembered after its end. No later month can overlap it.</summary>
     internal const long MemoryTicks = 32 * Ticks.PerDay;
 
+    private const long QuarterTicks = 15 * TimeSpan.TicksPerMinute;
+
     public long Limit { get; } = Limits.CheckPermits(limit, nameof(limit));
 
     public BillingWindowState Create(long now) => new() { Last = now };
@@ -67,6 +69,8 @@ internal sealed class BillingWindow(long limit, TimeZoneInfo zone, BillingCycle 
             return false;
         }
 
+        // A return is no use, so it must not move guessed permits into a later period.
+        at.Last = at.GuessedAt is null ? at.Last : state.Last;
         state = isReserved ? at with { Reserved = at.Reserved - permits } : at with { Used = at.Used - permits };
         return true;
     }
@@ -97,7 +101,8 @@ internal sealed class BillingWindow(long limit, TimeZoneInfo zone, BillingCycle 
         var theirs = At(stored, ours.Last);
 
         // After a crash, the next caller may not name the day that has replaced a guess.
-        var lacksDay = stored.GuessedAt is not null && actual.GuessedAt is null;
+        // While the day is guessed, the day of the last use decides the period of all permits. Every zone has midnight at a quarter of an hour.
+        var lacksDay = stored.GuessedAt is not null && (actual.GuessedAt is null || stored.Last / QuarterTicks < actual.Last / QuarterTicks);
         return IsFresh(ours, now)
             || (!lacksDay && (theirs.Start, theirs.End, theirs.Cycle) == (ours.Start, ours.End, ours.Cycle) && theirs.Used >= ours.Used && theirs.Reserved >= ours.Reserved);
     }
@@ -145,9 +150,10 @@ internal sealed class BillingWindow(long limit, TimeZoneInfo zone, BillingCycle 
             return First(now);
         }
 
-        if (state is { GuessedAt: { } firstUse, Reserved: 0 } && named.Day > 0)
+        if (state is { GuessedAt: not null, Reserved: 0 } && named.Day > 0)
         {
-            state = Period(named.Or(state.Cycle), firstUse, notBefore: 0) with { Used = state.Used, IsFirst = true };
+            // The state does not tell which permits came before the named day, so all count in the period of the last one.
+            state = Period(named.Or(state.Cycle), state.Last, notBefore: 0) with { Used = state.Used, IsFirst = true };
         }
 
         if (state.Reserved > 0 && now >= state.End)

@@ -45,6 +45,23 @@ public abstract partial class EngineContract
         Assert.Equal((309, TimeSpan.FromDays(31)), await BillAsync(engine, 1, [("user", "a"), ("day", "5")]));
     }
 
+    [Theory]
+    [InlineData("21", 0, 21)]
+    [InlineData("30", 0, 30)]
+    [InlineData("31", 310, 31)]
+    public async Task BillingDay_NamedLate_CountsTheUseThatMayLieAfterIt(string day, long left, int daysToEnd)
+    {
+        await using var engine = await StartOnJuly20Async(Billed);
+        await BillAsync(engine, 1, [("user", "a")]);
+        await engine.AdvanceAsync(TimeSpan.FromDays(10));
+        await BillAsync(engine, 309, [("user", "a")]);
+        await engine.AdvanceAsync(TimeSpan.FromDays(1));
+
+        Assert.Equal(left, (await engine.Throttle.PeekAsync(new([("user", "a"), ("day", day)], 0))).Remaining);
+        await engine.Throttle.AcquireAsync(new([("user", "a"), ("day", day)], left));
+        Assert.Equal(TimeSpan.FromDays(daysToEnd), (await engine.Throttle.AcquireAsync([("user", "a"), ("day", day)])).RetryAfter);
+    }
+
     [Fact]
     public async Task BillingDay_UnderPlans_KeepsThePeriodAndItsUse()
     {
