@@ -26,6 +26,9 @@ public abstract partial class Bucket
     /// <summary>Returns a bucket that has only the state of the present limit.</summary>
     internal abstract Bucket CopyState();
 
+    /// <summary>Returns a bucket with the limiter's state some ticks earlier; null if the algorithm cannot move a state.</summary>
+    internal abstract Bucket? Earlier(long ticks);
+
     /// <summary>Takes over the limiter's state of a bucket with an equal limit. Do not use the other bucket again.</summary>
     internal abstract void ContinueFrom(Bucket other);
 

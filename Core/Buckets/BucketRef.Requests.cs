@@ -146,9 +146,10 @@ public ref partial struct BucketRef<TState>
     /// <summary>Returns the answer to a request that already has its permits.</summary>
     private readonly LimiterDecision Again(in Grant grant)
     {
+        // After the clock was set back, the bucket has seen a later instant than the present one.
         var present = Peek(0);
-        return LimiterDecision.Allowed(
-            present.Limit, present.Remaining, Math.Max(0, grant.ValidAt - Now), present.ResetAfterTicks, grant);
+        var delay = Math.Max(0, grant.ValidAt - Math.Max(Now, present.Grant.ValidAt));
+        return LimiterDecision.Allowed(present.Limit, present.Remaining, delay, present.ResetAfterTicks, grant);
     }
 
     private void Remember(LedgerEntry entry)

@@ -157,6 +157,9 @@ internal sealed class Bucket<TState> : Bucket
     internal override Bucket CopyState() =>
         new Bucket<TState>(_shared, RuntimeHelpers.IsReferenceOrContainsReferences<TState>() && !IsBalance ? Limiter.Restore(Limiter.Save(_state)) : _state);
 
+    internal override Bucket? Earlier(long ticks) =>
+        Limiter is IShiftingLimiter<TState> shifting ? new Bucket<TState>(_shared, shifting.Earlier(_state, ticks)) : null;
+
     internal override void ContinueFrom(Bucket other)
     {
         var state = ((Bucket<TState>)other)._state;

@@ -20,5 +20,5 @@ internal static class LockoutChange
         return own.Until > KeyLockout.Read(next, out var inner).Until ? own.Write(inner) : next;
     }
 
-    private static LimiterSpec WithoutLockout(LimiterSpec limit) => limit.HasLockout ? limit with { Lockout = default } : limit;
+    public static LimiterSpec WithoutLockout(LimiterSpec limit) => limit.HasLockout ? limit with { Lockout = default } : limit;
 }

@@ -141,7 +141,7 @@ internal sealed partial class DurableBucket
         {
             OpenStorage();
             var rule = grain.Rule ?? LimitBy.Unlimited("removed") with { OnChange = OnChange.KeepUse };
-            KeyLimit.Merge(bucket, used, (earlier, record!.RulesVersion), rule, grain.Binding.Marks, now);
+            KeyLimit.Merge(bucket, used, (SinceWritten(earlier, record!.WrittenAt), record.RulesVersion), rule, grain.Binding.Marks, now);
             grain.Touch();
         }
     }

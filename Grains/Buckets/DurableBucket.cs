@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Buckets;
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
@@ -269,25 +268,17 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
 
     void IStoredBucket.Touch() => grain.Touch();
 
-    /// <summary>
-    /// Continues a bucket whose record comes from the future, because the clock was set back while all silos were stopped. Otherwise the bucket would
-    /// not refill until the clock shows that instant again. Leases and credits stay as they are, because their holders still need their ids.
-    /// </summary>
+    /// <summary>Continues a bucket whose record may come from the future, because the clock was set back while all silos were stopped.</summary>
     private Bucket SinceWritten(Bucket stored, long writtenAt)
     {
         var now = grain.Now;
-        if (writtenAt - now < LeastSetBack || stored.IsLeased || stored.Spec.RefillTicks == Ticks.Never)
+        if (writtenAt - now < LeastSetBack)
         {
             return stored;
         }
 
-        var limit = stored.Peek(0, writtenAt).Limit;
-        var missing = stored.Run(new MissingOp(), writtenAt);
-        var bucket = Bucket.CreateWith(stored.Spec, limit - missing, now);
-        bucket.Run(new ChargeOp(Math.Max(0, missing - limit)), now);
-        bucket.Ledger = stored.Ledger;
         IsRestored = false;
-        return bucket;
+        return ClockSetBack.Continue(stored, writtenAt, now);
     }
 
     private async Task<Failure?> TryAsync(Func<Task> make)

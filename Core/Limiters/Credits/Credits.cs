@@ -15,7 +15,7 @@ namespace Throttle.Core.Limiters;
 /// <para>Permits are never spent ahead in storage, because a crash must not lose permits that were paid for. So when the bucket is
 /// persisted, every grant waits for storage.</para>
 /// </remarks>
-internal sealed class Credits : ILimiter<CreditsState>
+internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<CreditsState>
 {
     /// <summary>The number of credit ids that a bucket remembers: 64, with 16 bytes each.</summary>
     public const int RememberedIds = 64;
@@ -50,6 +50,9 @@ internal sealed class Credits : ILimiter<CreditsState>
 
     /// <inheritdoc/>
     public long MaxDebt { get; }
+
+    /// <inheritdoc/>
+    public CreditsState Earlier(in CreditsState state, long ticks) => state with { Last = Math.Max(0, state.Last - ticks) };
 
     /// <inheritdoc/>
     public CreditsState Create(long now) => new() { Balance = _initial, Funded = _initial, Last = now };

@@ -8,7 +8,7 @@ namespace Throttle.Core.Limiters;
 /// reservations and their rounding to ticks. Permits that are returned after their instant reduce the admitted ones from then on, but not
 /// before. A bucket cannot know what would have overflowed in the meantime.
 /// </remarks>
-internal abstract class SteadyRateLimiter : ILimiter<TokenBucketState>, ILevelLimiter<TokenBucketState>
+internal abstract class SteadyRateLimiter : ILimiter<TokenBucketState>, ILevelLimiter<TokenBucketState>, IShiftingLimiter<TokenBucketState>
 {
     /// <summary>The format of saved states.</summary>
     internal static readonly StateKind StateKind = new(1, "level");
@@ -37,6 +37,9 @@ internal abstract class SteadyRateLimiter : ILimiter<TokenBucketState>, ILevelLi
 
     /// <inheritdoc/>
     public TokenBucketState Create(long now) => new(_rate.Full, now);
+
+    /// <inheritdoc/>
+    public TokenBucketState Earlier(in TokenBucketState state, long ticks) => state with { Last = Math.Max(0, state.Last - ticks) };
 
     /// <inheritdoc/>
     public LimiterDecision Acquire(ref TokenBucketState state, long cost, long now, long maxWaitTicks = 0)

@@ -7,7 +7,7 @@ namespace Throttle.Core.Limiters;
 /// bandwidths or from none, and the longest wait applies.
 /// </summary>
 /// <remarks><see cref="Limit"/> is the smallest capacity. Each bandwidth keeps the bound of <see cref="SteadyRateLimiter"/>.</remarks>
-internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>, ILevelLimiter<MultiTokenBucketState>
+internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>, ILevelLimiter<MultiTokenBucketState>, IShiftingLimiter<MultiTokenBucketState>
 {
     /// <summary>The format of saved states.</summary>
     internal static readonly StateKind StateKind = new(2, "several bandwidths");
@@ -31,6 +31,9 @@ internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>, ILevel
 
     /// <inheritdoc/>
     public long Limit { get; }
+
+    /// <inheritdoc/>
+    public MultiTokenBucketState Earlier(in MultiTokenBucketState state, long ticks) => state with { Last = Math.Max(0, state.Last - ticks) };
 
     /// <inheritdoc/>
     public MultiTokenBucketState Create(long now) =>
