@@ -7,6 +7,7 @@ using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Rules;
 
@@ -37,6 +38,7 @@ internal sealed partial class RuleGrain(
     private readonly RuleGate _gate = new(context.Format);
     private RuleSetWire _current = None;
     private RuleVersionRecord? _latest;
+    private long? _floor;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public IGrainContext GrainContext => grainContext;
@@ -95,16 +97,18 @@ internal sealed partial class RuleGrain(
         RuleWire[] rules, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(rules);
-        return EditAsync(() => Check(rules, _current.Version + 1), expectedVersion, author, comment, cancellationToken);
+        return EditAsync(version => Check(rules, version), expectedVersion, author, comment, cancellationToken);
     }
 
     public ValueTask<RuleEditReply> PurgeAsync(string ruleId, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken = default)
     {
         Pass(_gate.CheckPurge);
-        return EditAsync(() => _current.ToRuleSet().Purged(ruleId), expectedVersion, author, comment, cancellationToken);
+        return EditAsync(
+            version => (_current with { Version = version - 1 }).ToRuleSet().Purged(ruleId), expectedVersion, author, comment, cancellationToken);
     }
 
-    private async ValueTask<RuleEditReply> EditAsync(Func<RuleSet> next, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken)
+    private async ValueTask<RuleEditReply> EditAsync(
+        Func<long, RuleSet> next, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(author);
         var reply = await StoreAsync(next, expectedVersion, new(author, comment), cancellationToken);
@@ -112,7 +116,7 @@ internal sealed partial class RuleGrain(
         return reply;
     }
 
-    private async Task<RuleEditReply> StoreAsync(Func<RuleSet> next, long? expectedVersion, EditNote note, CancellationToken cancellationToken)
+    private async Task<RuleEditReply> StoreAsync(Func<long, RuleSet> next, long? expectedVersion, EditNote note, CancellationToken cancellationToken)
     {
         await _editing.WaitAsync(cancellationToken);
         try
@@ -122,7 +126,7 @@ internal sealed partial class RuleGrain(
                 return new(IsConflict: true, _current);
             }
 
-            var set = next();
+            var set = next(Math.Max(_current.Version, _floor ??= await ReadFloorAsync()) + 1);
             Pass(() => _gate.Check(set));
             await PutInForceAsync(_current.Follow(set), set, note);
             return new(IsConflict: false, _current);
@@ -230,6 +234,20 @@ internal sealed partial class RuleGrain(
         (_current, _latest) = (rules, stored.State.Latest);
         LogInForce(log, rules.Version, rules.Rules.Length, note.Author, note.Comment);
         WakeWatchers();
+    }
+
+    /// <inheritdoc cref="VersionFloorRecord"/>
+    private async Task<long> ReadFloorAsync()
+    {
+        try
+        {
+            var store = new RecordStore<VersionFloorRecord>(context.Storage, VersionFloorRecord.StateName, grainContext.GrainId, static (_, _) => false);
+            return (await store.ReadAsync())?.Version ?? 0;
+        }
+        catch (Exception e)
+        {
+            throw new InvalidOperationException(context.Failures.Tell(FailureReason.Storage, IRuleGrain.Key, e).ToString());
+        }
     }
 
     private async Task<T> ChangeOverridesAsync<T>(Func<Task<T>> change)

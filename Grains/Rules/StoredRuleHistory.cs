@@ -22,7 +22,7 @@ internal sealed class StoredRuleHistory(IGrainStorage storage, GrainId owner) : 
     public async Task KeepAsync(RuleVersionRecord latest)
     {
         _newest ??= (await _log.ReadAsync(null, 1)).Items is [var newest] ? newest.Version.Number : 0;
-        if (_newest < latest.Version.Number)
+        if (_newest != latest.Version.Number)
         {
             _log.Add(latest);
             _newest = latest.Version.Number;
@@ -82,14 +82,15 @@ internal sealed class StoredRuleHistory(IGrainStorage storage, GrainId owner) : 
         }
 
         yield return latest;
-        long? place = null;
+        var (number, place) = (latest.Version.Number, (long?)null);
         do
         {
             (var items, place) = await _log.ReadAsync(place, Page);
 
-            // An edit may have stored the latest version here in the meantime.
-            foreach (var item in items.Where(item => item.Version.Number < latest.Version.Number))
+            // An edit may have stored the latest version here in the meantime. The log may also have versions that the rules have lost.
+            foreach (var item in items.Where(item => item.Version.Number < number))
             {
+                number = item.Version.Number;
                 yield return item;
             }
         }

@@ -28,6 +28,7 @@ internal sealed class RecordCodec(Serializer serializer)
         RecordNames.History => serializer.Deserialize<RuleHistoryRecord>(payload),
         RecordNames.Overrides => serializer.Deserialize<OverrideRecord>(payload),
         "rules" => serializer.Deserialize<RulesRecord>(payload),
+        VersionFloorRecord.StateName => serializer.Deserialize<VersionFloorRecord>(payload),
         "audit" => serializer.Deserialize<AuditRecord>(payload),
         "answers" => serializer.Deserialize<AnswerRecord>(payload),
         "usage" => serializer.Deserialize<UsageRecord>(payload),

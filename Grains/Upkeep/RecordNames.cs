@@ -20,10 +20,15 @@ internal static class RecordNames
 
     public static RecordName Rules { get; } = new("rules", "throttle-rules", IRuleGrain.Key);
 
+    public static RecordName Floor { get; } = Rules with { State = VersionFloorRecord.StateName };
+
     public static IEnumerable<RecordName> OverridePages => Enumerable.Range(0, StoredOverrides.PageCount).Select(number => Rules with { State = $"{Overrides}-{number}" });
 
     /// <summary>Returns the state name without the number of a page.</summary>
     public static string Kind(this RecordName name) => name.State != WorkIndex && name.State.LastIndexOf('-') is > 0 and var end ? name.State[..end] : name.State;
+
+    /// <summary>Whether an import derives the record from the others, so that an export leaves it out.</summary>
+    public static bool IsDerived(this RecordName name) => name.State == WorkIndex || name == Floor;
 
     /// <summary>Whether a record belongs to the grain of a bucket.</summary>
     public static bool IsOfBucket(this RecordName name) => name.Type is TokenGrain or QueueGrain && name.Key.IndexOf('/', StringComparison.Ordinal) > 0;

@@ -46,9 +46,26 @@ internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan 
         }
 
         // Running silos bring lost rules back.
-        return needed[0] is null && !hasRuleFile && (store is not SharedStore shared || await shared.CountActiveSilosAsync().ConfigureAwait(false) == 0)
-            && await store.HasAnyAsync(new(RecordNames.Bucket, RecordNames.TokenGrain, ""), cancellationToken).ConfigureAwait(false)
-            ? "The store holds buckets, but has lost its rules. Run 'throttle salvage' and then name your rule file with --rules, or restore a backup with 'throttle import'."
-            : null;
+        if (needed[0] is not null || (store is SharedStore shared && await shared.CountActiveSilosAsync().ConfigureAwait(false) > 0)
+            || !await store.HasAnyAsync(new(RecordNames.Bucket, RecordNames.TokenGrain, ""), cancellationToken).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        if (!hasRuleFile)
+        {
+            return "The store holds buckets, but has lost its rules. Run 'throttle salvage' and then name your rule file with --rules, "
+                + "or restore a backup with 'throttle import'.";
+        }
+
+        // The rule file becomes version 1, although the buckets have followed later ones.
+        var floor = new VersionFloor();
+        await foreach (var page in store.PagesAsync(null, cancellationToken).ConfigureAwait(false))
+        {
+            floor.Add(page, codec);
+        }
+
+        await floor.WriteAsync(store, codec).ConfigureAwait(false);
+        return null;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
         await foreach (var page in records.PagesAsync(null, cancellationToken).ConfigureAwait(false))
         {
             // An import builds the index anew, because a queue can get its first work after the index was read.
-            foreach (var found in page.Where(raw => raw.Name.Kind() is not (RecordNames.Ids or RecordNames.WorkIndex)))
+            foreach (var found in page.Where(raw => raw.Name.Kind() != RecordNames.Ids && !raw.Name.IsDerived()))
             {
                 foreach (var (name, _, value) in await WithPagesAsync(found).ConfigureAwait(false))
                 {

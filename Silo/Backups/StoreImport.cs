@@ -58,16 +58,18 @@ internal sealed class StoreImport
         }
 
         await records.PutAsync(Unfinished, _marker).ConfigureAwait(false);
-        var (index, count) = (new QueueIndex(codec), 0L);
+        var (index, floor, count) = (new QueueIndex(codec), new VersionFloor(), 0L);
         await foreach (var page in PagesAsync(cancellationToken).ConfigureAwait(false))
         {
             // A scan of Redis can repeat a record.
             await Task.WhenAll(Enumerable.Reverse(page).DistinctBy(raw => raw.Name).Select(raw => records.PutAsync(raw.Name, raw.Value))).ConfigureAwait(false);
             index.Add(page);
+            floor.Add(page, codec);
             reportProgress(count += page.Length);
         }
 
         await index.WriteAsync(records).ConfigureAwait(false);
+        await floor.WriteAsync(records, codec).ConfigureAwait(false);
         return await records.ReadAsync(Unfinished).ConfigureAwait(false) is { } own && own.Value.AsSpan().SequenceEqual(_marker)
             && await records.DeleteAsync(Unfinished, own.Tag).ConfigureAwait(false)
             ? true
@@ -99,6 +101,6 @@ internal sealed class StoreImport
         }
 
         return Count == await records.PagesAsync(null, cancellationToken)
-            .Select(page => page.LongCount(raw => raw.Name.State != RecordNames.WorkIndex)).SumAsync(cancellationToken).ConfigureAwait(false);
+            .Select(page => page.LongCount(raw => !raw.Name.IsDerived())).SumAsync(cancellationToken).ConfigureAwait(false);
     }
 }

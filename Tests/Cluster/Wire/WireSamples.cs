@@ -158,7 +158,7 @@ internal static class WireSamples
             InlineCalls = [new() { Limit = Limit, Permits = 3 }], RulesVersion = 12,
         },
         new InlineCallWire { Limit = Limit, Permits = 3, Action = nameof(InlineAction.Drain) },
-        new WorkIndexRecord { Queues = ["mail/42", "mail/"], Stamp = Stamp },
+        new WorkIndexRecord { Queues = ["mail/42", "mail/"], Stamp = Stamp }, new VersionFloorRecord { Version = 12 },
         .. Enum.GetValues<WorkOutcome>().Cast<object>(),
         .. Enum.GetValues<BucketStatus>().Cast<object>(), .. Enum.GetValues<WaitStatus>().Cast<object>(),
     ];
