@@ -10,4 +10,9 @@ namespace Throttle.Grains.Interfaces;
 [Immutable]
 [Alias("throttle.OverridePageWire")]
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OverridePageWire([property: Id(0)] int Number, [property: Id(1)] long Version, [property: Id(2)] OverrideWire[] Overrides);
+public sealed record OverridePageWire([property: Id(0)] int Number, [property: Id(1)] long Version, [property: Id(2)] OverrideWire[] Overrides)
+{
+    /// <summary>The instants until which earlier overrides of this page may have left quotas in storage; null for none.</summary>
+    [Id(3)]
+    public Dictionary<string, long>? StoredUntil { get; init; }
+}

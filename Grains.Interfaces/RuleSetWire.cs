@@ -20,6 +20,10 @@ public sealed record RuleSetWire(
     [Id(2)]
     public Dictionary<string, long>? Purges { get; init; }
 
+    /// <summary>For each id of buckets, the instant until which its earlier limits may have left quotas or balances in storage; null for none.</summary>
+    [Id(3)]
+    public Dictionary<string, long>? StoredUntil { get; init; }
+
     /// <summary>Converts a set to its wire form.</summary>
     public static RuleSetWire From(RuleSet set)
     {

@@ -15,6 +15,9 @@ public sealed partial class ClusterRules
     /// <inheritdoc/>
     public KeyOverrides Overrides { get; } = new();
 
+    /// <inheritdoc cref="Rules.LeftRecords"/>
+    internal LeftRecords LeftRecords { get; } = new();
+
     /// <inheritdoc/>
     /// <remarks>All other members of the cluster learn about it by their long polls.</remarks>
     public ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default)
@@ -84,6 +87,7 @@ public sealed partial class ClusterRules
         {
             foreach (var page in pages.Where(page => page.Version > (_pages.GetValueOrDefault(page.Number)?.Version ?? 0)))
             {
+                LeftRecords.Take(_pages.GetValueOrDefault(page.Number)?.StoredUntil, page.StoredUntil);
                 var names = page.Overrides.Select(one => (one.Rule, one.Key)).ToHashSet();
                 foreach (var gone in (_pages.GetValueOrDefault(page.Number)?.Overrides ?? []).Where(one => !names.Contains((one.Rule, one.Key))))
                 {

@@ -216,6 +216,9 @@ public sealed partial class ClusterRules : IRules, IDisposable
             }
 
             var known = TryRead(wire);
+
+            // The marks come first: a bucket that follows the new rules must find them.
+            LeftRecords.Take((known ?? _known)?.Wire.StoredUntil);
             _known = known ?? _known;
 
             // This comes last: a thread that sees the version must also see its rules.

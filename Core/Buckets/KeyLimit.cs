@@ -87,30 +87,29 @@ internal static class KeyLimit
     public static void Merge(Bucket bucket, long used, (Bucket State, long Version) earlier, Rule chosen, RuleMarks marks, long now)
     {
         var onChange = EndMarkedState(earlier.State, earlier.Version, chosen, marks, now);
-        if (!IsLasting(earlier.State, now))
+        var merged = earlier.State;
+        if (IsLasting(merged, now))
         {
-            return;
-        }
+            merged = LimitChange.Apply(merged, bucket.Spec, onChange, now);
+            if (CountsUse(bucket.Spec))
+            {
+                merged.TakeUpTo(used, now);
+            }
+            else
+            {
+                merged.Resting?.Count(used, now);
+            }
 
-        var merged = LimitChange.Apply(earlier.State, bucket.Spec, onChange, now);
-        if (CountsUse(bucket.Spec))
-        {
-            merged.TakeUpTo(used, now);
-        }
-        else
-        {
-            merged.Resting?.Count(used, now);
+            if (!bucket.IsLeased)
+            {
+                bucket.ContinueFrom(merged);
+            }
         }
 
         var ids = merged.Ids ?? new();
         foreach (var entry in bucket.Ids?.All ?? [])
         {
             ids.Set(entry);
-        }
-
-        if (!bucket.IsLeased)
-        {
-            bucket.ContinueFrom(merged);
         }
 
         bucket.Ledger = Ledger.Of(ids, merged.Resting);

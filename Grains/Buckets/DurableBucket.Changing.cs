@@ -115,7 +115,7 @@ internal sealed partial class DurableBucket
     /// <summary>Makes the next call read the record, if the rule would continue or overwrite a record that the bucket has not seen.</summary>
     private void CheckForRecord(Rule? rule, long now, bool isWanted = false)
     {
-        if (!_isUnread || !(isWanted || rule?.IsPersisted() == true) || rule?.Limit is QueueSpec || IsInline)
+        if (!_isUnread || !(isWanted || rule?.IsPersisted() == true || grain.Binding.MayHaveRecord) || rule?.Limit is QueueSpec || IsInline)
         {
             _usedUnread = -1;
             return;

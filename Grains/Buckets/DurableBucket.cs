@@ -142,7 +142,9 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         {
             await grain.Context.Losses.CatchUpAsync(grain.GrainContext.Address.MembershipVersion);
             (Bucket, grain.Binding.BucketVersion) = (CreateAfterLosses(limit), grain.Binding.Version);
-            _isUnread = true;
+
+            // The record is exact, so permits that are only presumed to be used must not count in it.
+            (_isUnread, _usedUnread) = (true, grain.Binding.MayHaveRecord ? 0 : -1);
         }
 
         if (MustRead)

@@ -36,6 +36,11 @@ internal sealed class RuleBinding(BucketGrain grain)
     /// <summary>The versions that have ended state of the bucket's rule, also if that rule was removed.</summary>
     public RuleMarks Marks => _set!.MarksOf(BucketGrainKey.Parse(grain.GrainKey).RuleId);
 
+    /// <summary>Whether the key may have a record that an earlier limit has left. A rule that says <c>durability: memory</c> never looks for one.</summary>
+    public bool MayHaveRecord => grain.Context.Silo.Rules.LeftRecords is { IsEmpty: false } left
+        && BucketGrainKey.Parse(grain.GrainKey) is var (id, key) && left.MayHaveRecord(id, key, grain.Now)
+        && _set?.IndexOfBuckets(id) is >= 0 and var index && _set.Rules[index] is { Durability: Durability.Auto, Limit: not QueueSpec };
+
     /// <inheritdoc cref="OpContext.Plan"/>
     public LimiterSpec? Plan => Rule?.Override is null ? null : _set!.RuleFor(_set.IndexOf(Rule.Id), BucketGrainKey.Parse(grain.GrainKey).Key, _caller).Limit;
 

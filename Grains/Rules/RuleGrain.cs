@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
+using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Failures;
@@ -128,7 +129,10 @@ internal sealed partial class RuleGrain(
 
             var set = next(Math.Max(_current.Version, _floor ??= await ReadFloorAsync()) + 1);
             Pass(() => _gate.Check(set));
-            await PutInForceAsync(_current.Follow(set), set, note);
+            var storedUntil = context.Format.Has(ClusterFormat.RequestLife)
+                ? LeftRecords.After(_current.StoredUntil, _current.Rules.Select(rule => rule.ToRule()), set, context.Clock.Now)
+                : _current.StoredUntil;
+            await PutInForceAsync(_current.Follow(set) with { StoredUntil = storedUntil }, set, note);
             return new(IsConflict: false, _current);
         }
         finally
@@ -146,7 +150,10 @@ internal sealed partial class RuleGrain(
             Pass(() => _gate.Check(value.ToOverride()));
         }
 
-        return await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, context.Clock.Now));
+        var isStored = context.Rules.Current is var set && set.Version == _current.Version && set.IndexOfBuckets(rule) is >= 0 and var index
+            && set.Rules[index].IsPersisted();
+        var isMarked = !isStored && context.Format.Has(ClusterFormat.RequestLife);
+        return await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, isMarked, context.Clock.Now));
     }
 
     public async ValueTask OfferOverridesAsync(OverridePageWire[] pages, CancellationToken cancellationToken = default) =>

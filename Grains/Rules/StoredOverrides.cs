@@ -1,4 +1,5 @@
 using Orleans.Storage;
+using Throttle.Client.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
 
@@ -38,8 +39,9 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : ID
     }
 
     /// <summary>Stores an override, or removes it if the value is null.</summary>
+    /// <remarks>A rule that is not stored itself needs a mark that the override may leave a record; see <see cref="LeftRecords"/>.</remarks>
     /// <returns>The override before, or null.</returns>
-    public Task<OverrideWire?> SetAsync(string rule, string key, OverrideWire? value, long now) => InTurnAsync(async () =>
+    public Task<OverrideWire?> SetAsync(string rule, string key, OverrideWire? value, bool isMarked, long now) => InTurnAsync(async () =>
     {
         var pages = await OpenAsync();
         var old = pages[StableHash.ComputeHash($"{rule}/{key}") % PageCount];
@@ -47,7 +49,10 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : ID
         if (before is not null || value is not null)
         {
             var kept = old.Overrides.Where(one => !ReferenceEquals(one, before) && one.ToOverride().IsInForce(now));
-            await WriteAsync(pages, new(old.Number, pages.Max(page => page.Version) + 1, value is null ? [.. kept] : [.. kept, value]));
+            await WriteAsync(pages, new(old.Number, pages.Max(page => page.Version) + 1, value is null ? [.. kept] : [.. kept, value])
+            {
+                StoredUntil = isMarked ? LeftRecords.After(old.StoredUntil, before?.ToOverride(), value?.ToOverride(), now) : old.StoredUntil,
+            });
         }
 
         return before;
