@@ -115,6 +115,7 @@ public sealed partial class RemoteThrottle
             _ => CreditOutcome.NotCredits,
         };
         var present = LimiterDecision.Allowed(answer.Limit, answer.Remaining, 0, Ticks.Never, default);
-        return (answer.Outcome != Outcome.NoRule, new CreditResult(outcome, present) { Balance = answer.HasBalance ? answer.Balance : answer.Remaining });
+        var balance = answer.HasBalance ? answer.Balance : answer.Remaining;
+        return (answer.Outcome != Outcome.NoRule, new CreditResult(outcome, present) { Balance = balance, HasTooManyIds = answer.TooManyIds });
     }
 }

@@ -29,6 +29,11 @@ public ref partial struct BucketRef<TState>
 
         var before = state;
         var known = FindReceipt(receiptId);
+        if (known is null && _ledger?.Ids?.TransferCount >= Limits.MaxCreditIds)
+        {
+            return new(CreditOutcome.TooMuch, credits.Peek(state, 0, Now)) { Balance = state.Balance, HasTooManyIds = true };
+        }
+
         var outcome = known is not null ? OutcomeOfRepeat(known, amount, call)
             : isDebit ? credits.Debit(ref state, permits, id)
             : credits.Credit(ref state, permits, id, Now);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
@@ -27,7 +28,9 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         Holds,
         Open,
         Ended,
-        Receipts,
+        Transfers,
+        Refunds,
+        Resets,
         Count,
     }
 
@@ -36,6 +39,9 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     public int RequestCount { get; private set; }
 
     public bool HasReceipts => _byId.Count > RequestCount;
+
+    /// <summary>The number of credits and debits.</summary>
+    public int TransferCount => _groups[(int)GroupName.Transfers]?.Count ?? 0;
 
     public IReadOnlyCollection<LedgerEntry> All => _byId.Values;
 
@@ -140,13 +146,17 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         RequestEntry { HasEnded: false } and ({ IsHold: true } or { ReturnsAtEnd: true }) => GroupName.Holds,
         RequestEntry { State: RequestState.Open } => GroupName.Open,
         RequestEntry => GroupName.Ended,
-        _ => GroupName.Receipts,
+        ReceiptEntry { Kind: ReceiptKind.Transfer } => GroupName.Transfers,
+        ReceiptEntry { Kind: ReceiptKind.Refund } => GroupName.Refunds,
+        _ => GroupName.Resets,
     };
 
+    /// <summary>Returns the number of entries beyond which the one that ends first is forgotten. Holds and purchases are refused instead.</summary>
     private int BoundOf(GroupName name) => name switch
     {
         GroupName.Open => IsCrowded ? RequestId.MaxPerBucket : MaxOpen,
         GroupName.Ended => RequestId.MaxPerBucket,
+        GroupName.Refunds or GroupName.Resets => Limits.MaxCreditIds,
         _ => int.MaxValue,
     };
 

@@ -29,6 +29,9 @@ public static class Limits
     /// <summary>The maximum length of a credit's id, in characters.</summary>
     public const int MaxCreditIdLength = 200;
 
+    /// <summary>The most credits and debits of one key in 35 days, for which its bucket remembers their ids. Further ones are refused.</summary>
+    public const int MaxCreditIds = 20_000;
+
     /// <summary>The longest time for which a client may keep permits that it has taken ahead: 200 ms, in ticks.</summary>
     public const long MaxPrefetchTicks = 200 * TimeSpan.TicksPerMillisecond;
 

@@ -116,17 +116,22 @@ internal static class PackedAdditions
     {
         pack.Add((long)result.Outcome);
         pack.Add(result.Present);
-        if (result.Balance < 0 || result.Receipt is not null)
+        if (result.Balance < 0 || result.Receipt is not null || result.HasTooManyIds)
         {
             pack.Add(result.Balance);
             pack.Add(result.Receipt);
+        }
+
+        if (result.HasTooManyIds)
+        {
+            pack.Add(true);
         }
     }
 
     public static CreditResult Credited(this PackReader pack)
     {
         var result = new CreditResult((CreditOutcome)pack.Number(), pack.Decision());
-        return pack.TryNumber(out var balance) ? result with { Balance = balance, Receipt = pack.Receipt() } : result;
+        return pack.TryNumber(out var balance) ? result with { Balance = balance, Receipt = pack.Receipt(), HasTooManyIds = pack.TryNumber(out _) } : result;
     }
 
     public static void Add(this PackWriter pack, Receipt? receipt)

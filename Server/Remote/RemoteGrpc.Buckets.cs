@@ -145,6 +145,7 @@ internal sealed partial class RemoteGrpc
             Limit = present.Limit,
             Remaining = present.Remaining,
             Balance = result.Balance,
+            TooManyIds = result.HasTooManyIds,
         };
     }
 }

@@ -18,11 +18,14 @@ public readonly record struct CreditResult(CreditOutcome Outcome, LimiterDecisio
         init => _debt = Math.Max(0, -value);
     }
 
+    /// <summary>Whether the outcome is <see cref="CreditOutcome.TooMuch"/> because the key has <see cref="Limits.MaxCreditIds"/> ids.</summary>
+    public bool HasTooManyIds { get; init; }
+
     /// <summary>The effect of the first call with this id; null if it had none, or if the bucket remembers only the id.</summary>
     internal Receipt? Receipt { get; init; }
 
     /// <summary>Whether the outcome and the state are equal.</summary>
-    public bool Equals(CreditResult other) => (Outcome, Present, _debt) == (other.Outcome, other.Present, other._debt);
+    public bool Equals(CreditResult other) => (Outcome, Present, _debt, HasTooManyIds) == (other.Outcome, other.Present, other._debt, other.HasTooManyIds);
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Outcome, Present, _debt);

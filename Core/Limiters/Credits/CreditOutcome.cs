@@ -9,7 +9,7 @@ public enum CreditOutcome
     /// <summary>The permits were already added earlier, under the same id.</summary>
     Repeated,
 
-    /// <summary>The bucket would hold more than its maximum, or owe more than its debt allows; nothing changed.</summary>
+    /// <summary>The bucket would hold more than its maximum, owe more than its debt allows, or have too many ids; nothing changed.</summary>
     TooMuch,
 
     /// <summary>The bucket's algorithm does not accept credits.</summary>

@@ -117,7 +117,7 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     /// <remarks>
     /// For rules with the algorithm credits. A credit is added only once for each id. A repeated credit adds nothing, and its answer has
     /// credited: false. A bucket remembers an id for 35 days. Answers 409 and adds nothing if the rule accepts no credits,
-    /// or if the bucket would hold more permits than its max. Answers 422 if the id was used for another amount.
+    /// if the bucket would hold more permits than its max, or if it has 20,000 ids. Answers 422 if the id was used for another amount.
     /// </remarks>
     /// <param name="rule">The rule's id.</param>
     /// <param name="key">The bucket's key. Send a slash in it as %2F.</param>
@@ -151,6 +151,10 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     private static ApiProblem? ProblemOf(string rule, Transfer transfer, CreditResult result) => result.Outcome switch
     {
         CreditOutcome.NotCredits => new(409, "not-credits", $"Rule '{rule}' accepts no credits; only rules with the algorithm credits do.") { Field = "rule" },
+        CreditOutcome.TooMuch when result.HasTooManyIds => new(
+            409,
+            "too-many-ids",
+            $"The key has had {Limits.MaxCreditIds} credits and debits in 35 days, and takes no more until the oldest is that old. Charge single uses as requests."),
         CreditOutcome.TooMuch => new(409, "too-much", transfer.IsDebit
             ? $"The balance is {result.Balance}; a debit of {transfer.Permits} needs more debt than the rule allows."
             : $"The bucket holds {result.Balance} permits, and its limit is {result.Present.Limit}; {transfer.Permits} more do not fit.")

@@ -68,7 +68,11 @@ public sealed class PackedOperationTests
     [
         .. FirstPins,
         Of(new ReturnOp(Granted) { IsOfBalance = true }, $"return {PackedGrant} 1", (new(true, Allowed), $"1 {PackedAllowed}")),
-        Of(new CreditOp(5, "order-1") { Call = 6 }, "credit 5 6 'order-1'", (new(CreditOutcome.OtherAmount, Allowed), $"4 {PackedAllowed}")),
+        Of(
+            new CreditOp(5, "order-1") { Call = 6 },
+            "credit 5 6 'order-1'",
+            (new(CreditOutcome.OtherAmount, Allowed), $"4 {PackedAllowed}"),
+            (new(CreditOutcome.TooMuch, Allowed) { HasTooManyIds = true }, $"2 {PackedAllowed} 4 0 1")),
         Of(
             new AcquireOnceOp(Note with { IsHold = true, Secret = Guid.AllBitsSet }, 7, 8),
             $"once {PackedId} 11 5 1 60 12 7 8 0 1 -1 -1",

@@ -65,6 +65,32 @@ public sealed class RememberedIdsTests
     }
 
     [Fact]
+    public void Credits_BeyondTheBoundOfIds_AreRefusedUntilTheOldestEnds()
+    {
+        var bucket = Bucket.Create(new CreditsSpec(1_000_000, 0), Now);
+        CreditResult Credit(int id, long now) => bucket.Run(new CreditOp(1, $"order-{id}"), now);
+        Assert.All(Enumerable.Range(0, Limits.MaxCreditIds), id => Assert.Equal(CreditOutcome.Added, Credit(id, Now + id).Outcome));
+        var end = Now + (35 * Ticks.PerDay);
+
+        Assert.True(Credit(-1, end - 1) is { Outcome: CreditOutcome.TooMuch, HasTooManyIds: true, Balance: Limits.MaxCreditIds });
+        Assert.True(bucket.Run(new DebitOp(1, "chargeback"), end - 1).HasTooManyIds);
+        Assert.Equal(CreditOutcome.Repeated, Credit(0, end - 1).Outcome);
+        Assert.True(bucket.Acquire(1, end - 1).IsAllowed && bucket.Run(new RefundOp(new(1, end - 1), IdOf(1), 1), end - 1).IsReturned);
+        Assert.Equal(CreditOutcome.Added, Credit(-1, end).Outcome);
+    }
+
+    [Fact]
+    public void Refunds_BeyondTheBoundOfIds_AreMadeAndBlockNoPurchase()
+    {
+        var bucket = Bucket.Create(new CreditsSpec(1_000_000, 0), Now);
+
+        Assert.All(Enumerable.Range(0, Limits.MaxCreditIds + 1), id => Assert.True(bucket.Run(new RefundOp(new(1, Now), IdOf(id), 1), Now + id).IsReturned));
+
+        Assert.Equal(Limits.MaxCreditIds, bucket.Ids!.All.Count);
+        Assert.Equal(CreditOutcome.Added, bucket.Run(new CreditOp(1, "order"), Now).Outcome);
+    }
+
+    [Fact]
     public void Withdraw_OfAFailedCall_TakesBackOnlyWhatNobodyElseWasGranted()
     {
         var bucket = Bucket.Create(Daily, Now);

@@ -49,6 +49,21 @@ public sealed class BalanceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Credit_BeyondTheBoundOfIds_SaysWhy()
+    {
+        using var remote = Connect();
+        for (var id = 0; id < Limits.MaxCreditIds; id++)
+        {
+            await _node.Throttle.RunAsync("a-plans", "x", new CreditOp(1, $"{id}"));
+        }
+
+        var refused = await _node.SendAsync("POST /v1/buckets/a-plans/x/credit {'permits':5}");
+
+        Assert.Equal((409, "too-many-ids"), (refused.Status, refused["code"]));
+        Assert.True((await remote.RunAsync("a-plans", "x", new DebitOp(1, "more")))!.Value.Value is { Outcome: CreditOutcome.TooMuch, HasTooManyIds: true });
+    }
+
+    [Fact]
     public async Task Credit_ThatNamesItsPlan_ReachesANewCustomer()
     {
         using var remote = Connect();
