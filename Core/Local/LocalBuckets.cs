@@ -100,6 +100,24 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         return new(found.ConvertAll(bucket => new RuleDecision(rule, bucket.Key, bucket.Level)), next?.ToString(CultureInfo.InvariantCulture));
     }
 
+    /// <summary>See <see cref="IBucketList.ListRestingAsync"/>.</summary>
+    public BucketPage ListResting(string bucketsId, long start, int limit)
+    {
+        Apply();
+        var (found, now) = (new List<(string Key, LimiterDecision Level)>(), Clock.Now);
+        if (Array.Find(_resting, map => map.Rule.BucketsId == bucketsId) is not { Rule: var rule } map)
+        {
+            return new([], null);
+        }
+
+        var next = map.List(start, limit, limit * PlacesToList, now, found);
+        long? BalanceOf(string key) => map.Run(BucketCall.ToResting(_map.Set, rule, key), new StandingOp(), now).Value?.Balance;
+        return new(found.ConvertAll(bucket => new RuleDecision(rule, bucket.Key, bucket.Level)), next?.ToString(CultureInfo.InvariantCulture))
+        {
+            Balances = found.ToDictionary(bucket => bucket.Key, bucket => BalanceOf(bucket.Key), StringComparer.Ordinal),
+        };
+    }
+
     /// <summary>How often there was no room for a bucket: by rule, and for all inline limits together.</summary>
     public IEnumerable<(string Name, long Refused)> Refusals() =>
         _map.Maps.Select(s => (s.Rule.Id, s.Refused)).Append((InlineCall.CountedAs(""), Inline.Refused));

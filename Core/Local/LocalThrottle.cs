@@ -115,14 +115,11 @@ public sealed class LocalThrottle : DelegatingThrottle, IBucketList, IDisposable
     {
         IBucketList.Check(ruleId, limit);
         cancellationToken.ThrowIfCancellationRequested();
-        var start = 0L;
-        if (after is not null && !long.TryParse(after, NumberStyles.None, CultureInfo.InvariantCulture, out start))
-        {
-            throw new FormatException($"'{ShownText.Of(after)}' is not the next of a page.");
-        }
-
-        return new(_buckets.List(ruleId, start, limit));
+        return new(_buckets.List(ruleId, StartOf(after), limit));
     }
+
+    ValueTask<BucketPage?> IBucketList.ListRestingAsync(string bucketsId, string? after, int limit, CancellationToken cancellationToken) =>
+        new(_buckets.ListResting(bucketsId, StartOf(after), limit));
 
     /// <inheritdoc/>
     public override bool AnswersAtOnce => true;
@@ -164,4 +161,8 @@ public sealed class LocalThrottle : DelegatingThrottle, IBucketList, IDisposable
     internal bool TryAcquire(in BucketCall call, out LimiterDecision decision) => _asked.TryAcquire(call, out decision);
 
     internal long MissingOf(string ruleId, string key) => ((ISharedBuckets)_buckets).MissingOf(ruleId, key) ?? 0;
+
+    private static long StartOf(string? after) => after is null ? 0
+        : long.TryParse(after, NumberStyles.None, CultureInfo.InvariantCulture, out var start) ? start
+        : throw new FormatException($"'{ShownText.Of(after)}' is not the next of a page.");
 }

@@ -28,15 +28,12 @@ internal sealed class ClusterBucketList(SiloAgents agents, SiloContext context, 
     {
         IBucketList.Check(ruleId, limit);
         var set = context.Rules.Current;
-        try
-        {
-            return set.IndexOf(ruleId) is >= 0 and var index ? await ListAsync(set, set.Rules[index], after, limit, cancellationToken).ConfigureAwait(false) : null;
-        }
-        catch (IOException e)
-        {
-            throw new FailureException(context.Failures.Tell(FailureReason.Storage, ruleId, e));
-        }
+        return set.IndexOf(ruleId) is >= 0 and var index ? await ListAsync(set, set.Rules[index], after, limit, cancellationToken).ConfigureAwait(false) : null;
     }
+
+    async ValueTask<BucketPage?> IBucketList.ListRestingAsync(string bucketsId, string? after, int limit, CancellationToken cancellationToken) => stored is null
+        ? null
+        : await ListAsync(context.Rules.Current, PlacedRule.Removed(bucketsId).Rule, after, limit, cancellationToken).ConfigureAwait(false);
 
     public async Task<(string[] Keys, string? Next, bool IsWhole)> ListKeysAsync(Rule rule, string? after, CancellationToken cancellationToken)
     {
@@ -57,6 +54,18 @@ internal sealed class ClusterBucketList(SiloAgents agents, SiloContext context, 
     }
 
     private async Task<BucketPage> ListAsync(RuleSet set, Rule rule, string? after, int limit, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadPageAsync(set, rule, after, limit, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException e)
+        {
+            throw new FailureException(context.Failures.Tell(FailureReason.Storage, rule.Id, e));
+        }
+    }
+
+    private async Task<BucketPage> ReadPageAsync(RuleSet set, Rule rule, string? after, int limit, CancellationToken cancellationToken)
     {
         var (keys, live, silent) = await KeysAsync(rule, after, limit, cancellationToken).ConfigureAwait(false);
         var next = keys.Length < limit ? null : Array.FindLast(keys, key => key.Length <= ShortKeyLength) ?? keys[^1];
@@ -79,7 +88,7 @@ internal sealed class ClusterBucketList(SiloAgents agents, SiloContext context, 
     private async Task<(RuleDecision Shown, long? Balance)> ShowAsync(RuleSet set, Rule rule, string key, bool isLive, CancellationToken cancellationToken)
     {
         var row = (stored is null ? null : await stored.ShowAsync(set, rule, key).ConfigureAwait(false)) ?? default;
-        return isLive ? (await AskAsync(rule, key, cancellationToken).ConfigureAwait(false), row.Balance) : row;
+        return isLive && set.IndexOf(rule.Id) >= 0 ? (await AskAsync(rule, key, cancellationToken).ConfigureAwait(false), row.Balance) : row;
     }
 
     private async Task<RuleDecision> AskAsync(Rule rule, string key, CancellationToken cancellationToken)

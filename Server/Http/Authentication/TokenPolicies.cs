@@ -168,6 +168,9 @@ public static class TokenPolicies
         }
     }
 
+    /// <summary>Whether the caller's token is valid for only some rules.</summary>
+    internal static bool HasLimitedToken(this HttpContext context) => context.User.Identity is CallerIdentity { Token.IsLimited: true };
+
     /// <summary>Returns the answer to a caller whose token is not valid for the rule of the request.</summary>
     internal static ApiProblem RuleProblem(this HttpContext context) =>
         ProblemOf(((CallerIdentity)context.User.Identity!).Token, RuleOf(context));

@@ -9,15 +9,14 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 using Throttle.Server.Audit;
 
 namespace Throttle.Server.Http;
 
 /// <summary><c>/v1/buckets</c>: shows or resets a bucket, sets its factor, credits or debits it, and lists buckets.</summary>
-internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRules rules, IBucketList? list = null)
+internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRules rules, IBucketList? list = null, IRuleHistory? history = null)
 {
-    private const int DefaultPage = 100;
+    private readonly BucketListing _listing = new(throttle, rules, list, history);
 
     /// <summary>Adds the endpoints to the server's routes.</summary>
     public static void Map(IEndpointRouteBuilder routes)
@@ -55,7 +54,7 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     /// <remarks>
     /// A rule without key attributes shows its one bucket, unless the query has limit. Otherwise the answer lists balances and the buckets that are not
     /// full, in pages, whether they are in memory or only stored. Answers 501 if the host cannot list its buckets. With key in the query, the bucket
-    /// with this key is shown.
+    /// with this key is shown. For a removed rule, the answer lists the balances that rest; that needs a token for all rules.
     /// </remarks>
     /// <param name="context">The request.</param>
     /// <param name="rule">The rule's id.</param>
@@ -66,14 +65,14 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
         HttpContext context, string rule, string? key, string? limit, string? after)
     {
         var current = rules.Current;
-        var isList = key is null && (limit is not null || (current.IndexOf(rule) is >= 0 and var index && current.Rules[index].Key.Count > 0));
+        var isList = key is null && (limit is not null || current.IndexOf(rule) is not (>= 0 and var index) || current.Rules[index].Key.Count > 0);
         if (!isList)
         {
             QueryNames.Check(context.Request, ["key"]);
             return await ShowAsync(rule, key, context.RequestAborted).ConfigureAwait(false);
         }
 
-        return await ListAsync(rule, limit, after, context.RequestAborted).ConfigureAwait(false);
+        return TypedResults.Ok(await _listing.ListAsync(context, rule, limit, after).ConfigureAwait(false));
     }
 
     /// <summary>Sets the factor of an adaptive bucket</summary>
@@ -177,37 +176,5 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
             ?? throw BucketPath.NoSuchRule(rule);
         context.MarkRepeated(result.Outcome == CreditOutcome.Repeated);
         return ProblemOf(rule, transfer, result) is { } problem ? throw new ApiProblemException(problem) : (transfer.Id, result);
-    }
-
-    private async Task<Bodies.Bucket> BodyOfAsync(BucketPage page, RuleDecision bucket, CancellationToken cancellationToken)
-    {
-        var (balance, level) = (page.Balances?.GetValueOrDefault(bucket.Key), bucket.Limiter);
-        if (balance is null && level.ResetAfterTicks == Ticks.Never && bucket.Rule.AllLimits.Any(limit => limit is CreditsSpec))
-        {
-            // The remaining permits do not show a debt.
-            balance = level.Remaining > 0 ? level.Remaining : (await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false))?.Balance;
-        }
-
-        return Bodies.Bucket.Of(bucket) with { Balance = balance };
-    }
-
-    private async Task<Ok<Bodies.BucketPage>> ListAsync(string rule, string? limit, string? after, CancellationToken cancellationToken)
-    {
-        if (list is null)
-        {
-            throw new ApiProblemException(501, "not-listed", "This host cannot list its buckets; use a key, as in /v1/buckets/RULE/KEY.");
-        }
-
-        var most = (int)(QueryNames.Number("limit", limit, 1, IBucketList.MaxPage) ?? DefaultPage);
-        try
-        {
-            var page = await list.ListAsync(rule, after, most, cancellationToken).ConfigureAwait(false) ?? throw BucketPath.NoSuchRule(rule);
-            return TypedResults.Ok(new Bodies.BucketPage(
-                rule, await Task.WhenAll(page.Buckets.Select(bucket => BodyOfAsync(page, bucket, cancellationToken))).ConfigureAwait(false), page.Next, page.Silent.Count > 0 ? page.Silent : null));
-        }
-        catch (FormatException)
-        {
-            throw new ApiProblemException(ApiProblem.InvalidField("after", $"'{after}'", "the field next of the previous page"));
-        }
     }
 }

@@ -94,24 +94,9 @@ internal sealed partial class RuleEndpoint
     {
         // The buckets may have belonged to other rules in the meantime.
         context.CheckAllRules();
-        var removed = await FindRemovedAsync(id, context.RequestAborted).ConfigureAwait(false) ?? throw NoSuchRule(id);
+        var removed = await RemovedRules.FindAsync(history, id, context.RequestAborted).ConfigureAwait(false) ?? throw NoSuchRule(id);
         var owner = current.RuleIdOf(removed.BucketsId);
         return current.IndexOf(owner) < 0 ? removed.BucketsId : throw new ApiProblemException(
             409, "buckets-in-use", $"The buckets of '{id}' now belong to rule '{owner}'; name that rule to purge them.");
-    }
-
-    private async Task<Rule?> FindRemovedAsync(string id, CancellationToken cancellationToken)
-    {
-        var kept = history is null ? [] : await history.ListAsync(null, IRuleHistory.MaxVersions, cancellationToken).ConfigureAwait(false);
-        foreach (var (_, older) in kept.Zip(kept.Skip(1)).Where(pair => pair.First.Removed > 0))
-        {
-            var past = await history!.FindAsync(older.Number, cancellationToken).ConfigureAwait(false);
-            if (past?.Rules.FirstOrDefault(rule => rule.Id == id) is { } found)
-            {
-                return found;
-            }
-        }
-
-        return null;
     }
 }

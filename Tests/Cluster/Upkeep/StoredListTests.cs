@@ -11,6 +11,25 @@ namespace Throttle.Tests.Cluster.Upkeep;
 public sealed class StoredListTests
 {
     [Fact]
+    public async Task List_OfARemovedRule_ShowsItsBalancesAndNoQuota()
+    {
+        await using var server = new DataServer();
+        await server.StartAsync();
+        await server.SendAllAsync(
+            "POST /v1/buckets/plans/ann/credit {'permits':7}",
+            "POST /v1/acquire {'attributes':{'plans':'ann'}}",
+            "POST /v1/acquire {'attributes':{'plans':'bob'}}",
+            "POST /v1/buckets/plans/eve/credit {'permits':9}",
+            "DELETE /v1/rules/plans");
+
+        Assert.Equal(["ann 7 7", "eve 9 9"], await ListAsync(server, "plans"));
+        await server.StartAsync();
+        Assert.Equal(["ann 7 7", "eve 9 9"], await ListAsync(server, "plans"));
+        await server.SendAsync("POST /v1/rules/plans/purge");
+        Assert.Empty(await ListAsync(server, "plans"));
+    }
+
+    [Fact]
     public async Task List_AfterARestartAndEdits_ShowsWhatEachOwnerWould()
     {
         await using var server = new DataServer();
