@@ -56,7 +56,17 @@ internal sealed class Load : IAsyncDisposable
         for (var calls = 1; !_stopping.IsCancellationRequested; calls++)
         {
             user = (user + 1) % _admitted.Length;
-            var decision = await throttle.AcquireAsync([("user", $"{user}")]);
+            Decision decision;
+            try
+            {
+                decision = await throttle.AcquireAsync([("user", $"{user}")]);
+            }
+            catch (ObjectDisposedException)
+            {
+                // The caller's silo was killed, and a real caller would have died with it.
+                return;
+            }
+
             Interlocked.Add(ref _admitted[user], decision.IsAllowed ? 1 : 0);
             Interlocked.Add(ref _failed, decision.Error is null ? 0 : 1);
             Interlocked.Increment(ref _answered);
