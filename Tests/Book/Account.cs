@@ -6,7 +6,7 @@ namespace Throttle.Testing.Book;
 internal sealed class Account(string rule, string key, bool isBucket)
 {
     // Two batches of the default size: one that is written ahead, and one of returned permits.
-    private const long MostWrittenAhead = 200;
+    public const long MostWrittenAhead = 200;
 
     private long _asked;
     private DateTimeOffset _askedAt;
@@ -46,22 +46,17 @@ internal sealed class Account(string rule, string key, bool isBucket)
     /// <summary>The last limit under which the key was asked.</summary>
     public LimiterSpec? LastLimit { get; set; }
 
-    /// <summary>The time of the last call.</summary>
-    public DateTimeOffset CalledAt { get; set; }
-
-    /// <summary>Whether the bucket may have left memory since a persisted rule last applied. A rule in memory does not read it back.</summary>
-    public bool MayBeUnread { get; set; }
-
     /// <summary>Notes a request, whatever its answer. Write-ahead follows all use of the key, also that of its balance.</summary>
     public void NoteRequest(long permits, DateTimeOffset now) => (_asked, _askedAt) = (_asked + permits, now);
 
     /// <summary>A crash costs a quota the permits that were written ahead, unless the key was idle. It costs a balance nothing.</summary>
     public void Crash(DateTimeOffset now)
     {
-        MayBeUnread = true;
         Quota.MayTake(now - _askedAt < AccountBook.LongestStep ? Math.Min(MostWrittenAhead, 4 * _asked) : 0);
-        Charges.FindAll(charge => charge.Line.IsShort).ForEach(charge => charge.IsCertain = false);
+        LoseMemory();
     }
+
+    public void LoseMemory() => Charges.FindAll(charge => charge.Line.IsShort).ForEach(charge => charge.IsCertain = false);
 
     /// <summary>Notes that the quota may no longer count earlier permits as it did, because it had another limit.</summary>
     public void DoubtCharges() => Charges.FindAll(charge => charge.Line.Credits is null).ForEach(charge => charge.IsCertain = false);

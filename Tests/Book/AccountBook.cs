@@ -10,11 +10,10 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
     /// <summary>No step takes longer. No step runs this close to a deadline, so the book need not know the exact instant of a call.</summary>
     public static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(100);
 
-    // An idle bucket stays in memory for at least this long.
-    private static readonly TimeSpan ShortestStay = TimeSpan.FromMinutes(2);
-
     private readonly Dictionary<(string Rule, string Key), Account> _accounts = [];
     private readonly Dictionary<(string Rule, string Key), KeyOverride> _overrides = [];
+    private readonly Dictionary<string, Subscription> _subscriptions = [];
+    private readonly List<DateTimeOffset> _overrideEnds = [];
     private DateTimeOffset _crashedAt;
 
     public DateTimeOffset Now { get; private set; } = start;
@@ -30,19 +29,31 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
 
     public IEnumerable<KeyOverride> Overrides => _overrides.Values;
 
-    /// <summary>The instants at which something changes by itself.</summary>
+    /// <summary>The instants at which something changes by itself. Months and billing periods end at midnight.</summary>
     public IEnumerable<DateTimeOffset> Deadlines => Sales.SelectMany(sale => new[] { sale.ExpiresAt, sale.ForgottenAt })
-        .Concat(Overrides.Select(each => each.Until)).OfType<DateTimeOffset>().Concat([MonthStart, MonthStart.AddMonths(1)]);
+        .OfType<DateTimeOffset>().Concat(_overrideEnds).Concat([Today, Today.AddDays(1)]);
 
-    private DateTimeOffset MonthStart => new(Now.Year, Now.Month, 1, 0, 0, 0, TimeSpan.Zero);
+    private DateTimeOffset Today => new(Now.UtcDateTime.Date);
 
     /// <summary>Whether an override with this limit applies under a rule. Otherwise it rests.</summary>
     public static bool Fits(LimiterSpec limit, Rule rule) => !limit.HasBuckets || rule.AllLimits.FirstOrDefault(own => own.HasBuckets)?.GetType() == limit.GetType();
 
-    public Rule? Find(string? rule) => Array.Find(Rules, each => each.Id == rule);
+    /// <summary>Finds a rule by the id of its buckets, which a rename does not change.</summary>
+    public Rule? Find(string? rule) => Array.Find(Rules, each => each.BucketsId == rule);
+
+    public Subscription SubscriptionOf(string key) => _subscriptions.TryGetValue(key, out var known) ? known : _subscriptions[key] = new();
 
     /// <summary>Returns the accounts that a call concerns, each under its limit.</summary>
-    public Line[] LinesOf(Customer customer) => [.. Rules.Where(rule => customer.Rule is null || rule.Id == customer.Rule).Select(rule => LineOf(rule, customer))];
+    public Line[] LinesOf(Customer customer) =>
+        [.. Rules.Where(rule => customer.Rule is null || rule.BucketsId == customer.Rule).Select(rule => LineOf(rule, customer))];
+
+    /// <summary>Returns the account that a credit or a debit reaches; null if the customer's plan is not prepaid. Only a prepaid override counts.</summary>
+    public Line? PrepaidLineOf(Customer customer) => LinesOf(customer) switch
+    {
+        [{ Credits: not null } line] => line,
+        [var line] when PlanOf(Find(customer.Rule)!, customer) is CreditsSpec plan => line with { Limit = plan },
+        _ => null,
+    };
 
     public void Sell(Customer customer, ThrottleRequest request, Decision decision, Line[] lines)
     {
@@ -56,7 +67,8 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
     {
         foreach (var account in Accounts)
         {
-            var (last, next) = (Versions.SelectMany(version => version).Last(rule => rule.Id == account.Rule), Array.Find(rules, rule => rule.Id == account.Rule));
+            var last = Versions.SelectMany(version => version).Last(rule => rule.BucketsId == account.Rule);
+            var next = Array.Find(rules, rule => rule.BucketsId == account.Rule);
             if (next is not null && !next.Key.Equals(last.Key))
             {
                 // Under other key attributes a quota starts anew. With the earlier attributes, the earlier quota may come back.
@@ -78,7 +90,8 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
         _overrides.Remove((rule, key));
         if (value is not null)
         {
-            _overrides.Add((rule, key), value);
+            _overrides.Add((rule, key), value with { Rule = rule });
+            _overrideEnds.AddRange(value.Until is { } until ? [until] : []);
         }
 
         ChangeLimit(AccountOf(rule, key), Find(rule));
@@ -104,6 +117,37 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
     {
         _crashedAt = Now;
         Accounts.ToList().ForEach(account => account.Crash(Now));
+        _subscriptions.Values.ToList().ForEach(subscription => subscription.Crash(Now));
+    }
+
+    /// <summary>Notes that all processes have stopped in good order, and have started again. That costs only the limits in memory.</summary>
+    public void StartAnew(DateTimeOffset now)
+    {
+        foreach (var account in Accounts)
+        {
+            account.LoseMemory();
+            account.Quota.SetClockBack(Now - now);
+        }
+
+        // The last silo had nobody to hand its buckets to.
+        _crashedAt = Now = now < Now ? now : Now;
+    }
+
+    /// <summary>Ends accounts for good, as a purge and an erasure do.</summary>
+    public void End(Func<Account, bool> isMeant)
+    {
+        foreach (var account in Accounts.Where(isMeant))
+        {
+            account.Reset();
+            account.LastReset = null;
+        }
+    }
+
+    public void Erase(string key)
+    {
+        End(account => account.Key == key);
+        _subscriptions.Remove(key);
+        Overrides.Where(each => each.Key == key).ToList().ForEach(each => Override(each.Rule, key, null));
     }
 
     /// <summary>After a crash, a new bucket in memory is presumed empty, and a later limit counts that burst as used.</summary>
@@ -125,21 +169,20 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
         }
     }
 
+    private static LimiterSpec PlanOf(Rule rule, Customer customer) => rule.Plans?.All.FirstOrDefault(plan => plan.Value == customer.Plan)?.Limit ?? rule.Limit;
+
     private Line LineOf(Rule rule, Customer customer)
     {
-        var account = AccountOf(rule.Id, customer.Key);
-        var limit = _overrides.TryGetValue((rule.Id, customer.Key), out var own) && Fits(own.Limit, rule) ? own.Limit
-            : rule.Plans?.All.FirstOrDefault(plan => plan.Value == customer.Plan)?.Limit ?? rule.Limit;
+        var account = AccountOf(rule.BucketsId, customer.Key);
+        var limit = _overrides.TryGetValue((rule.BucketsId, customer.Key), out var own) && Fits(own.Limit, rule) ? own.Limit : PlanOf(rule, customer);
         if (limit != account.LastLimit || rule.OnChange == OnChange.Reset)
         {
             ChangeLimit(account, rule);
         }
 
         AllowForPresumedUse(account);
-        var isPersisted = rule.AllLimits.Append(limit).Any(each => each.RefillTicks > TimeSpan.TicksPerMinute);
-        account.MayBeUnread = !isPersisted && (account.MayBeUnread || Now - account.CalledAt > ShortestStay);
-        (account.LastLimit, account.CalledAt) = (limit, Now);
-        return new(account, limit) { MayBeUnread = account.MayBeUnread };
+        account.LastLimit = limit;
+        return new(account, limit);
     }
 
     private Account AccountOf(string rule, string key) =>

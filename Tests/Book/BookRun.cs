@@ -1,19 +1,21 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Throttle.Core;
-using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
-using Throttle.Testing.Book.Steps;
+using Throttle.Server.Audit;
 
 namespace Throttle.Testing.Book;
 
 /// <summary>Runs steps on a host, and makes their calls as a careful application would.</summary>
-internal sealed class BookRun(IBookHost host, AccountBook book)
+internal sealed class BookRun(IBookHost host, AccountBook book) : IDisposable
 {
     private const int MostAttempts = 20;
 
     // Time enough to withdraw unanswered requests, and to repeat failed writes.
     private static readonly TimeSpan Recovery = TimeSpan.FromSeconds(20);
 
+    private readonly Dictionary<IThrottle, (AdminBuckets Admin, AuditTrail Trail)> _routes = [];
     private int _caller;
     private int _ids;
     private bool _hasFailed;
@@ -22,7 +24,25 @@ internal sealed class BookRun(IBookHost host, AccountBook book)
 
     public AccountBook Book => book;
 
-    public IThrottle Throttle => host.ThrottleOf(_caller);
+    public IThrottle Throttle => host.ProcessOf(_caller).Throttle;
+
+    public TimeProvider Clock => host.ProcessOf(_caller).Clock;
+
+    /// <summary>The logic that the routes of all protocols share for credits, debits, refunds and resets.</summary>
+    public AdminBuckets Admin
+    {
+        get
+        {
+            var (throttle, rules, clock) = host.ProcessOf(_caller);
+            if (!_routes.TryGetValue(throttle, out var routes))
+            {
+                var trail = new AuditTrail(clock, NullLogger<AuditTrail>.Instance, null);
+                _routes[throttle] = routes = (new(throttle, rules, trail, clock), trail);
+            }
+
+            return routes.Admin;
+        }
+    }
 
     /// <summary>The fault during the present step.</summary>
     public Trouble Trouble { get; private set; }
@@ -43,7 +63,7 @@ internal sealed class BookRun(IBookHost host, AccountBook book)
         }
 
         Trouble = Trouble.None;
-        await Transfer.ResolveNewAsync(this);
+        await Steps.Transfer.ResolveNewAsync(this);
         Trouble = step.Trouble != Trouble.None && host.Begin(step.Trouble) ? step.Trouble : Trouble.None;
         (_caller, _hasFailed) = (Trouble == Trouble.Crash ? 0 : step.Caller, !IsUndoneOnFailure);
         if (Trouble == Trouble.Crash)
@@ -101,22 +121,57 @@ internal sealed class BookRun(IBookHost host, AccountBook book)
         }
     }
 
-    /// <summary>Runs an operation with an id.</summary>
+    /// <summary>Credits an account, or debits it if the amount is negative. The call names the plan if the rule has plans.</summary>
     /// <returns>Null if the caller gave up after a failure that must have had no effect.</returns>
-    public async Task<T?> RunAsync<T>(Account account, IBucketOp<T> op, bool givesUp = false)
+    public Task<CreditResult?> TransferAsync(Account account, Customer customer, long amount, string id, bool givesUp = false)
+    {
+        var rule = book.Find(account.Rule)!;
+        var transfer = new Transfer(amount < 0, Math.Abs(amount), id, rule.Plans is null ? null : customer.Plan ?? "default");
+        return AdministerAsync(() => Admin.TransferAsync(EditNote.Program, rule.Id, account.Key, transfer), givesUp);
+    }
+
+    /// <summary>Makes a call with an id that reports a failure as an exception.</summary>
+    /// <inheritdoc cref="TransferAsync" path="/returns"/>
+    public async Task<T?> AdministerAsync<T>(Func<ValueTask<T?>> call, bool givesUp)
         where T : struct
     {
-        var answer = await CallAsync(
-            throttle => throttle.RunAsync(account.Rule, account.Key, op), each => each?.Error, error => givesUp && (IsUndoneOnFailure || !error.IsOutcomeUnknown));
-        return answer!.Value.IsAnswered ? answer.Value.Value : null;
+        return (await CallAsync(_ => CatchAsync(), each => each.Error, error => givesUp && (IsUndoneOnFailure || !error.IsOutcomeUnknown))).Result;
+
+        async ValueTask<(T? Result, Failure? Error)> CatchAsync()
+        {
+            try
+            {
+                return (await call(), null);
+            }
+            catch (FailureException e)
+            {
+                return (null, e.Failure);
+            }
+        }
     }
+
+    /// <summary>Gives permits back by attributes, as <c>/v1/return</c> does.</summary>
+    public async ValueTask<Decision> RefundAsync(ThrottleRequest request, string? id, DateTimeOffset? at = null) =>
+        (await Admin.ReturnAsync(EditNote.Program, request with { Id = null }, at, id)).State;
 
     public Task<Decision> AcquireAsync(ThrottleRequest request, bool givesUp) => CallAsync(throttle => throttle.AcquireAsync(request), ErrorOf, _ => givesUp);
 
     public async Task EditAsync(Rule[] rules)
     {
-        await host.EditAsync(current => current.ReplaceAsync(rules).AsTask());
+        await PutInForceAsync(rules);
         book.Edit(rules);
+    }
+
+    /// <summary>Edits the rules of the engine, and not those of the book.</summary>
+    public Task PutInForceAsync(Rule[] rules) => host.EditAsync(current => current.ReplaceAsync([.. rules, Subscription.Rule]).AsTask());
+
+    public void Dispose()
+    {
+        foreach (var (admin, trail) in _routes.Values)
+        {
+            admin.Dispose();
+            trail.Dispose();
+        }
     }
 
     public static Failure? ErrorOf(Decision decision) => decision.Error ?? decision.Rules.Select(rule => rule.Error).FirstOrDefault(error => error is not null);

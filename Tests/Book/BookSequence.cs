@@ -1,3 +1,4 @@
+using System.Reflection;
 using Throttle.Core.Rules;
 using Throttle.Testing.Book.Steps;
 
@@ -14,6 +15,10 @@ public sealed class BookSequence
 
     /// <summary>The names of all kinds of steps.</summary>
     public static IEnumerable<string> Kinds => typeof(BookStep).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(BookStep))).Select(type => type.Name);
+
+    /// <summary>The names of the product's operations that the steps take.</summary>
+    public static IEnumerable<string> Operations =>
+        typeof(BookStep).Assembly.GetTypes().SelectMany(type => type.GetCustomAttribute<TakesAttribute>()?.Operations ?? []);
 
     public int Length => _steps.Length;
 
@@ -32,7 +37,7 @@ public sealed class BookSequence
     /// <returns>The disagreement in words; null if there was none.</returns>
     public async Task<string?> RunAsync(IBookHost host, Action<string>? happened = null)
     {
-        var run = new BookRun(host, new(_hasTokenBuckets, host.Now));
+        using var run = new BookRun(host, new(_hasTokenBuckets, host.Now));
         await run.EditAsync(_rules);
         foreach (var (number, step) in _steps.Index())
         {

@@ -23,7 +23,13 @@ internal sealed class Charge(Line line, long permits, DateTimeOffset at)
 
     public Settlement? Settlement { get; private set; }
 
-    public bool IsOpen => !IsVoid && Settlement is null;
+    /// <summary>Whether a refund has named the request. That ends it.</summary>
+    public bool IsRefunded { get; private set; }
+
+    public bool IsOpen => !IsVoid && !IsRefunded && Settlement is null;
+
+    /// <summary>Whether the book knows exactly what the request costs now.</summary>
+    public bool IsExact => IsCertain && !MayBeForgotten && Account.Charges.Contains(this);
 
     private Account Account => line.Account;
 
@@ -41,6 +47,13 @@ internal sealed class Charge(Line line, long permits, DateTimeOffset at)
         }
     }
 
+    /// <summary>Books a refund that names the request. It gives back at most what the request costs now.</summary>
+    public void Refund(long amount, DateTimeOffset now)
+    {
+        Return(Math.Min(amount, Held), now);
+        IsRefunded = true;
+    }
+
     /// <summary>Checks and books the first settlement.</summary>
     /// <param name="cost">The real cost.</param>
     /// <param name="isLate">Whether the hold has expired.</param>
@@ -55,16 +68,23 @@ internal sealed class Charge(Line line, long permits, DateTimeOffset at)
         BookException.ExpectBetween(least, most, answer.Charged, line, $"the charge for {Held} held and {cost} used");
         BookException.Expect(Math.Max(0, cost - answer.Charged), answer.Uncharged, line, "the uncharged amount");
         Settlement = answer;
-        var excess = answer.Charged - Held;
-        if (excess < 0)
+        if (answer.Charged < Held)
         {
-            Return(-excess, now);
+            Return(Held - answer.Charged, now);
         }
-        else if (line.Credits is not null)
+        else
+        {
+            TakeMore(answer.Charged - Held);
+        }
+    }
+
+    private void TakeMore(long excess)
+    {
+        if (line.Credits is not null)
         {
             Account.Balance -= excess;
         }
-        else if ((Held == permits && !line.MayBeUnread) || (line.IsLong && IsCertain))
+        else if (Held == permits || (line.IsLong && IsCertain))
         {
             Account.Quota.Take(excess, line.IsLong && IsCertain);
         }
@@ -72,6 +92,8 @@ internal sealed class Charge(Line line, long permits, DateTimeOffset at)
         {
             Account.Quota.MayTake(excess);
         }
+
+        _returned -= excess;
     }
 
     private (long Least, long Most) Bounds(long due, long leastFree, long mostFree) =>

@@ -7,9 +7,6 @@ namespace Throttle.Testing.Book;
 /// <param name="Limit">The limit of the override, the plan or the rule.</param>
 internal sealed record Line(Account Account, LimiterSpec Limit)
 {
-    /// <inheritdoc cref="Account.MayBeUnread"/>
-    public bool MayBeUnread { get; init; }
-
     public CreditsSpec? Credits => Limit as CreditsSpec;
 
     public bool IsLong => Credits is null && Limit.RefillTicks > TimeSpan.TicksPerDay;
@@ -47,10 +44,6 @@ internal sealed record Line(Account Account, LimiterSpec Limit)
         if (Credits is not null)
         {
             Add(-permits);
-        }
-        else if (Limit.HasBuckets && MayBeUnread)
-        {
-            Account.Quota.MayTake(permits);
         }
         else if (Limit.HasBuckets)
         {

@@ -15,9 +15,16 @@ public sealed class LocalBookHost : IBookHost, IDisposable
 
     public DateTimeOffset Now => _time.GetUtcNow();
 
-    public IThrottle ThrottleOf(int caller) => _throttle;
+    public (IThrottle Throttle, IRules Rules, TimeProvider Clock) ProcessOf(int caller) => (_throttle, _throttle.Rules, _time);
 
     public Task EditAsync(Func<IRules, Task> edit) => edit(_throttle.Rules);
+
+    public Task EraseAsync(string key)
+    {
+        _throttle.Buckets.Erase(new(_throttle.Rules.Current, key, null), isDryRun: false);
+        _throttle.Rules.Overrides.Erase([.. _throttle.Rules.Overrides.All().Where(each => each.Key == key)]);
+        return Task.CompletedTask;
+    }
 
     public Task PassAsync(TimeSpan time)
     {

@@ -34,6 +34,9 @@ internal sealed class Quota(bool isBucket)
         Return(refilled, isCertain: true);
     }
 
+    /// <summary>Notes that some time will pass again. A bucket may lack its refill meanwhile, and its level is rounded to whole permits.</summary>
+    public void SetClockBack(TimeSpan time) => _most += isBucket && time > TimeSpan.Zero ? 1 + (time.TotalDays * Size / RefillDays) : 0;
+
     public void Take(long permits, bool isLong)
     {
         MayTake(permits);

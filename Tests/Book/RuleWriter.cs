@@ -43,9 +43,11 @@ internal sealed class RuleWriter(Dice dice)
         ? Bucket($"{Quota.RefillDays}d")
         : new FixedWindowSpec(Quota.Size * dice.OneOf(1, 1, 3), WindowTicks: 0, Calendar: CalendarUnit.Month);
 
-    private static LimiterSpec Bucket(string period) => LimitBy.TokenBucket("any", Quota.Size, $"{Quota.Size}/{period}").Limit;
+    public LimiterSpec Short(string? period = null) => HasTokenBuckets
+        ? Bucket(period ?? dice.OneOf("1m", "1h"))
+        : LimitBy.FixedWindow("any", dice.OneOf(200, 1000), period ?? dice.OneOf("1m", "1h")).Limit;
 
-    private LimiterSpec Short() => HasTokenBuckets ? Bucket(dice.OneOf("1m", "1h")) : LimitBy.FixedWindow("any", dice.OneOf(200, 1000), dice.OneOf("1m", "1h")).Limit;
+    private static LimiterSpec Bucket(string period) => LimitBy.TokenBucket("any", Quota.Size, $"{Quota.Size}/{period}").Limit;
 
     private LimiterSpec Any() => dice.OneOf(Credits(), Long(), Long(), Short(), Short(), new UnlimitedSpec(), new BlockSpec());
 }

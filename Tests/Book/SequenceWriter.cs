@@ -1,4 +1,3 @@
-using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Testing.Book.Steps;
 
@@ -8,12 +7,13 @@ namespace Throttle.Testing.Book;
 internal sealed class SequenceWriter
 {
     private const int Length = 60;
+    private const int Episodes = 5;
 
     private readonly Dice _dice;
     private readonly RuleWriter _rules;
     private readonly string[] _ids;
     private readonly string[] _keys;
-    private readonly Trouble[] _troubles;
+    private readonly CallWriter _calls;
 
     public SequenceWriter(ulong seed)
     {
@@ -21,7 +21,7 @@ internal sealed class SequenceWriter
         _rules = new(_dice);
         _ids = _dice.OneOf<string[]>([RuleWriter.Wallet], [RuleWriter.Monthly], [RuleWriter.Wallet, RuleWriter.Monthly], [RuleWriter.Wallet, RuleWriter.Monthly, RuleWriter.Bonus]);
         _keys = _dice.OneIn(3) ? [$"a{seed}", $"b{seed}"] : [$"a{seed}"];
-        _troubles = [.. Enum.GetValues<Trouble>().Where(trouble => trouble == Trouble.None || _dice.OneIn(3))];
+        _calls = new(_dice, _ids, _keys, [.. Enum.GetValues<Trouble>().Where(trouble => trouble == Trouble.None || _dice.OneIn(3))]);
     }
 
     public BookSequence Write()
@@ -32,32 +32,37 @@ internal sealed class SequenceWriter
         if (_dice.OneIn(8))
         {
             // So many ids do not fit into the record of their bucket.
-            var customer = One();
-            steps.InsertRange(
-                _dice.Between(0, Length / 2),
-                [new Refund(customer, 1000, HasId: false), .. Enumerable.Range(0, 4).Select(_ => Troubled(new Rush(customer, _dice.Between(30, 90), 2, Id(), _dice.OneOf(0, 50))))]);
+            var customer = _calls.One();
+            BookStep Crowd(int _) => _calls.Troubled(new Rush(customer, _dice.Between(30, 90), 2, _calls.Id(), _dice.OneOf(0, 50)));
+            steps.InsertRange(_dice.Between(0, Length / 2), [new Refund(customer, 1000, HasId: false), .. Enumerable.Range(0, 4).Select(Crowd)]);
         }
 
-        return new(_rules.HasTokenBuckets, first, [.. steps, .. Audit()]);
+        var (audit, episodes) = (Audit(), new EpisodeWriter(_dice, _rules, _calls));
+        for (var i = 0; i < Episodes; i++)
+        {
+            steps.InsertRange(_dice.Between(0, steps.Count), episodes.Write().Select(step => step with { Caller = _dice.Between(0, 3) }));
+        }
+
+        return new(_rules.HasTokenBuckets, first, [.. steps, .. audit]);
     }
 
     private (int Weight, Func<BookStep> Draw)[] Calls() =>
     [
-        (5, () => new Look(Anyone() with { Rule = null })),
-        (4, () => Troubled(new Transfer(One(), _dice.OneOf(50, 700, 5000)))),
-        (4, () => Troubled(new Acquire(Anyone(), Cost(), null), hasId: false)),
-        (9, () => Troubled(new Acquire(Anyone(), Cost(), Id()))),
-        (3, () => Troubled(new AcquireAgain(Back()))),
-        (7, () => Troubled(new Settle(Back(), _dice.OneOf(0, 50, 100, 150, 900)))),
-        (3, () => Troubled(new ReturnDecision(Back()), hasId: false)),
-        (2, () => Troubled(new Transfer(One(), -_dice.OneOf(10, 250, 4000)))),
-        (2, () => Troubled(new TransferAgain(One(), Back(), _dice.OneOf(1, 1, 2, -1)))),
-        (2, () => Troubled(new Refund(One(), Cost(), HasId: false), hasId: false)),
-        (2, () => Troubled(new Refund(One(), Cost(), HasId: true))),
-        (1, () => Troubled(new RefundAgain(One(), Back()))),
-        (1, () => Troubled(new Reset(One(), _dice.OneIn(2)))),
-        (2, () => Troubled(new Rush(Anyone(), _dice.Between(2, 8), Cost(), Id(), _dice.OneOf(0, 2)))),
-        (1, () => Troubled(new Rush(Anyone(), _dice.Between(2, 8), Cost(), null, _dice.OneOf(0, 2)), hasId: false)),
+        (5, () => new Look(_calls.Anyone() with { Rule = null })),
+        (4, () => _calls.Troubled(new Transfer(_calls.One(), _dice.OneOf(50, 700, 5000)))),
+        (4, () => _calls.Troubled(new Acquire(_calls.Anyone(), _calls.Cost(), null), hasId: false)),
+        (9, () => _calls.Troubled(new Acquire(_calls.Anyone(), _calls.Cost(), _calls.Id()))),
+        (3, () => _calls.Troubled(new AcquireAgain(_calls.Back()))),
+        (7, () => _calls.Troubled(new Settle(_calls.Back(), _dice.OneOf(0, 50, 100, 150, 900)))),
+        (3, () => _calls.Troubled(new ReturnDecision(_calls.Back()), hasId: false)),
+        (2, () => _calls.Troubled(new Transfer(_calls.One(), -_dice.OneOf(10, 250, 4000)))),
+        (2, () => _calls.Troubled(new TransferAgain(_calls.One(), _calls.Back(), _dice.OneOf(1, 1, 2, -1)))),
+        (2, () => _calls.Troubled(new Refund(_calls.One(), _calls.Cost(), HasId: false), hasId: false)),
+        (2, () => _calls.Troubled(new Refund(_calls.One(), _calls.Cost(), HasId: true))),
+        (1, () => _calls.Troubled(new RefundAgain(_calls.One(), _calls.Back()))),
+        (1, () => _calls.Troubled(new Reset(_calls.One(), _dice.OneIn(2)))),
+        (2, () => _calls.Troubled(new Rush(_calls.Anyone(), _dice.Between(2, 8), _calls.Cost(), _calls.Id(), _dice.OneOf(0, 2)))),
+        (1, () => _calls.Troubled(new Rush(_calls.Anyone(), _dice.Between(2, 8), _calls.Cost(), null, _dice.OneOf(0, 2)), hasId: false)),
     ];
 
     private (int Weight, Func<BookStep> Draw)[] Events() =>
@@ -79,22 +84,7 @@ internal sealed class SequenceWriter
         return [.. looks, .. _ids.SelectMany(id => _keys.Select(key => new Override(id, key, null))), new RollBack(IsToFirst: true), .. looks, .. Under(_rules.Credits()), .. Under(_rules.Long())];
     }
 
-    private BookStep Troubled(BookStep step, bool hasId = true) =>
-        _dice.OneIn(4) && _dice.OneOf(_troubles) is var trouble && (hasId || trouble < Trouble.StorageFails) ? step with { Trouble = trouble, GivesUp = _dice.OneIn(2) } : step;
-
     private EditRule Edit(string id) => new(id, _rules.Edited(id));
 
     private Override Override(string id) => new(id, _dice.OneOf(_keys), _rules.Override(id), _dice.OneIn(4) ? null : TimeSpan.FromMinutes(10));
-
-    private Customer One() => new(_dice.OneOf(_keys), _dice.OneOf("gold", "gold", "gold", null, null, "trial"), _dice.OneOf(_ids));
-
-    private Customer Anyone() => _dice.OneIn(2) ? One() : One() with { Rule = null };
-
-    private long Cost() => _dice.OneIn(8) ? _dice.OneOf(500, 900) : _dice.Between(1, _dice.OneOf(4, 60));
-
-    private int Back() => _dice.OneIn(2) ? 0 : _dice.Between(1, 500);
-
-    private RequestId Id() => _dice.OneIn(3)
-        ? new("any")
-        : new("any") { IsHold = true, Lifetime = TimeSpan.FromMinutes(_dice.OneOf(5, 20, 60)), OnExpiry = _dice.OneOf(Enum.GetValues<OnExpiry>()) };
 }

@@ -6,6 +6,7 @@ namespace Throttle.Testing.Book.Steps;
 /// <param name="Customer">The subject.</param>
 /// <param name="Cost">The permits.</param>
 /// <param name="Terms">The terms of the id, whose text is replaced; null for a request without an id.</param>
+[Takes("AcquireOnceOp", "WithdrawOp", "UndoOp", "IThrottle.AcquireAsync", "IThrottle.ReserveAsync", "IThrottle.TryReserve", "IThrottle.ReserveEachAsync")]
 internal sealed record Acquire(Customer Customer, long Cost, RequestId? Terms) : BookStep
 {
     protected override string Text => $"acquire {Cost} of {Customer}{Describe(Terms)}";
@@ -14,32 +15,40 @@ internal sealed record Acquire(Customer Customer, long Cost, RequestId? Terms) :
 
     public override async Task<bool> RunAsync(BookRun run)
     {
-        if (run.Book.LinesOf(Customer) is not { Length: > 0 } lines)
+        if (run.Book.LinesOf(Customer) is not { Length: > 0 })
         {
             return false;
         }
 
-        var request = Customer.Request(Cost, Terms is null ? null : Terms with { Text = run.NewId() });
+        await SendAsync(run, Terms is null ? null : Terms with { Text = run.NewId() });
+        return true;
+    }
+
+    /// <summary>Sends the request, and books it if it is granted.</summary>
+    /// <returns>Whether it was granted.</returns>
+    public async Task<bool> SendAsync(BookRun run, RequestId? id)
+    {
+        var (lines, request) = (run.Book.LinesOf(Customer), Customer.Request(run.Book, Cost, id));
         Announce(run, lines, Cost);
-        var decision = await run.AcquireAsync(request, GivesUp || Terms is null);
-        if (decision.IsAllowed)
+        var decision = await run.CallAsync(throttle => AskAsync(throttle, request), BookRun.ErrorOf, _ => GivesUp || id is null);
+        if (!decision.IsAllowed)
         {
-            run.Book.Sell(Customer, request, decision, lines);
-            if (run.Trouble == Trouble.None)
+            if (BookRun.ErrorOf(decision) is null)
             {
-                BookException.Expect(false, decision.IsRepeated, Customer, "the mark of a repeated answer");
-                Array.ForEach(lines, line => line.CompareGrant(decision.Rules.Single(rule => rule.Rule.Id == line.Account.Rule).Limiter.Remaining));
+                CheckRefusal(lines, Cost);
             }
 
-            return true;
+            run.NoteFailure();
+            return false;
         }
 
-        if (BookRun.ErrorOf(decision) is null)
+        run.Book.Sell(Customer, request, decision, lines);
+        if (run.Trouble == Trouble.None)
         {
-            CheckRefusal(lines, Cost);
+            BookException.Expect(false, decision.IsRepeated, Customer, "the mark of a repeated answer");
+            Array.ForEach(lines, line => line.CompareGrant(decision.Rules.Single(rule => rule.Rule.BucketsId == line.Account.Rule).Limiter.Remaining));
         }
 
-        run.NoteFailure();
         return true;
     }
 
@@ -62,4 +71,12 @@ internal sealed record Acquire(Customer Customer, long Cost, RequestId? Terms) :
             throw new BookException($"{cost} are refused, but the book has {string.Join(" and ", lines.Select(line => $"{line.Left.Least} for {line}"))}");
         }
     }
+
+    /// <summary>All these methods must take the same permits, so the cost chooses one.</summary>
+    private async ValueTask<Decision> AskAsync(IThrottle throttle, ThrottleRequest request) => (Cost % 4) switch
+    {
+        1 => throttle.TryReserve(request, out var decision) ? decision : await throttle.ReserveAsync(request),
+        2 => (await throttle.ReserveEachAsync([request]))[0],
+        _ => await throttle.AcquireAsync(request),
+    };
 }

@@ -10,7 +10,8 @@ internal sealed record Look(Customer Customer) : BookStep
         var lines = run.Book.LinesOf(Customer);
         foreach (var line in lines)
         {
-            var answer = await run.CallAsync(throttle => throttle.PeekAsync(Customer.Request(0) with { Rule = line.Account.Rule }), BookRun.ErrorOf);
+            var request = (Customer with { Rule = line.Account.Rule }).Request(run.Book, 0);
+            var answer = await run.CallAsync(throttle => throttle.PeekAsync(request), BookRun.ErrorOf);
             line.Compare(answer.Remaining);
         }
 

@@ -1,6 +1,7 @@
 namespace Throttle.Testing.Book.Steps;
 
 /// <summary>Returns permits by attributes, without a decision. A balance takes them above <c>max</c> only as far as it was ever funded.</summary>
+[Takes("RefundOp", "AdminBuckets.ReturnAsync")]
 internal sealed record Refund(Customer Customer, long Amount, bool HasId) : BookStep
 {
     protected override string Text => $"refund {Amount} to {Customer}{(HasId ? ", with an id" : "")}";
@@ -12,9 +13,9 @@ internal sealed record Refund(Customer Customer, long Amount, bool HasId) : Book
             return false;
         }
 
-        var request = Customer.Request(Amount, HasId ? new(run.NewId()) { IsOfRefund = true } : null);
+        var (request, id) = (Customer.Request(run.Book, Amount), HasId ? run.NewId() : null);
         var answer = await run.CallAsync(
-            throttle => throttle.ReturnAsync(request), BookRun.ErrorOf, error => !HasId || (GivesUp && (run.IsUndoneOnFailure || !error.IsOutcomeUnknown)));
+            _ => run.RefundAsync(request, id), BookRun.ErrorOf, error => !HasId || (GivesUp && (run.IsUndoneOnFailure || !error.IsOutcomeUnknown)));
         if (BookRun.ErrorOf(answer) is not null)
         {
             return true;
@@ -28,9 +29,9 @@ internal sealed record Refund(Customer Customer, long Amount, bool HasId) : Book
         else
         {
             line.Add(Amount);
-            if (request.Id is { } id)
+            if (id is not null)
             {
-                line.Account.Refunds.Add(id.Text, (Amount, run.Book.Now));
+                line.Account.Refunds.Add(id, (Amount, run.Book.Now));
             }
         }
 

@@ -13,7 +13,7 @@ internal sealed record RefundAgain(Customer Customer, int Back) : BookStep
             return false;
         }
 
-        var answer = await run.CallAsync(throttle => throttle.ReturnAsync(Customer.Request(amount, new(id) { IsOfRefund = true })), BookRun.ErrorOf);
+        var answer = await run.CallAsync(_ => run.RefundAsync(Customer.Request(run.Book, amount), id), BookRun.ErrorOf);
         BookException.Expect(true, answer.IsRepeated, line, "the mark of a repeated refund");
         line.Compare(answer.Remaining);
         return true;

@@ -1,8 +1,9 @@
-using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Rules;
 
 namespace Throttle.Testing.Book.Steps;
 
-/// <summary>Resets a key, or repeats its last reset if that is recent. A repeated reset changes nothing.</summary>
+/// <summary>Resets a key, or repeats its last reset if that is recent. A repeated reset changes nothing. Caller 1 sends no id.</summary>
+[Takes("ResetOp", "ResetOnceOp", "AdminBuckets.ResetAsync", "IThrottle.RunAsync")]
 internal sealed record Reset(Customer Customer, bool IsAgain) : BookStep
 {
     protected override string Text => $"reset {Customer}{(IsAgain ? ", with the last id if there is one" : "")}";
@@ -15,11 +16,12 @@ internal sealed record Reset(Customer Customer, bool IsAgain) : BookStep
         }
 
         var earlier = IsAgain && run.Book.Now - account.LastReset?.At < TimeSpan.FromHours(23) ? account.LastReset?.Id : null;
-        var id = earlier ?? run.NewId();
-        if (await run.RunAsync(account, new ResetOnceOp(id), GivesUp) is not null && earlier is null)
+        var id = earlier ?? (run.Trouble == Trouble.None && Caller == 1 ? null : run.NewId());
+        var rule = run.Book.Find(account.Rule)!.Id;
+        if (await run.AdministerAsync(() => run.Admin.ResetAsync(EditNote.Program, rule, account.Key, id), GivesUp) is not null && earlier is null)
         {
             account.Reset();
-            account.LastReset = (id, run.Book.Now);
+            account.LastReset = id is null ? account.LastReset : (id, run.Book.Now);
         }
 
         return true;

@@ -1,6 +1,7 @@
 namespace Throttle.Testing.Book.Steps;
 
 /// <summary>Returns an earlier decision. The permits come back even if the write fails.</summary>
+[Takes("ReturnOp", "IThrottle.ReturnAsync")]
 internal sealed record ReturnDecision(int Back) : BookStep
 {
     protected override string Text => $"return a decision ({Back} back)";

@@ -3,6 +3,7 @@ using Throttle.Core.Buckets;
 namespace Throttle.Testing.Book.Steps;
 
 /// <summary>Settles an earlier request at a part or a multiple of its estimate: in time, late, too late, or once more.</summary>
+[Takes("SettleOp", "IThrottle.SettleAsync")]
 internal sealed record Settle(int Back, int Percent) : BookStep
 {
     protected override string Text => $"settle a request ({Back} back) at {Percent} %";
@@ -20,10 +21,10 @@ internal sealed record Settle(int Back, int Percent) : BookStep
             throttle => throttle.SettleAsync(sale.Decision.Hold!, cost), all => all.Select(rule => rule.Error).FirstOrDefault(error => error is not null));
         foreach (var charge in sale.Charges)
         {
-            var answer = answers.SingleOrDefault(rule => rule.Rule.Id == charge.Line.Account.Rule);
+            var answer = answers.SingleOrDefault(rule => rule.Rule.BucketsId == charge.Line.Account.Rule);
             if (answer.Settlement is not null && !charge.IsVoid && run.Trouble == Trouble.None)
             {
-                BookException.Expect(charge.Settlement is not null, answer.IsRepeated, charge.Line, "the mark of a repeated settlement");
+                BookException.Expect(!charge.IsOpen, answer.IsRepeated, charge.Line, "the mark of a repeated settlement");
             }
 
             Enter(run.Book.Now, sale, charge, cost, answer.Settlement);
@@ -45,8 +46,14 @@ internal sealed record Settle(int Back, int Percent) : BookStep
         else if (answer is null)
         {
             var mayBeUnknown = charge.MayBeForgotten || (charge.Line.IsShort && !charge.IsCertain)
-                || (sale.IsExpired && (charge.Settlement is not null || (!sale.IsHold && charge.Line.Credits is null)));
+                || (sale.IsExpired && (!charge.IsOpen || (!sale.IsHold && charge.Line.Credits is null)));
             BookException.Expect(true, mayBeUnknown, charge.Line, $"the memory of {sale.Request.Id!.Text}");
+        }
+        else if (charge.IsRefunded)
+        {
+            // A quota does not take back permits that it no longer counts.
+            var most = charge.Line.Credits is null ? Math.Max(sale.Request.Cost, charge.Settlement?.Charged ?? 0) : charge.Held;
+            BookException.ExpectBetween(charge.Held, most, answer.Value.Charged, charge.Line, "the charge for a request that was refunded");
         }
         else if (charge.Settlement is not null)
         {

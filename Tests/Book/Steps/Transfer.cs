@@ -1,20 +1,13 @@
-using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Testing.Book.Steps;
 
 /// <summary>A credit, or a debit if the amount is negative.</summary>
+[Takes("CreditOp", "DebitOp", "AdminBuckets.TransferAsync")]
 internal sealed record Transfer(Customer Customer, long Amount) : BookStep
 {
     protected override string Text => $"{(Amount > 0 ? "credit" : "debit")} {Math.Abs(Amount)} to {Customer}";
-
-    /// <summary>Creates the operation. It names the plan if the rule has plans.</summary>
-    public static IBucketOp<CreditResult> OpOf(BookRun run, Account account, Customer customer, long amount, string id)
-    {
-        var plan = run.Book.Find(account.Rule)!.Plans is null ? null : customer.Plan ?? "default";
-        return amount > 0 ? new CreditOp(amount, id) { Plan = plan } : new DebitOp(-amount, id) { Plan = plan };
-    }
 
     /// <summary>During a fault, the first answer that arrives may be that of a repeated call.</summary>
     public static CreditOutcome OutcomeOf(BookRun run, CreditResult result) =>
@@ -33,10 +26,10 @@ internal sealed record Transfer(Customer Customer, long Amount) : BookStep
         foreach (var (account, plan) in run.Book.Accounts.SelectMany(_ => plans, (account, plan) => (account, plan)).ToArray())
         {
             var customer = new Customer(account.Key, plan, account.Rule);
-            if (account.MayBeNew && run.Book.LinesOf(customer) is [{ Credits: { } credits } line])
+            if (account.MayBeNew && run.Book.PrepaidLineOf(customer) is { Credits: { } credits } line)
             {
                 var id = run.NewId();
-                var result = (await run.RunAsync(account, OpOf(run, account, customer, 1, id)))!.Value;
+                var result = (await run.TransferAsync(account, customer, 1, id))!.Value;
                 account.Balance = result.Receipt?.Before == credits.Initial ? null : account.Balance;
                 Check(run, line, 1, id, result);
             }
@@ -45,13 +38,13 @@ internal sealed record Transfer(Customer Customer, long Amount) : BookStep
 
     public override async Task<bool> RunAsync(BookRun run)
     {
-        if (run.Book.LinesOf(Customer) is not [{ Credits: not null } line])
+        if (run.Book.PrepaidLineOf(Customer) is not { } line)
         {
             return false;
         }
 
         var id = run.NewId();
-        if (await run.RunAsync(line.Account, OpOf(run, line.Account, Customer, Amount, id), GivesUp) is { } result)
+        if (await run.TransferAsync(line.Account, Customer, Amount, id, GivesUp) is { } result)
         {
             Check(run, line, Amount, id, result);
         }

@@ -12,13 +12,13 @@ internal sealed record TransferAgain(Customer Customer, int Back, int Factor) : 
 
     public override async Task<bool> RunAsync(BookRun run)
     {
-        if (run.Book.LinesOf(Customer) is not [{ Credits: not null } line]
+        if (run.Book.PrepaidLineOf(Customer) is not { } line
             || Pick(line.Account.Transfers.Where(each => run.Book.Now - each.Value.At < Memory), Back) is not { Key: { } id, Value.Amount: var amount })
         {
             return false;
         }
 
-        if (await run.RunAsync(line.Account, Transfer.OpOf(run, line.Account, Customer, amount * Factor, id), GivesUp) is { } result)
+        if (await run.TransferAsync(line.Account, Customer, amount * Factor, id, GivesUp) is { } result)
         {
             BookException.Expect(Factor == 1 ? CreditOutcome.Repeated : CreditOutcome.OtherAmount, result.Outcome, line, $"the outcome of {id}");
             BookException.Expect(line.Balance, result.Balance, line, "the balance");

@@ -1,3 +1,4 @@
+using Throttle.Grains.Upkeep;
 using Throttle.Testing.Book;
 using Throttle.Tests.Cluster.Harness;
 
@@ -9,7 +10,7 @@ public sealed class ClusterBookTests
     public async Task Cluster_WithRandomSequences_AgreesWithTheBook()
     {
         const int Restarts = 3;
-        await using var cluster = await ThrottleCluster.StartAsync();
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Services = services => services.AddUpkeep() });
         var host = new ClusterBookHost(cluster, Restarts);
 
         for (var seed = 1UL; seed <= 10; seed++)

@@ -1,4 +1,6 @@
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
+using Throttle.Core.Audit;
 using Throttle.Core.Rules;
 using Throttle.Testing.Book;
 
@@ -31,7 +33,8 @@ internal sealed class ClusterBookHost(ThrottleCluster cluster, int restarts) : I
         return await running;
     }
 
-    public IThrottle ThrottleOf(int caller) => caller == 0 ? cluster.Throttle : cluster.ThrottleOf(cluster.Silos[caller % cluster.Silos.Count]);
+    public (IThrottle Throttle, IRules Rules, TimeProvider Clock) ProcessOf(int caller) =>
+        (caller == 0 ? cluster.Throttle : cluster.ThrottleOf(cluster.Silos[caller % cluster.Silos.Count]), cluster.Rules, cluster.Time);
 
     public async Task EditAsync(Func<IRules, Task> edit)
     {
@@ -40,6 +43,9 @@ internal sealed class ClusterBookHost(ThrottleCluster cluster, int restarts) : I
         await Eventually.IsTrueAsync(
             () => cluster.Silos.All(silo => OverridesOf(ThrottleCluster.RulesOf(silo)).SetEquals(OverridesOf(cluster.Rules))), "every silo has the overrides");
     }
+
+    public Task EraseAsync(string key) => EditAsync(rules => cluster.Silos[0].ServiceProvider.GetRequiredService<IErasure>().EraseAsync(
+        new(rules.Current, key, null), [.. rules.Overrides.All().Where(each => each.Key == key)], isDryRun: false, CancellationToken.None));
 
     public async Task PassAsync(TimeSpan time)
     {

@@ -43,6 +43,9 @@ internal sealed class Cluster
     /// <summary>How far the clocks of the machines are off at most, in ticks.</summary>
     public long MostClockOffset { get; init; }
 
+    /// <summary>How far the clocks of all processes that start from now on are ahead, in ticks.</summary>
+    public long ClockOffset { get; set; }
+
     /// <summary>The instants at which processes with buckets have ended.</summary>
     public IEnumerable<long> Ends => _silos.Values.Select(silo => silo.EndedAt).Concat(Servers.Select(server => server.EndedAt)).OfType<long>();
 

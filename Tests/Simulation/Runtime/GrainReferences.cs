@@ -35,7 +35,7 @@ internal sealed class GrainReferences(Node node) : IGrainFactory, IGrainReferenc
 
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options) => throw Unused();
 
-    public object Cast(IAddressable grain, Type interfaceType) => throw Unused();
+    public object Cast(IAddressable grain, Type interfaceType) => Wire.ReferencesOf(interfaceType, grain.GetGrainId().Type, this)(grain.GetGrainId().Key);
 
     public T GetGrain<T>(Guid primaryKey, string? grainClassNamePrefix = null)
         where T : IGrainWithGuidKey => throw Unused();

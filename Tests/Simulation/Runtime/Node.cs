@@ -18,7 +18,7 @@ internal abstract class Node
         (Cluster, Name) = (cluster, name);
         Clock = new(this)
         {
-            OffsetTicks = cluster.Timeline.Fate.Between($"{name}'s clock is ahead", -cluster.MostClockOffset, cluster.MostClockOffset),
+            OffsetTicks = cluster.ClockOffset + cluster.Timeline.Fate.Between($"{name}'s clock is ahead", -cluster.MostClockOffset, cluster.MostClockOffset),
             DriftPpm = cluster.MostClockOffset == 0 ? 0 : (int)cluster.Timeline.Fate.Between($"{name}'s clock is fast", -MostDriftPpm, MostDriftPpm),
         };
         Grains = new(this);

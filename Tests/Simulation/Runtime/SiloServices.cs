@@ -8,6 +8,7 @@ using Throttle.Client.Rules;
 using Throttle.Core.Queues;
 using Throttle.Grains;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Upkeep;
 
 namespace Throttle.Tests.Simulation.Runtime;
 
@@ -43,6 +44,8 @@ internal static class SiloServices
             options.IsStoreSwept = true;
             options.AskDirectly = !silo.Cluster.IsByMessage;
         });
+
+        services.AddSingleton(Wire.Serializer).AddUpkeep();
 
         // The default of the server.
         services.Configure<ClusterMembershipOptions>(options => options.DetectLossesWithin(TimeSpan.FromSeconds(15)));

@@ -15,7 +15,6 @@ namespace Throttle.Tests.Simulation.Runtime;
 internal static class Wire
 {
     private static readonly ServiceProvider Services = new ServiceCollection().AddSerializer().BuildServiceProvider();
-    private static readonly Serializer Serializer = Services.GetRequiredService<Serializer>();
     private static readonly CodecProvider Codecs = Services.GetRequiredService<CodecProvider>();
     private static readonly CopyContextPool Copies = Services.GetRequiredService<CopyContextPool>();
     private static readonly Type[] References =
@@ -25,6 +24,8 @@ internal static class Wire
     public static IReadOnlyDictionary<GrainType, Type> GrainClasses { get; } = typeof(BucketGrainOptions).Assembly.GetTypes()
         .Where(type => type.GetCustomAttribute<GrainTypeAttribute>() is not null)
         .ToDictionary(type => ((IGrainTypeProviderAttribute)type.GetCustomAttribute<GrainTypeAttribute>()!).GetGrainType(Services, type));
+
+    public static Serializer Serializer { get; } = Services.GetRequiredService<Serializer>();
 
     public static byte[] Write<T>(T value) => Serializer.SerializeToArray(value);
 

@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Audit;
 using Throttle.Core.Rules;
 using Throttle.Testing.Book;
 using Throttle.Tests.Simulation.Runtime;
@@ -43,13 +44,20 @@ internal sealed class SimulatedBookHost : IBookHost
         return new(timeline.Steps, host._faults, host._happened, timeline.Hash, violation is null ? [] : [violation]);
     }
 
-    public IThrottle ThrottleOf(int caller) => caller == 0 ? _client.Throttle : _silos[caller % _silos.Length].Throttle;
+    public (IThrottle Throttle, IRules Rules, TimeProvider Clock) ProcessOf(int caller)
+    {
+        Node node = caller == 0 ? _client : _silos[caller % _silos.Length];
+        return (node.Throttle, node.Rules, node.Clock);
+    }
 
     public async Task EditAsync(Func<IRules, Task> edit)
     {
         await edit(_client.Rules);
         await UntilAsync(HaveSameRules);
     }
+
+    public Task EraseAsync(string key) => EditAsync(rules => _silos[0].Get<IErasure>().EraseAsync(
+        new(rules.Current, key, null), [.. rules.Overrides.All().Where(each => each.Key == key)], isDryRun: false, CancellationToken.None));
 
     public async Task PassAsync(TimeSpan time)
     {
@@ -83,6 +91,24 @@ internal sealed class SimulatedBookHost : IBookHost
         await UntilAsync(() => IsReady() && HaveSameRules());
         await PauseAsync(Second);
         return isCrash;
+    }
+
+    public async Task<bool> SetClockBackAsync(TimeSpan time)
+    {
+        await StopAllAsync();
+        _cluster.ClockOffset -= time.Ticks;
+        await StartAllAsync(_silos.Length);
+        return true;
+    }
+
+    public async Task<bool> RestoreAsync(Func<Task> duringBackup)
+    {
+        var backup = new Backup(_cluster.Disk);
+        await duringBackup();
+        await StopAllAsync();
+        backup.Import();
+        await StartAllAsync(_silos.Length);
+        return true;
     }
 
     public bool Begin(Trouble trouble)
@@ -128,12 +154,29 @@ internal sealed class SimulatedBookHost : IBookHost
         await RestartAsync((int)Timeline.Fate.Between("the silo that crashes", 0, _silos.Length - 1), isCrash: true);
     }
 
-    private async Task RunAsync(BookSequence sequence)
+    private async Task StartAllAsync(int silos)
     {
-        _silos = Array.ConvertAll(Story.Silos[..(Timeline.Fate.Happens("a third silo", 250) ? 3 : 2)], _cluster.Start);
+        _silos = Array.ConvertAll(Story.Silos[..silos], _cluster.Start);
         _client = new(_cluster, Story.Programs[0]);
         await UntilAsync(IsReady);
         await _client.StartAsync();
+        await UntilAsync(HaveSameRules);
+    }
+
+    private async Task StopAllAsync()
+    {
+        _faults++;
+        _client.Crash();
+        foreach (var silo in _silos)
+        {
+            await silo.StopAsync();
+            await PauseAsync(Second);
+        }
+    }
+
+    private async Task RunAsync(BookSequence sequence)
+    {
+        await StartAllAsync(Timeline.Fate.Happens("a third silo", 250) ? 3 : 2);
         _violation = await sequence.RunAsync(this, kind =>
         {
             Timeline.Note($"book: {kind} is done");
