@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Security.Cryptography;
-using System.Text;
 
 namespace Throttle.Core.Buckets;
 
@@ -50,31 +49,17 @@ public sealed record RequestNote(Guid Id, long Content, long Units, long LifeTic
     {
         var id = request.Id!;
         id.Check();
-        var content = new StringBuilder().Append(request.Cost).Append('\n').Append(request.Rule).Append('\n').Append(request.Key);
-        foreach (var (name, value) in request.Attributes.OrderBy(attribute => attribute.Name, StringComparer.Ordinal))
-        {
-            // Each length, so that no two lists of attributes make the same text.
-            content.Append('\n').Append(name.Length).Append(name).Append('=').Append(value.Length).Append(value);
-        }
-
-        return new(
-            IdOf(id.Text),
-            BinaryPrimitives.ReadInt64LittleEndian(HashOf(content.ToString())),
-            request.Cost,
-            id.Lifetime.Ticks,
-            id.OnExpiry == OnExpiry.Return)
+        return new(IdOf(id.Text), RequestHashes.OfContent(request), request.Cost, id.Lifetime.Ticks, id.OnExpiry == OnExpiry.Return)
         {
             Call = NextCall(),
-            Secret = id.HasDerivedHold ? default : Guid.NewGuid(),
+            Secret = id.HasDerivedHold ? default : RequestHashes.NextSecret(),
             IsHold = id.IsHold || id.OnExpiry == OnExpiry.Return || id.Lifetime != RequestId.DefaultLifetime,
         };
     }
 
     /// <summary>Returns the <see cref="Id"/> of a request.</summary>
-    internal static Guid IdOf(string id) => new(HashOf(id).AsSpan(0, 16));
+    internal static Guid IdOf(string id) => RequestHashes.Of(id).First;
 
     /// <summary>Returns the id of a receipt. It is the other half of the hash, so that no request can occupy the id of a purchase.</summary>
-    internal static Guid ReceiptId(string kind, string id) => new(HashOf($"{kind}\n{id}").AsSpan(16));
-
-    private static byte[] HashOf(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
+    internal static Guid ReceiptId(string kind, string id) => RequestHashes.Of($"{kind}\n{id}").Second;
 }

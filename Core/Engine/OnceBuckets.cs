@@ -69,8 +69,7 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
             if (answers[i].Stops(calls[i].Rule))
             {
                 await ReturnAsync(calls.AsMemory(0, i), answers[i].IsAnswered ? WithdrawCause.Refused : WithdrawCause.Failed).ConfigureAwait(false);
-                return await Task.WhenAll(calls.Select((call, other) => other == i ? Task.FromResult(answers[i])
-                    : inner.RunAsync(call, new PeekOp(0), cancellationToken).AsTask())).ConfigureAwait(false);
+                return await PeekAtOthersAsync(calls, i, answers[i], cancellationToken).ConfigureAwait(false);
             }
         }
 
@@ -88,6 +87,9 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
         var returned = await WithdrawAsync(call, WithdrawCause.Refused).ConfigureAwait(false);
         return new((TResult)(object)new ReturnResult(returned > 0, default));
     }
+
+    private Task<Answer<LimiterDecision>[]> PeekAtOthersAsync(BucketCall[] calls, int known, Answer<LimiterDecision> answer, CancellationToken cancellationToken) =>
+        Task.WhenAll(calls.Select((call, i) => i == known ? Task.FromResult(answer) : inner.RunAsync(call, new PeekOp(0), cancellationToken).AsTask()));
 
     private AcquireOnceOp Op(in BucketCall call, long maxWaitTicks) => new(request, call.Permits, maxWaitTicks) { IsWithdrawable = true };
 

@@ -63,17 +63,22 @@ public sealed partial class ThrottleEngine
         var deadline = Ticks.Add(_clock.Now, request.MaxWait.Ticks);
         var once = request.Id is null ? null : new OnceBuckets(_buckets, _clock, RequestNote.Of(request));
         var buckets = once ?? _buckets;
-        var enforced = Array.FindAll(calls, c => c.Rule.Mode == RuleMode.Enforce);
+        var enforced = Array.TrueForAll(calls, c => c.Rule.Mode == RuleMode.Enforce) ? calls : Array.FindAll(calls, c => c.Rule.Mode == RuleMode.Enforce);
         var enforcedAnswers = enforced.Length == 0
             ? []
             : await buckets.AcquireAllAsync(enforced, request.MaxWait.Ticks, waitUntilDue, cancellationToken).ConfigureAwait(false);
-        if (enforcedAnswers.Any(a => a.IsStale))
+        if (Array.Exists(enforcedAnswers, a => a.IsStale))
         {
             return await AskAnyAsync(LeftOf(request, deadline), waitUntilDue, cancellationToken).ConfigureAwait(false);
         }
 
-        var isTaken = Enumerable.Range(0, enforced.Length).All(i => Passes(enforced[i], enforcedAnswers[i]));
-        var answers = new Answer<LimiterDecision>[calls.Length];
+        var isTaken = true;
+        for (var i = 0; i < enforced.Length; i++)
+        {
+            isTaken &= Passes(enforced[i], enforcedAnswers[i]);
+        }
+
+        var answers = enforced.Length == calls.Length ? enforcedAnswers : new Answer<LimiterDecision>[calls.Length];
         for (int i = 0, next = 0; i < calls.Length; i++)
         {
             answers[i] = calls[i].Rule.Mode == RuleMode.Enforce
