@@ -59,6 +59,7 @@ internal sealed partial class Dispatcher
 
     private async ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
+        var messages = 0;
         var (reply, error) = await calls.CallAsync(
             bucket, call.Rule.Id, OpWire.From(op), SendAsync, op.IsRepeatable ? CallRepeat.Always : CallRepeat.Never, cancellationToken).ConfigureAwait(false);
         Notice(call, reply.RulesVersion);
@@ -68,10 +69,12 @@ internal sealed partial class Dispatcher
             bucket.Supply?.ForgetRefusal();
         }
 
-        return error is null ? reply.ToAnswer(op) : Answer<TResult>.Failed(error);
+        var answer = error is null ? reply.ToAnswer(op) : Answer<TResult>.Failed(error);
+        return messages > 1 && answer is { IsAnswered: true, Value: OnceAnswer once } ? new((TResult)(object)(once with { WasResent = true })) : answer;
 
         async ValueTask<OpReply> SendAsync(OpWire wire, CancellationToken deadline)
         {
+            messages++;
             var sent = await bucket.Grain.RunAsync(wire, call.Set.Version, call.Caller, deadline).ConfigureAwait(false);
             return sent.Status != BucketStatus.Stale || call.IsToResting || await IsOutdatedAsync(call, sent.RulesVersion, deadline).ConfigureAwait(false)
                 ? sent

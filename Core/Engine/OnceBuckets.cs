@@ -88,6 +88,10 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
         return new((TResult)(object)new ReturnResult(returned > 0, default));
     }
 
+    /// <summary>Whether an answer was lost, or another copy of the message could still be granted after a refusal.</summary>
+    private static bool MayBeGrantedUnseen(in Answer<OnceAnswer> answer) => answer.Error is { IsOutcomeUnknown: true }
+        || answer.Value is { WasResent: true } and ({ Outcome: OnceOutcome.NoRoom } or { Decision.IsAllowed: false });
+
     private Task<Answer<LimiterDecision>[]> PeekAtOthersAsync(BucketCall[] calls, int known, Answer<LimiterDecision> answer, CancellationToken cancellationToken) =>
         Task.WhenAll(calls.Select((call, i) => i == known ? Task.FromResult(answer) : inner.RunAsync(call, new PeekOp(0), cancellationToken).AsTask()));
 
@@ -106,10 +110,10 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
             throw;
         }
 
+        // The caller has waited long enough, so it does not wait for this, too.
+        _ = MayBeGrantedUnseen(answer) ? WithdrawAsync(call, new(request.Id, op.Request.Call, WithdrawCause.Failed), isOwn: false) : null;
         if (!answer.IsAnswered)
         {
-            // The caller has waited long enough, so it does not wait for this, too.
-            _ = answer.Error is { IsOutcomeUnknown: true } ? WithdrawAsync(call, new(request.Id, op.Request.Call, WithdrawCause.Failed), isOwn: false) : null;
             return answer.Without<LimiterDecision>();
         }
 

@@ -11,4 +11,7 @@ public readonly record struct OnceAnswer(OnceOutcome Outcome, LimiterDecision De
 {
     /// <summary>The <see cref="RequestNote.Secret"/> of the call that was granted the request.</summary>
     internal Guid Secret { get; init; }
+
+    /// <summary>Whether the caller sent its message more than once, so that another copy may still arrive. It does not travel.</summary>
+    internal bool WasResent { get; init; }
 }

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Interfaces.Operations;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Calls;
@@ -40,6 +42,26 @@ public sealed class LostAnswerTests
         await Eventually.IsTrueAsync(async () => await LeftAsync(cluster) == 1_000, "the balance is whole again");
     }
 
+    [Fact]
+    public async Task Request_WhoseFirstMessageArrivesAfterItsRefusal_CostsNothing()
+    {
+        var late = new DelaysFirstRequest();
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = [Paid],
+            Services = services => services.AddSingleton<IIncomingGrainCallFilter>(late),
+        });
+        await cluster.Throttle.AcquireAsync(new ThrottleRequest([("user", "1")], 1_000));
+
+        var refused = await cluster.Throttle.AcquireAsync(new ThrottleRequest([("user", "1")], 10) { Id = new("job") });
+        Assert.Equal((false, null), (refused.IsAllowed, refused.Error));
+        await cluster.Throttle.RunAsync("paid", "1", new CreditOp(50, "order"));
+        await late.DeliverAsync();
+
+        await Eventually.IsTrueAsync(async () => await LeftAsync(cluster) == 50, "the balance has the whole purchase");
+    }
+
     private static async Task<Decision[]> AskInEveryWayAsync(IThrottle throttle)
     {
         ThrottleRequest request = new([("user", "1")], 10);
@@ -48,6 +70,27 @@ public sealed class LostAnswerTests
     }
 
     private static async Task<long> LeftAsync(ThrottleCluster cluster) => (await cluster.Throttle.InspectAsync("paid", "1"))!.Value.Limiter.Remaining;
+
+    /// <summary>Fails the first message of a request with an id for its sender, and delivers it later.</summary>
+    private sealed class DelaysFirstRequest : IIncomingGrainCallFilter
+    {
+        private Func<Task>? _deliver;
+
+        public Task DeliverAsync() => _deliver!();
+
+        public Task Invoke(IIncomingGrainCallContext context)
+        {
+            if (_deliver is not null || context.MethodName != nameof(IBucketGrain.RunAsync) || context.Request.GetArgument(0) is not OpWire wire
+                || wire.ToOp().Op is not AcquireOnceOp)
+            {
+                return context.Invoke();
+            }
+
+            var (bucket, version) = (context.TargetContext.GrainReference.AsReference<IBucketGrain>(), (long)context.Request.GetArgument(1)!);
+            _deliver = () => bucket.RunAsync(wire, version, null, CancellationToken.None).AsTask();
+            throw new SiloUnavailableException("The connection is lost.");
+        }
+    }
 
     private sealed class LosesAnswers : IIncomingGrainCallFilter
     {
