@@ -42,6 +42,8 @@ internal sealed partial class DurableBucket
 
         if (Math.Max(marks.PurgedAt, marks.BucketsSince) > version)
         {
+            // Whoever reads the old record ends its state again, so it covers no new use.
+            bucket.ReportStored(null);
             grain.Touch();
         }
 

@@ -143,6 +143,7 @@ internal sealed partial class BucketRecords(SiloContext context, IStoredBucket o
         _pages?.Follow(bucket.Ids);
         var (spec, saved) = (bucket.Spec, bucket.SaveAhead(ahead, WrittenAt = context.Clock.Now, isPaged: _pages is not null));
         var (state, whole) = _pages is null ? ForEverySilo(context.Format, bucket, saved) : (saved.Bytes, null);
+        var version = owner.BucketVersion;
         bucket.ReportStored(null);
         await _record.WriteAsync(new()
         {
@@ -150,7 +151,7 @@ internal sealed partial class BucketRecords(SiloContext context, IStoredBucket o
             State = state,
             WholeState = whole,
             Heard = owner.Heard,
-            RulesVersion = owner.BucketVersion,
+            RulesVersion = version,
             WrittenAt = WrittenAt,
             Pages = _pages?.Live,
             DroppedPages = _pages?.Dropped,
@@ -158,8 +159,8 @@ internal sealed partial class BucketRecords(SiloContext context, IStoredBucket o
             Sequence = ++Sequence,
         });
 
-        // After a change of the limits, the record says nothing about the current bucket.
-        if (ReferenceEquals(bucket, owner.Bucket) && bucket.Spec == spec)
+        // After a change of the limits or a purge, the record says nothing about the current bucket.
+        if (ReferenceEquals(bucket, owner.Bucket) && bucket.Spec == spec && version == owner.BucketVersion)
         {
             bucket.ReportStored(saved);
         }
