@@ -254,13 +254,13 @@ internal sealed partial class BucketStorage(SiloContext context, IStoredBucket o
 
     private async Task FlushNowAsync()
     {
+        // Without a bucket nothing is left to write, and the timer must not ask again at once.
+        (var wasDirty, IsDirty) = (IsDirty, false);
         if (owner.Bucket is not { } bucket)
         {
             return;
         }
 
-        var wasDirty = IsDirty;
-        IsDirty = false;
         try
         {
             if (bucket.IsFresh(context.Clock.Now))
