@@ -14,7 +14,7 @@ public ref partial struct BucketRef<TState>
     internal RefundResult Refund(RefundOp op)
     {
         var (known, request) = (FindReceipt(op.Id), FindRequest(op.Request));
-        if (known is not null && !IsOpenAgain(request, known, op.Call))
+        if (known is not null && !IsChargedAgain(request, known, op.Call))
         {
             return new(known.Amount != op.Grant.Permits ? OnceOutcome.OtherRequest : known.IsOf(op.Call) ? OnceOutcome.New : OnceOutcome.Repeated, false);
         }
@@ -96,8 +96,9 @@ public ref partial struct BucketRef<TState>
     }
 
     /// <summary>Whether a request was charged anew after the refund of a receipt, so that a later call with that id is a new refund.</summary>
-    private static bool IsOpenAgain(RequestEntry? request, ReceiptEntry refund, long call) =>
-        request is { HasEnded: false } && refund.Effect.At <= request.Grant.ValidAt && !RequestNote.IsSameOrAfter(refund.Call, call);
+    private static bool IsChargedAgain(RequestEntry? request, ReceiptEntry refund, long call) =>
+        request is { IsRefunded: false, State: not RequestState.Cancelled } && refund.Effect.At <= request.Grant.ValidAt
+        && !RequestNote.IsSameOrAfter(refund.Call, call);
 
     private RefundResult RefundBalance(RefundOp op, RequestEntry? request, out UndoOp undo)
     {

@@ -21,7 +21,10 @@ internal static class EntryFormat
 
         // Format 3: the calls that hold the request follow its columns.
         Calls = 16,
-        All = Hold | OfBalance | Repeated | Receipt | Calls,
+
+        // Format 3.
+        Refunded = 32,
+        All = Hold | OfBalance | Repeated | Receipt | Calls | Refunded,
     }
 
     public static StateWriter Write(StateWriter writer, IReadOnlyCollection<LedgerEntry> entries)
@@ -87,7 +90,7 @@ internal static class EntryFormat
     private static void Write(StateWriter writer, RequestEntry request)
     {
         var marks = (request.IsHold ? Marks.Hold : Marks.None) | (request.IsOfBalance ? Marks.OfBalance : Marks.None)
-            | request.Calls.Holding switch { null => Marks.None, [] => Marks.Repeated, _ => Marks.Calls };
+            | (request.IsRefunded ? Marks.Refunded : Marks.None) | request.Calls.Holding switch { null => Marks.None, [] => Marks.Repeated, _ => Marks.Calls };
         Columns.Of(request).Write(writer).Add((long)marks).Add(request.GraceTicks).Add(request.Secret);
         if (request.Calls.Holding is { Length: > 0 } calls)
         {
@@ -157,6 +160,7 @@ internal static class EntryFormat
             ReturnsAtEnd = ReturnsAtEnd,
             IsHold = marks.HasFlag(Marks.Hold),
             IsOfBalance = marks.HasFlag(Marks.OfBalance),
+            IsRefunded = marks.HasFlag(Marks.Refunded),
         };
     }
 }

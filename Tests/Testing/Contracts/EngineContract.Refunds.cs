@@ -111,5 +111,25 @@ public abstract partial class EngineContract
         Assert.Equal(5000, (await throttle.RunAsync("wallet", "ann", new DebitOp(100, "move")))!.Value.Value.Balance);
     }
 
+    [Theory]
+    [InlineData(null, 500, 5000)]
+    [InlineData(500L, 500, 5000)]
+    [InlineData(120L, 120, 5000)]
+    [InlineData(500L, 200, 4700)]
+    public async Task Refund_OfALaterRequestWithTheSameId_CountsOnce(long? settledAt, long refunded, long left)
+    {
+        await using var engine = await StartAsync(Wallet);
+        var (throttle, refund) = (engine.Throttle, Render with { Id = new("job-1") { IsOfRefund = true } });
+        await throttle.AcquireAsync(Render);
+        await throttle.ReturnAsync(refund);
+        var again = await throttle.AcquireAsync(Render);
+        await (settledAt is null ? Task.CompletedTask : throttle.SettleAsync(again.Hold!, settledAt).AsTask());
+
+        Assert.False((await throttle.ReturnAsync(refund with { Cost = refunded })).IsRepeated);
+        Assert.True((await throttle.ReturnAsync(refund with { Cost = refunded })).IsRepeated);
+
+        Assert.Equal(left, await WalletAsync(throttle));
+    }
+
     private static async Task<long> WalletAsync(IThrottle throttle) => (await throttle.InspectAsync("wallet", "ann"))!.Value.Limiter.Remaining;
 }
