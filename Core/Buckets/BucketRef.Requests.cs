@@ -46,7 +46,7 @@ public ref partial struct BucketRef<TState>
 
         if (request.HasEnded)
         {
-            return new(request.Settlement, 0, Peek(0)) { IsRepeated = true };
+            return new(request.Settlement, 0, LevelFor(request)) { IsRepeated = true };
         }
 
         var (grant, units) = (request.Grant, request.Units);
@@ -60,7 +60,7 @@ public ref partial struct BucketRef<TState>
         var isLease = grant.LeaseId != default;
         var cost = isLease ? 0 : (long)Int128.Min((Int128)price.Value * (op.Units ?? Math.Max(1, units)), Limits.MaxPermits);
         var ended = Apply(request, cost == 0 ? RequestEvent.Cancel : RequestEvent.Settle, cost, op.LastCall);
-        return new(ended.Settlement, isLease ? 0 : request.Cost - ended.Cost, Peek(0));
+        return new(ended.Settlement, isLease ? 0 : request.Cost - ended.Cost, LevelFor(request));
     }
 
     /// <summary>Runs a <see cref="WithdrawOp"/>.</summary>
@@ -106,6 +106,12 @@ public ref partial struct BucketRef<TState>
 
     private readonly RequestEntry? FindRequest(SettleOp op) =>
         FindRequest(op.Id) is { } request && (!op.NeedsSecret || request.Secret == default) ? request : _ledger?.Ids?.FindBySecret(op.Id);
+
+    /// <summary>Returns the present level. While the key has no limit, that is the level of the resting balance or quota that paid for a request.</summary>
+    private readonly LimiterDecision LevelFor(RequestEntry request) =>
+        typeof(TState) == typeof(NoState) && _ledger?.Resting?.All.LastOrDefault(limit => limit.Bucket.IsBalance == request.IsOfBalance) is { } resting
+            ? resting.Bucket.Peek(0, Now)
+            : Peek(0);
 
     private readonly RequestEntry Open(RequestNote request, in LimiterDecision decision) => new(request.Id, Ticks.Add(Now, request.LifeTicks))
     {

@@ -96,26 +96,17 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
 
         var found = new List<(string Key, LimiterDecision Level)>(limit);
         var next = map.List(start, limit, limit * PlacesToList, Clock.Now, found);
-        var rule = map.Rule;
-        return new(found.ConvertAll(bucket => new RuleDecision(rule, bucket.Key, bucket.Level)), next?.ToString(CultureInfo.InvariantCulture));
+        return PageOf(map, found, next);
     }
 
     /// <summary>See <see cref="IBucketList.ListRestingAsync"/>.</summary>
     public BucketPage ListResting(string bucketsId, long start, int limit)
     {
         Apply();
-        var (found, now) = (new List<(string Key, LimiterDecision Level)>(), Clock.Now);
-        if (Array.Find(_resting, map => map.Rule.BucketsId == bucketsId) is not { Rule: var rule } map)
-        {
-            return new([], null);
-        }
-
-        var next = map.List(start, limit, limit * PlacesToList, now, found);
-        long? BalanceOf(string key) => map.Run(BucketCall.ToResting(_map.Set, rule, key), new StandingOp(), now).Value?.Balance;
-        return new(found.ConvertAll(bucket => new RuleDecision(rule, bucket.Key, bucket.Level)), next?.ToString(CultureInfo.InvariantCulture))
-        {
-            Balances = found.ToDictionary(bucket => bucket.Key, bucket => BalanceOf(bucket.Key), StringComparer.Ordinal),
-        };
+        var found = new List<(string Key, LimiterDecision Level)>();
+        return Array.Find(_resting, map => map.Rule.BucketsId == bucketsId) is { } map
+            ? PageOf(map, found, map.List(start, limit, limit * PlacesToList, Clock.Now, found))
+            : new([], null);
     }
 
     /// <summary>How often there was no room for a bucket: by rule, and for all inline limits together.</summary>
@@ -181,6 +172,17 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
                 map.Retire();
             }
         }
+    }
+
+    /// <summary>Returns listed buckets with their balances, which may rest under another limit.</summary>
+    private BucketPage PageOf(IRuleBuckets map, List<(string Key, LimiterDecision Level)> found, long? next)
+    {
+        var rule = map.Rule;
+        long? BalanceOf(string key) => RunResting(BucketCall.ToResting(_map.Set, rule, key), new StandingOp()).Value?.Balance;
+        return new(found.ConvertAll(bucket => new RuleDecision(rule, bucket.Key, bucket.Level)), next?.ToString(CultureInfo.InvariantCulture))
+        {
+            Balances = WasPrepaid(rule) ? found.ToDictionary(bucket => bucket.Key, bucket => BalanceOf(bucket.Key), StringComparer.Ordinal) : null,
+        };
     }
 
     private IRuleBuckets? MapOf(in BucketCall call)

@@ -22,6 +22,17 @@ public sealed class RestingListTests
         Assert.Empty(await ListAsync(node, "a-wallet"));
     }
 
+    [Fact]
+    public async Task List_UnderAnotherAlgorithm_ShowsTheRestingBalance()
+    {
+        await using var node = await ProtocolNode.StartAsync();
+        await node.SendAsync("POST /v1/buckets/a-paid/ann/credit {'permits':500}");
+
+        await node.SendAsync("PUT /v1/rules/a-paid {'key':['user'],'limit':{'algorithm':'token-bucket','capacity':10,'refill':'10/m'}}");
+
+        Assert.Equal(["ann 10 600"], await ListAsync(node, "a-paid"));
+    }
+
     private static async Task<string[]> ListAsync(ProtocolNode node, string rule) =>
     [
         .. JsonElement.Parse((await node.SendAsync($"GET /v1/buckets/{rule}"))["buckets"]).EnumerateArray()

@@ -131,5 +131,18 @@ public abstract partial class EngineContract
         Assert.Equal(left, await WalletAsync(throttle));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Settle_WhileTheRuleIsRemoved_TellsWhatRests(bool isBalance)
+    {
+        var monthly = LimitBy.TokenBucket("wallet", 5000, "5000/30d", "user") with { Durability = Durability.Persisted };
+        await using var engine = await StartAsync(isBalance ? Wallet : monthly);
+        var held = await engine.Throttle.AcquireAsync(Render);
+        await engine.Rules.ReplaceAsync([]);
+
+        Assert.Equal(4900, (await engine.Throttle.SettleAsync(held.Hold!, 100)).Single().Remaining);
+    }
+
     private static async Task<long> WalletAsync(IThrottle throttle) => (await throttle.InspectAsync("wallet", "ann"))!.Value.Limiter.Remaining;
 }
