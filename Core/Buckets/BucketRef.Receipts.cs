@@ -91,7 +91,8 @@ public ref partial struct BucketRef<TState>
     {
         foreach (var entry in entries)
         {
-            Remember(entry);
+            // A copy, because the entry itself still waits in a queue of its bucket, and would be due twice.
+            Remember(entry with { });
         }
     }
 

@@ -122,6 +122,19 @@ public sealed class RequestLifeTests
     }
 
     [Fact]
+    public void Refund_ThatCannotBeStored_LeavesTimeForALateSettlement()
+    {
+        Begin("Open", "balance", returnsAtEnd: false);
+        _bucket.Run(Refund(500, call: 3), _now, default, out var undo);
+        _bucket.Run(undo!, _now);
+
+        Do("Expire");
+        Do("Settle 800");
+
+        Assert.Equal(("Settled", 4200), Now());
+    }
+
+    [Fact]
     public void Refund_OfARequestThatWasChargedAnew_CountsAgainUnlessItIsALateMessage()
     {
         Begin("Open", "balance", returnsAtEnd: false);
