@@ -23,7 +23,9 @@ internal sealed record Line(Account Account, LimiterSpec Limit)
         CreditsSpec => (Math.Max(0, Balance), Math.Max(0, Balance)),
         BlockSpec => (0, 0),
         UnlimitedSpec => (long.MaxValue, long.MaxValue),
-        _ when IsShort => (Math.Max(0, Size - Account.Quota.EverTaken), Size),
+
+        // A short limit can inherit the level of a token bucket, which is exact only to one permit.
+        _ when IsShort => (Math.Max(0, Size - Math.Max(Account.Quota.EverTaken, Account.Quota.MostUsed)), Size),
         _ => (Math.Max(0, Size - Account.Quota.MostUsed), Math.Max(0, Size - Account.Quota.LeastUsed)),
     };
 
