@@ -47,7 +47,8 @@ internal sealed class LeftRecords
     }
 
     public bool MayHaveRecord(string bucketsId, string key, long now) => _ofRules?.GetValueOrDefault(bucketsId) > now
-        || (_hasOverrides && Math.Max(_ofOverrides.GetValueOrDefault(bucketsId), _ofOverrides.GetValueOrDefault(NameOf(bucketsId, KeyPattern.Write(key)))) > now);
+        || (_hasOverrides
+            && Math.Max(_ofOverrides.GetValueOrDefault(bucketsId), _ofOverrides.GetValueOrDefault(NameOf(bucketsId, KeyPattern.Write(key)))) > now);
 
     /// <summary>Takes the marks of new rules.</summary>
     public void Take(Dictionary<string, long>? ofRules) => _ofRules = ofRules;

@@ -81,7 +81,8 @@ internal static class EntryFormat
         for (var i = 0; i < requests.Length; i++)
         {
             var columns = Columns.Read(ref reader);
-            requests[i] = columns.ToRequest(isOfBalance ? Marks.Hold | Marks.OfBalance : Marks.Hold, columns.Ended is null ? RequestId.MaxLifetime.Ticks : 0, default);
+            requests[i] = columns.ToRequest(
+                isOfBalance ? Marks.Hold | Marks.OfBalance : Marks.Hold, columns.Ended is null ? RequestId.MaxLifetime.Ticks : 0, default);
         }
 
         return requests;

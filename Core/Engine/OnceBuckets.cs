@@ -92,7 +92,8 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
     private static bool MayBeGrantedUnseen(in Answer<OnceAnswer> answer) => answer.Error is { IsOutcomeUnknown: true }
         || answer.Value is { WasResent: true } and ({ Outcome: OnceOutcome.NoRoom } or { Decision.IsAllowed: false });
 
-    private Task<Answer<LimiterDecision>[]> PeekAtOthersAsync(BucketCall[] calls, int known, Answer<LimiterDecision> answer, CancellationToken cancellationToken) =>
+    private Task<Answer<LimiterDecision>[]> PeekAtOthersAsync(
+        BucketCall[] calls, int known, Answer<LimiterDecision> answer, CancellationToken cancellationToken) =>
         Task.WhenAll(calls.Select((call, i) => i == known ? Task.FromResult(answer) : inner.RunAsync(call, new PeekOp(0), cancellationToken).AsTask()));
 
     private AcquireOnceOp Op(in BucketCall call, long maxWaitTicks) => new(request, call.Permits, maxWaitTicks) { IsWithdrawable = true };
@@ -147,7 +148,8 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
         {
             earlier = Granted;
         }
-        while (!ReferenceEquals(earlier, Interlocked.CompareExchange(ref _granted, new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, earlier), earlier)));
+        while (!ReferenceEquals(
+            earlier, Interlocked.CompareExchange(ref _granted, new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, earlier), earlier)));
     }
 
     /// <summary>Waits until all permits may be used. Cancelling before that returns them.</summary>

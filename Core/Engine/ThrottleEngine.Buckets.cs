@@ -134,7 +134,9 @@ public sealed partial class ThrottleEngine
         }
 
         var standing = await _buckets.RunAsync(call.By(null), new StandingOp(), cancellationToken).ConfigureAwait(false);
-        return standing.Value is { IsUsed: false } ? throw new ArgumentException($"Rule '{rule.Id}' has no key '{ShownText.Of(key)}': {obstacle}.", nameof(key)) : standing;
+        return standing.Value is { IsUsed: false }
+            ? throw new ArgumentException($"Rule '{rule.Id}' has no key '{ShownText.Of(key)}': {obstacle}.", nameof(key))
+            : standing;
     }
 
     /// <summary>Resets a bucket once. While the cluster has silos of version 0.1.0, the id is not remembered.</summary>

@@ -15,7 +15,8 @@ internal sealed class EpisodeWriter(Dice dice, RuleWriter rules, CallWriter call
     {
         < 3 => [Sale(), RefundRequest(0), .. Enumerable.Range(0, 3).Select(_ => Afterwards())],
         3 => [RefundRequest(calls.Back()), calls.Troubled(new AskAnew(calls.Back()))],
-        < 6 => [Sale() with { Customer = calls.One() with { Rule = null } }, new AcquireAgain(0, dice.OneOf(RepeatFate.Refused, RepeatFate.InBadBatch)), Afterwards()],
+        < 6 =>
+            [Sale() with { Customer = calls.One() with { Rule = null } }, new AcquireAgain(0, dice.OneOf(RepeatFate.Refused, RepeatFate.InBadBatch)), Afterwards()],
         6 => PurchaseUnderOverride(calls.One() with { Plan = "gold" }),
         7 => LateBillingDay(calls.One().Key),
         8 => [new CallApi(calls.Anyone())],
@@ -52,7 +53,8 @@ internal sealed class EpisodeWriter(Dice dice, RuleWriter rules, CallWriter call
 
     private UseSubscription Use(string key, bool namesDay) => new(key, dice.OneOf(1, 20, 400), _billingDay, namesDay);
 
-    private BookStep[] Restore(Customer customer) => [new Restore(new(customer, calls.Cost(), null)), .. dice.OneIn(2) ? [] : new[] { new Purge(customer.Rule!) }];
+    private BookStep[] Restore(Customer customer) =>
+        [new Restore(new(customer, calls.Cost(), null)), .. dice.OneIn(2) ? [] : new[] { new Purge(customer.Rule!) }];
 
     /// <summary>The key leaves its quota for a limit in memory, by an edit or by the end of an override, and comes back.</summary>
     private BookStep[] QuotaOfAnIdleKey(Customer customer)

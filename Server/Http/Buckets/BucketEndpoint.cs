@@ -153,7 +153,8 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
         CreditOutcome.TooMuch when result.HasTooManyIds => new(
             409,
             "too-many-ids",
-            $"The key has had {Limits.MaxCreditIds} credits and debits in 35 days, and takes no more until the oldest is that old. Charge single uses as requests."),
+            $"The key has had {Limits.MaxCreditIds} credits and debits in 35 days, and takes no more until the oldest is that old. "
+            + "Charge single uses as requests."),
         CreditOutcome.TooMuch => new(409, "too-much", transfer.IsDebit
             ? $"The balance is {result.Balance}; a debit of {transfer.Permits} needs more debt than the rule allows."
             : $"The bucket holds {result.Balance} permits, and its limit is {result.Present.Limit}; {transfer.Permits} more do not fit.")

@@ -11,7 +11,8 @@ internal sealed record Acquire(Customer Customer, long Cost, RequestId? Terms) :
 {
     protected override string Text => $"acquire {Cost} of {Customer}{Describe(Terms)}";
 
-    public static string Describe(RequestId? terms) => terms is null ? "" : terms.IsHold ? $", held for {terms.Lifetime}, then {terms.OnExpiry}" : ", with an id";
+    public static string Describe(RequestId? terms) =>
+        terms is null ? "" : terms.IsHold ? $", held for {terms.Lifetime}, then {terms.OnExpiry}" : ", with an id";
 
     public override async Task<bool> RunAsync(BookRun run)
     {

@@ -18,7 +18,8 @@ internal sealed record Rush(Customer Customer, int Requests, long Cost, RequestI
         // The credits must fit in any order.
         var credited = Array.Find(lines, line => line.Credits is { } credits && line.Balance + (Credits * Cost) <= credits.Max);
         string[] ids = [.. Enumerable.Range(0, credited is null ? 0 : Credits).Select(_ => run.NewId())];
-        ThrottleRequest[] requests = [.. Enumerable.Range(0, Requests).Select(_ => Customer.Request(run.Book, Cost, Terms is null ? null : Terms with { Text = run.NewId() }))];
+        ThrottleRequest[] requests =
+            [.. Enumerable.Range(0, Requests).Select(_ => Customer.Request(run.Book, Cost, Terms is null ? null : Terms with { Text = run.NewId() }))];
         Acquire.Announce(run, lines, Requests * Cost);
         var early = requests[..(Requests / 2)].Select((request, i) => AskAsync(run, request, i)).ToArray();
         var crediting = Task.WhenAll(ids.Select(id => run.TransferAsync(credited!.Account, Customer, Cost, id)));

@@ -61,7 +61,9 @@ public sealed class LeftRecordTests
             return;
         }
 
-        await (isOn ? cluster.Rules.SetOverrideAsync(new("api", pattern, Daily.Limit, EditNote.Program, until)) : cluster.Rules.RemoveOverrideAsync("api", pattern));
+        await (isOn
+            ? cluster.Rules.SetOverrideAsync(new("api", pattern, Daily.Limit, EditNote.Program, until))
+            : cluster.Rules.RemoveOverrideAsync("api", pattern));
         await cluster.EveryoneHasOverridesAsync(cluster.Rules);
     }
 }

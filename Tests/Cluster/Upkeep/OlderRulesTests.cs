@@ -18,7 +18,8 @@ public sealed class OlderRulesTests
         await server.StartAsync();
         await server.SendAllAsync("POST /v1/buckets/prepaid/early/credit {'permits':7}");
         var first = await server.Records.ReadAsync(RecordNames.Rules);
-        await server.SendAllAsync("DELETE /v1/rules/daily", "DELETE /v1/rules/pairs", "DELETE /v1/rules/mail", "POST /v1/buckets/prepaid/late/credit {'permits':9}");
+        await server.SendAllAsync(
+            "DELETE /v1/rules/daily", "DELETE /v1/rules/pairs", "DELETE /v1/rules/mail", "POST /v1/buckets/prepaid/late/credit {'permits':9}");
         await server.StopAsync();
         var store = new OfflineStore(server.Folder.Root);
         await store.ChangeAsync(records => ReplaceRulesAsync(records, areLost ? null : first), default);
@@ -32,7 +33,8 @@ public sealed class OlderRulesTests
         await server.SendAsync("POST /v1/rules/prepaid/purge");
 
         Assert.Equal((0, 0), (await server.RemainingAsync("prepaid/early"), await server.RemainingAsync("prepaid/late")));
-        var versions = (await server.SendAsync("GET /v1/history")).GetProperty("versions").EnumerateArray().Select(one => one.GetProperty("version").GetInt64());
+        var versions = (await server.SendAsync("GET /v1/history")).GetProperty("versions")
+            .EnumerateArray().Select(one => one.GetProperty("version").GetInt64());
 
         // The buckets knew version 4. After the import, the start applies the rule file first.
         Assert.Equal(areLost ? [5, 1] : [6, 5, 1], versions);
@@ -50,7 +52,8 @@ public sealed class OlderRulesTests
     private static async Task ExportAndImportAsync(OfflineStore store)
     {
         using var file = new MemoryStream();
-        await store.ReadAsync(records => new StoreExport(records, OfflineStore.Codec, name => Assert.Fail($"{name}")).WriteAsync(file, _ => { }, default), default);
+        await store.ReadAsync(
+            records => new StoreExport(records, OfflineStore.Codec, name => Assert.Fail($"{name}")).WriteAsync(file, _ => { }, default), default);
         var import = await StoreImport.CheckAsync(file, _ => { }, default);
         Assert.True(await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces: true, _ => { }, default), default));
         Assert.False(await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces: false, _ => { }, default), default));

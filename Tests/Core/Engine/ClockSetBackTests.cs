@@ -80,7 +80,8 @@ public sealed class ClockSetBackTests
         Assert.Equal(4980, Bucket.Restore(bucket.Spec, bucket.Save()).Peek(0, now + Minute).Remaining);
     }
 
-    private static AcquireOnceOp Hold(int id, long permits) => new(new(new(id, 0, 0, new byte[8]), 0, permits, Minute, ReturnsAtEnd: true) { IsHold = true }, permits);
+    private static AcquireOnceOp Hold(int id, long permits) =>
+        new(new(new(id, 0, 0, new byte[8]), 0, permits, Minute, ReturnsAtEnd: true) { IsHold = true }, permits);
 
     private static Bucket Continue(Bucket bucket, long now) => ClockSetBack.Continue(Bucket.Restore(bucket.Spec, bucket.Save()), Written, now);
 }

@@ -148,7 +148,8 @@ public sealed class RequestLifeTests
         Assert.Equal(("Cancelled", Initial), Now());
     }
 
-    private static AcquireOnceOp Ask(long call, bool returnsAtEnd) => new(new(Id, 1, 500, 60 * Ticks.PerSecond, returnsAtEnd) { Call = call, IsHold = true }, 500);
+    private static AcquireOnceOp Ask(long call, bool returnsAtEnd) =>
+        new(new(Id, 1, 500, 60 * Ticks.PerSecond, returnsAtEnd) { Call = call, IsHold = true }, 500);
 
     private RefundOp Refund(long permits, long call) => new(new(permits, _now), RequestNote.ReceiptId("refund", "job"), call) { Request = Id };
 

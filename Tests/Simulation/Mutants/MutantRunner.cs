@@ -15,7 +15,10 @@ internal sealed partial class MutantRunner(TextWriter output)
 
     /// <summary>The folders that are copied.</summary>
     internal static readonly string[] Sources =
-        ["AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Remote", "RuleFiles", "Server", "samples", "Tests/Book", "Tests/Simulation", "Tests/Testing"];
+    [
+        "AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Remote", "RuleFiles", "Server", "samples",
+        "Tests/Book", "Tests/Simulation", "Tests/Testing",
+    ];
 
     /// <summary>Runs all mutants, or those whose names contain a text, and prints a table in Markdown.</summary>
     /// <param name="seeds">The seeds; null for those that the tests run.</param>

@@ -32,7 +32,8 @@ public abstract partial class EngineContract
 
     public static TheoryData<string, bool> EditsAndPurges => new()
     {
-        { "none", false }, { "keep", false }, { "reset", false }, { "remove", false }, { "none", true }, { "keep", true }, { "reset", true }, { "remove", true },
+        { "none", false }, { "keep", false }, { "reset", false }, { "remove", false },
+        { "none", true }, { "keep", true }, { "reset", true }, { "remove", true },
     };
 
     [Theory]
@@ -56,7 +57,8 @@ public abstract partial class EngineContract
             edit == "remove" ? [] : [Tariffs(edit == "none" ? 0 : 500, edit == "reset" ? OnChange.Reset : OnChange.KeepUse)]);
         _ = isPurged ? await engine.Rules.PurgeAsync("tariffs") : null;
         _ = edit == "remove" ? await engine.Rules.ReplaceAsync([Tariffs(0, OnChange.KeepUse)]) : null;
-        await Task.WhenAll(Choices.Where(row => row.Override == "ended").Select(row => engine.Rules.RemoveOverrideAsync("tariffs", $"{row.Plan}-ended").AsTask()));
+        await Task.WhenAll(Choices.Where(row => row.Override == "ended")
+            .Select(row => engine.Rules.RemoveOverrideAsync("tariffs", $"{row.Plan}-ended").AsTask()));
         await engine.SpreadOverridesAsync();
 
         foreach (var row in Choices)
