@@ -120,12 +120,26 @@ public ref partial struct BucketRef<TState>
         Secret = request.Secret,
         Calls = new(request.Call),
         Grant = decision.Grant,
-        CountsUntil = Ticks.Add(Now, decision.ResetAfterTicks),
+
+        // A level takes permits back at any time, so a hold that returns them costs nothing afterwards.
+        CountsUntil = request.ReturnsAtEnd && IsLevel() ? Ticks.Never : Ticks.Add(Now, decision.ResetAfterTicks),
         GraceTicks = request.IsHold ? Ticks.PerDay : IsBalance || IsLeased ? RequestId.MaxLifetime.Ticks : 0,
         ReturnsAtEnd = request.ReturnsAtEnd,
         IsHold = request.IsHold,
         IsOfBalance = IsBalance,
     };
+
+    /// <summary>Whether the limiter has a level, and no windows. A lockout is of the kind of the limiter that it wraps.</summary>
+    private readonly bool IsLevel()
+    {
+        if (Limiter is not ILevelLimiter<TState>)
+        {
+            return false;
+        }
+
+        var copy = Limiter.Copy(_state);
+        return Limiter.TryCharge(ref copy, 0, Now);
+    }
 
     private OnceAnswer Repeat(RequestEntry known, AcquireOnceOp op)
     {

@@ -75,6 +75,12 @@ internal static class LimitChange
             return bucket.ChangeTo(limit, bucket.IsUnused(now) ? OnChange.Reset : OnChange.CarryOver, now);
         }
 
+        // A balance that is whole again must still pay a late settlement.
+        if (bucket.IsBalance && bucket.IsUnused(now) && bucket.Ids?.All.Any(entry => entry is RequestEntry { IsOfBalance: true, HasEnded: false }) == true)
+        {
+            (resting ??= new()).Add(new(bucket.CopyState(), now, Ticks.Never));
+        }
+
         // A short limit rests, too, while the key spends its balance. Otherwise each change of the plan would refill it.
         var mayRest = bucket.IsBalance || IsQuota(from) || (limit is CreditsSpec && CountsUse(from));
         var left = mayRest && !bucket.IsUnused(now) ? bucket.CopyState() : null;

@@ -144,5 +144,34 @@ public abstract partial class EngineContract
         Assert.Equal(4900, (await engine.Throttle.SettleAsync(held.Hold!, 100)).Single().Remaining);
     }
 
+    [Fact]
+    public async Task Settle_Late_ChargesABalanceThatWasWholeWhenItsLimitChanged()
+    {
+        await using var engine = await StartAsync(Wallet);
+        var held = await engine.Throttle.AcquireAsync(Render);
+        await engine.AdvanceAsync(RequestId.DefaultLifetime);
+        Assert.Equal(5000, await WalletAsync(engine.Throttle));
+        await engine.Rules.ReplaceAsync([LimitBy.TokenBucket("wallet", 10, "10/d", "user")]);
+
+        Assert.Equal(300, (await engine.Throttle.SettleAsync(held.Hold!, 300)).Single().Settlement?.Charged);
+
+        await engine.Rules.ReplaceAsync([Wallet]);
+        Assert.Equal(4700, await WalletAsync(engine.Throttle));
+    }
+
+    [Fact]
+    public async Task Settle_Late_ChargesPermitsAgainThatATokenBucketGotBack()
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("wallet", 5000, "500/m", "user"));
+        var held = await engine.Throttle.AcquireAsync(Render);
+        await engine.Throttle.AcquireAsync([("user", "ann")], 4500);
+        await engine.AdvanceAsync(RequestId.DefaultLifetime);
+        Assert.Equal(2500 + 500, await WalletAsync(engine.Throttle));
+
+        await engine.Throttle.SettleAsync(held.Hold!, 500);
+
+        Assert.Equal(2500, await WalletAsync(engine.Throttle));
+    }
+
     private static async Task<long> WalletAsync(IThrottle throttle) => (await throttle.InspectAsync("wallet", "ann"))!.Value.Limiter.Remaining;
 }
