@@ -46,7 +46,7 @@ internal sealed class Quota(bool isBucket)
         }
         else if (_least > Rounding)
         {
-            _meanwhile = Math.Min(_meanwhile + permits, Math.Max(0, Size - _least));
+            _meanwhile = Math.Min(_meanwhile + permits, Math.Max(0, Math.Floor(Size - _least)));
         }
     }
 
