@@ -62,7 +62,15 @@ internal static class ClockSetBack
         var moved = new RememberedIds(Math.Min(ids.ExpiredUntil, now));
         foreach (var entry in ids.All)
         {
-            moved.Set(entry is RequestEntry request ? Move(request, grantsUntil, now) : entry);
+            moved.Set(entry switch
+            {
+                RequestEntry request => Move(request, grantsUntil, now),
+
+                // A refund must not seem to be later than the next request with its id.
+                ReceiptEntry { Kind: ReceiptKind.Refund } refund when refund.Effect.At > now && refund.Effect.At <= grantsUntil =>
+                    refund with { Effect = refund.Effect with { At = now } },
+                _ => entry,
+            });
         }
 
         return moved;
