@@ -75,7 +75,11 @@ public ref partial struct BucketRef<TState>
 
     internal void TakeBack(UndoOp.OfRefund refund)
     {
+        var exact = refund.Filled is var (by, earlier, later) && ReferenceEquals(by, Limiter) && Limiter.Save(_state).AsSpan().SequenceEqual(later)
+            ? earlier
+            : null;
         var charged = ChargeQuotas(refund.Returned);
+        _state = exact is null ? _state : Limiter.Restore(exact);
         _ledger?.Resting?.Count(Math.Max(0, refund.ReturnedToResting - charged), Now);
         if (refund.Exhausted is var (limiter, saved) && ReferenceEquals(limiter, Limiter) && Limiter.Restore(saved) is var before
             && Limiter.IsAtLeastAsStrict(before, _state, Now))
@@ -119,11 +123,13 @@ public ref partial struct BucketRef<TState>
     {
         var (missing, resting) = (Limiter.MissingOf(_state, Now), _ledger?.Resting?.MostUsed(Now) ?? 0);
         var exhausted = CountsUse && missing >= Limiter.Limit ? Limiter.Save(_state) : null;
+        var filled = missing <= op.Grant.Permits && IsLevel() ? Limiter.Save(_state) : null;
         var result = GiveBack(op, request);
         var returned = Math.Clamp(missing - Limiter.MissingOf(_state, Now), 0, op.Grant.Permits);
         undo = new UndoOp.OfRefund(op.Id, returned, resting - (_ledger?.Resting?.MostUsed(Now) ?? 0))
         {
             Exhausted = exhausted is null ? null : (Limiter, exhausted),
+            Filled = filled is null ? null : (Limiter, filled, Limiter.Save(_state)),
         };
         return result;
     }

@@ -122,6 +122,18 @@ public sealed class RequestLifeTests
     }
 
     [Fact]
+    public void Refund_ThatFillsABucketAndCannotBeStored_KeepsTheFractionOfAPermit()
+    {
+        _bucket = Bucket.Create(new TokenBucketSpec(10, new(1, 10 * Ticks.PerSecond)), _now);
+        _bucket.Acquire(10, _now);
+
+        _bucket.Run(Refund(500, call: 3), _now += 19 * Ticks.PerSecond, default, out var undo);
+        _bucket.Run(undo!, _now);
+
+        Assert.Equal((1, 2), (_bucket.Peek(0, _now).Remaining, _bucket.Peek(0, _now + Ticks.PerSecond).Remaining));
+    }
+
+    [Fact]
     public void Refund_ThatCannotBeStored_LeavesTimeForALateSettlement()
     {
         Begin("Open", "balance", returnsAtEnd: false);
