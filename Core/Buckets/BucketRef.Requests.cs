@@ -129,7 +129,7 @@ public ref partial struct BucketRef<TState>
         IsOfBalance = IsBalance,
     };
 
-    /// <summary>Whether the limiter has a level, and no windows. A lockout is of the kind of the limiter that it wraps.</summary>
+    /// <summary>Whether the limiter has a level instead of windows. A lockout can wrap either kind, so its type does not tell.</summary>
     private readonly bool IsLevel()
     {
         if (Limiter is not ILevelLimiter<TState>)

@@ -42,7 +42,7 @@ internal sealed partial class DurableBucket
 
         if (Math.Max(marks.PurgedAt, marks.BucketsSince) > version)
         {
-            // Whoever reads the old record ends its state again, so it covers no new use.
+            // The old record would be reset again at its next read, so new use needs a new write.
             bucket.ReportStored(null);
             grain.Touch();
         }

@@ -35,7 +35,7 @@ internal abstract record UndoOp : IBucketOp<bool>
         /// <summary>The state before, if it was exhausted. A window may count use beyond a lowered limit, which no charge can bring back.</summary>
         public (object Limiter, byte[] State)? Exhausted { get; init; }
 
-        /// <summary>The level before and after a refund that may have filled it. Whole permits would not bring its fraction back.</summary>
+        /// <summary>The state before and after a refund that may have filled the bucket. An undo in whole permits would lose a fraction.</summary>
         public (object Limiter, byte[] Before, byte[] After)? Filled { get; init; }
 
         protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.TakeBack(this);
