@@ -36,13 +36,14 @@ internal static class LimitChange
         var (from, isUnused) = (bucket.Spec, bucket.IsUnused(now));
         var balance = isUnused && bucket.IsBalance ? null : bucket.Balance;
         var (ids, resting) = (bucket.Ids, bucket.Resting);
-        var resumed = resting is not null && FindResumable(resting, from, limit) is { } found ? resting.Resume(found, now) : null;
+        var resumable = resting is null ? null : FindResumable(resting, from, limit);
 
         // A bucket that only exists for its ids or resting limits would have been forgotten without them.
         startsAnew |= isUnused && (bucket.IsBalance || ids is not null || resting is not null);
         bucket = Convert(bucket, limit, startsAnew ? null : onChange, isStay, ref resting, now);
-        if (resumed is not null)
+        if (resumable is not null)
         {
+            var resumed = resting!.Resume(resumable, now);
             bucket.ContinueFrom(resumed.Spec == limit ? resumed : Convert(resumed, limit, onChange, isStay, ref resting, now));
         }
 
@@ -83,7 +84,10 @@ internal static class LimitChange
 
         // A short limit rests, too, while the key spends its balance. Otherwise each change of the plan would refill it.
         var mayRest = bucket.IsBalance || IsQuota(from) || (limit is CreditsSpec && CountsUse(from));
-        var left = mayRest && !bucket.IsUnused(now) ? bucket.CopyState() : null;
+
+        // Shorter quotas may have inherited its use. It outlasts them, or it would inherit that use back after it was returned or has refilled.
+        var heirsEndAt = IsQuota(from) ? resting?.EndOfQuotas(shorterThan: from) ?? 0 : 0;
+        var left = mayRest && (!bucket.IsUnused(now) || heirsEndAt > now) ? bucket.CopyState() : null;
         var isConverted = onChange is not null && (from.Kind == limit.Kind || (IsConvertible(from) && IsConvertible(limit)));
         var used = isConverted && CountsOnlyUse(from, limit, onChange, isStay) ? bucket.Run(new MissingOp(), now) : (long?)null;
         bucket = bucket.ChangeTo(limit, isConverted ? onChange!.Value : OnChange.Reset, now);
@@ -98,7 +102,8 @@ internal static class LimitChange
             && (!isConverted || limit.RefillTicks < from.RefillTicks || used is not null
                 || (onChange == OnChange.CarryOver && bucket.Peek(0, now).ResetAfterTicks < lasts)))
         {
-            (resting ??= new()).Add(new(left, now, Ticks.Add(now, lasts)));
+            var inherited = IsQuota(limit) && limit.RefillTicks < from.RefillTicks ? bucket.Peek(0, now).ResetAfterTicks : 0;
+            (resting ??= new()).Add(new(left, now, Math.Max(heirsEndAt, Ticks.Add(now, Math.Max(lasts, inherited)))));
         }
 
         return bucket;

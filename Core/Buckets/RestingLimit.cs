@@ -5,7 +5,7 @@ namespace Throttle.Core.Buckets;
 /// <summary>The state of a limit that a key has left: its balance, or a quota whose period still runs.</summary>
 /// <param name="Bucket">The state. A quota goes on counting the permits that other limits grant, and goes on refilling.</param>
 /// <param name="Since">The instant at which the key left, in ticks.</param>
-/// <param name="Until">The instant at which the use from before then no longer counts, in ticks.</param>
+/// <param name="Until">The instant at which the use from before then no longer counts, here or in a shorter quota, in ticks.</param>
 internal sealed record RestingLimit(Bucket Bucket, long Since, long Until)
 {
     /// <summary>The permits that a quota owes: it was exhausted when they were granted, or they were spent ahead in storage.</summary>

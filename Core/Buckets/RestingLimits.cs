@@ -64,6 +64,10 @@ internal sealed class RestingLimits
         }
     }
 
+    /// <summary>Returns the instant until which quotas with a shorter period rest, in ticks; 0 if none does.</summary>
+    public long EndOfQuotas(LimiterSpec shorterThan) =>
+        _all.Where(limit => !limit.Bucket.IsBalance && limit.Bucket.Spec.RefillTicks < shorterThan.RefillTicks).Max(limit => (long?)limit.Until) ?? 0;
+
     /// <summary>Returns the permits that the most used quota has counted.</summary>
     public long MostUsed(long now) =>
         _all.Max(limit => limit.Bucket.IsBalance ? 0 : limit.OwedWith(limit.Bucket.Run(new Ops.MissingOp(), now)));

@@ -6,12 +6,13 @@ using Throttle.Core.Time;
 
 namespace Throttle.Tests.Core.Engine;
 
-/// <summary>A quota of 1,000 while its key has a limit of a minute.</summary>
+/// <summary>A quota of 1,000 while its key has a shorter limit.</summary>
 public sealed class RestingQuotaTests
 {
     private static readonly long Now = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero).UtcTicks;
     private static readonly LimiterSpec Month = new FixedWindowSpec(1000, 0, CalendarUnit.Month);
     private static readonly LimiterSpec TenDays = LimitBy.TokenBucket("any", 1000, "1000/10d").Limit;
+    private static readonly LimiterSpec Day = new FixedWindowSpec(200, 0, CalendarUnit.Day);
     private static readonly LimiterSpec Minute = LimitBy.TokenBucket("any", 5000, "5000/m").Limit;
 
     [Theory]
@@ -56,6 +57,34 @@ public sealed class RestingQuotaTests
 
         Assert.Equal(0, bucket.Run(new PrefetchOp(1, 0, 0, 100), Now).Decision.Grant.Permits);
         Assert.Equal(999, LeftUnder(Month, bucket, Now));
+    }
+
+    [Theory]
+    [InlineData(900, true)]
+    [InlineData(900, false)]
+    [InlineData(899, true)]
+    [InlineData(899, false)]
+    public void Return_WhileAShorterQuotaRestsWithThosePermits_OutlastsTheNextStay(long returned, bool isPrepaid)
+    {
+        var (bucket, later) = (Bucket.Create(TenDays, Now), Now + Ticks.PerDay);
+        var grant = bucket.Acquire(1000, Now).Grant;
+        bucket = KeyLimit.Follow(KeyLimit.Follow(bucket, Day, OnChange.KeepUse, later), TenDays, OnChange.KeepUse, later);
+
+        bucket.Return(grant with { Permits = returned }, later);
+
+        bucket = KeyLimit.Follow(bucket, isPrepaid ? new CreditsSpec(10, 10) : Day, OnChange.KeepUse, later);
+        Assert.Equal(1000, LeftUnder(TenDays, Bucket.Restore(bucket.Spec, bucket.Save()), later + (Ticks.PerDay / 2)));
+    }
+
+    [Fact]
+    public void Use_ThatAShorterQuotaInheritedAndStillCounts_DoesNotCountAgainOnceItHasRefilled()
+    {
+        var bucket = Bucket.Create(TenDays, Now);
+        bucket.Acquire(20, Now);
+
+        bucket = KeyLimit.Follow(bucket, Day, OnChange.KeepUse, Now);
+
+        Assert.Equal(1000, LeftUnder(TenDays, bucket, Now + (Ticks.PerDay / 2)));
     }
 
     private static Bucket Stay(LimiterSpec quota, long used, long? leftAt = null)
