@@ -88,7 +88,12 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     /// <summary>Adds an entry, or replaces the one with the same id.</summary>
     public void Set(LedgerEntry entry)
     {
-        if (entry is RequestEntry { State: RequestState.Open } && entry.EndsAt <= ExpiredUntil)
+        // Storage tells open requests from expired ones by their end alone, also if they came from another bucket.
+        if (entry is RequestEntry { State: RequestState.Expired })
+        {
+            ExpiredUntil = Math.Max(ExpiredUntil, entry.EndsAt);
+        }
+        else if (entry is RequestEntry { State: RequestState.Open } && entry.EndsAt <= ExpiredUntil)
         {
             entry = entry with { EndsAt = ExpiredUntil + 1 };
         }

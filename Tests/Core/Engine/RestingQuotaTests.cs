@@ -87,6 +87,18 @@ public sealed class RestingQuotaTests
         Assert.Equal(1000, LeftUnder(TenDays, bucket, Now + (Ticks.PerDay / 2)));
     }
 
+    [Fact]
+    public void Merge_AfterAHoldHasReturnedItsPermits_DoesNotReturnThemAgain()
+    {
+        var (bucket, later) = (Bucket.Create(Month, Now), Now + (Ticks.PerDay / 2));
+        bucket.Run(new AcquireOnceOp(new(new(1, 0, 0, new byte[8]), 0, 300, Ticks.PerSecond, ReturnsAtEnd: true) { IsHold = true }, 300), Now);
+        bucket.Acquire(500, later);
+
+        KeyLimit.Merge(bucket, 500, (Bucket.Create(Month, Now), 1), LimitBy.Unlimited("any") with { Limit = Month }, default, later);
+
+        Assert.Equal(500, Bucket.Restore(Month, bucket.Save()).Peek(0, later).Remaining);
+    }
+
     private static Bucket Stay(LimiterSpec quota, long used, long? leftAt = null)
     {
         var bucket = Bucket.Create(quota, Now);
