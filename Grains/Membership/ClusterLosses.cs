@@ -119,10 +119,12 @@ internal sealed partial class ClusterLosses(
     /// <summary>Returns what this silo knows about losses, for a silo that joins.</summary>
     public LossReport Report()
     {
-        var latest = LatestLoss;
+        Observe(membership.CurrentSnapshot);
         lock (_gate)
         {
-            return new(latest == 0 ? null : Ticks.ToTimeSpan(clock.Now - latest), [.. _goodbyes.Union(hosts.Outsiders)]);
+            // The membership table dates these deaths less exactly, and in the future if the clock was set back since.
+            var dead = _seen!.Members.Values.Where(member => member.Status == SiloStatus.Dead).Select(member => member.SiloAddress);
+            return new(_latest == 0 ? null : Ticks.ToTimeSpan(clock.Now - _latest), [.. dead.Union(_goodbyes).Union(hosts.Outsiders)]);
         }
     }
 

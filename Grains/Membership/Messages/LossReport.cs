@@ -2,7 +2,7 @@ namespace Throttle.Grains.Membership;
 
 /// <summary>The losses and goodbyes of other silos that one silo knows about.</summary>
 /// <param name="LatestLossAge">The time since the latest loss, or null if there was none. It is an age, because the silos' clocks differ.</param>
-/// <param name="Goodbyes">Silos that handed over all buckets before they left.</param>
+/// <param name="Goodbyes">Silos whose end is no further loss: they handed over all buckets, or the age covers their death.</param>
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.LossReport")]

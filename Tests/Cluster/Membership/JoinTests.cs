@@ -39,6 +39,19 @@ public sealed class JoinTests
     }
 
     [Fact]
+    public async Task Acquire_OnASiloThatJoinedAfterALoss_BucketsThereHaveRefilledSinceTheLoss()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Rules = Rules });
+        await cluster.KillAsync(cluster.Silos[1]);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        var joined = await cluster.Host.StartAdditionalSiloAsync();
+        await cluster.PlaceAsync(joined, "fast", "new");
+
+        Assert.Equal(19, (await cluster.ThrottleOf(joined).AcquireAsync([("user", "new")])).Rules[0].Limiter.Remaining);
+    }
+
+    [Fact]
     public async Task Acquire_SilosJoinUnderLoad_AdmitsExactlyTheLimit()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = Rules });
