@@ -75,14 +75,12 @@ public ref partial struct BucketRef<TState>
 
     internal void TakeBack(UndoOp.OfRefund refund)
     {
-        var exact = refund.Filled is var (by, earlier, later) && ReferenceEquals(by, Limiter) && Limiter.Save(_state).AsSpan().SequenceEqual(later)
-            ? earlier
-            : null;
+        var saved = refund.Saved is { } states && ReferenceEquals(states.Limiter, Limiter) ? refund.Saved : null;
+        var isUntouched = saved is not null && Limiter.Save(_state).AsSpan().SequenceEqual(saved.Value.After);
         var charged = ChargeQuotas(refund.Returned);
-        _state = exact is null ? _state : Limiter.Restore(exact);
         _ledger?.Resting?.Count(Math.Max(0, refund.ReturnedToResting - charged), Now);
-        if (refund.Exhausted is var (limiter, saved) && ReferenceEquals(limiter, Limiter) && Limiter.Restore(saved) is var before
-            && Limiter.IsAtLeastAsStrict(before, _state, Now))
+        if (saved is not null && Limiter.Restore(saved.Value.Before) is var before
+            && (isUntouched || (Limiter.MissingOf(before, Now) >= Limiter.Limit && Limiter.IsAtLeastAsStrict(before, _state, Now))))
         {
             _state = before;
         }
@@ -122,14 +120,12 @@ public ref partial struct BucketRef<TState>
     private RefundResult RefundQuotas(RefundOp op, RequestEntry? request, out UndoOp undo)
     {
         var (missing, resting) = (Limiter.MissingOf(_state, Now), _ledger?.Resting?.MostUsed(Now) ?? 0);
-        var exhausted = CountsUse && missing >= Limiter.Limit ? Limiter.Save(_state) : null;
-        var filled = missing <= op.Grant.Permits && IsLevel() ? Limiter.Save(_state) : null;
+        var before = (CountsUse && missing >= Limiter.Limit) || (HasLevel && missing <= op.Grant.Permits) ? Limiter.Save(_state) : null;
         var result = GiveBack(op, request);
         var returned = Math.Clamp(missing - Limiter.MissingOf(_state, Now), 0, op.Grant.Permits);
         undo = new UndoOp.OfRefund(op.Id, returned, resting - (_ledger?.Resting?.MostUsed(Now) ?? 0))
         {
-            Exhausted = exhausted is null ? null : (Limiter, exhausted),
-            Filled = filled is null ? null : (Limiter, filled, Limiter.Save(_state)),
+            Saved = before is null ? null : (Limiter, before, Limiter.Save(_state)),
         };
         return result;
     }

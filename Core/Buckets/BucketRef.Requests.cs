@@ -122,24 +122,12 @@ public ref partial struct BucketRef<TState>
         Grant = decision.Grant,
 
         // A level takes permits back at any time, so a hold that returns them costs nothing afterwards.
-        CountsUntil = request.ReturnsAtEnd && IsLevel() ? Ticks.Never : Ticks.Add(Now, decision.ResetAfterTicks),
+        CountsUntil = request.ReturnsAtEnd && HasLevel ? Ticks.Never : Ticks.Add(Now, decision.ResetAfterTicks),
         GraceTicks = request.IsHold ? Ticks.PerDay : IsBalance || IsLeased ? RequestId.MaxLifetime.Ticks : 0,
         ReturnsAtEnd = request.ReturnsAtEnd,
         IsHold = request.IsHold,
         IsOfBalance = IsBalance,
     };
-
-    /// <summary>Whether the limiter has a level instead of windows. A lockout can wrap either kind, so its type does not tell.</summary>
-    private readonly bool IsLevel()
-    {
-        if (Limiter is not ILevelLimiter<TState>)
-        {
-            return false;
-        }
-
-        var copy = Limiter.Copy(_state);
-        return Limiter.TryCharge(ref copy, 0, Now);
-    }
 
     private OnceAnswer Repeat(RequestEntry known, AcquireOnceOp op)
     {
@@ -273,8 +261,7 @@ public ref partial struct BucketRef<TState>
     /// <summary>Charges what a request cost beyond its estimate. If the request's window is over, the present one pays.</summary>
     private Settlement ChargeMore(RequestEntry request, long more)
     {
-        // Only algorithms that forget permits by time do not support charges.
-        var isLate = request.State == RequestState.Expired || (!request.IsOfBalance && request.Cost > 0 && !TryCharge(0) && Now >= request.CountsUntil);
+        var isLate = request.State == RequestState.Expired || (!request.IsOfBalance && request.Cost > 0 && !HasLevel && Now >= request.CountsUntil);
         var charged = request.IsOfBalance ? ChargeBalance(more) : ChargeQuotas(more);
         return new(request.Cost + charged, more - charged, isLate);
     }

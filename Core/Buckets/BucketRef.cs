@@ -119,6 +119,8 @@ public ref partial struct BucketRef<TState>
 
     private readonly bool CountsUse => Limiter is not (Credits or ConstantLimiter or LeakyQueue or ILeaseLimiter<TState>);
 
+    private readonly bool HasLevel => Limiter is ILevelLimiter<TState> { HasLevel: true };
+
     private bool ReturnToLimiter(in Grant grant)
     {
         if (grant.LeaseId != default != IsLeased)

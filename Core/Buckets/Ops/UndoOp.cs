@@ -32,11 +32,11 @@ internal abstract record UndoOp : IBucketOp<bool>
     /// <summary>Takes back a refund to a limit that refills, which may have had room for only some of the permits.</summary>
     public sealed record OfRefund(Guid Id, long Returned, long ReturnedToResting) : UndoOp
     {
-        /// <summary>The state before, if it was exhausted. A window may count use beyond a lowered limit, which no charge can bring back.</summary>
-        public (object Limiter, byte[] State)? Exhausted { get; init; }
-
-        /// <summary>The state before and after a refund that may have filled the bucket. An undo in whole permits would lose a fraction.</summary>
-        public (object Limiter, byte[] Before, byte[] After)? Filled { get; init; }
+        /// <summary>
+        /// The state before and after the refund, if a charge of whole permits may not restore it. A window may count use beyond a lowered limit,
+        /// and a bucket that became full lacked a fraction of a permit.
+        /// </summary>
+        public (object Limiter, byte[] Before, byte[] After)? Saved { get; init; }
 
         protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.TakeBack(this);
     }

@@ -21,6 +21,8 @@ internal sealed class LockoutLimiter<TState>(ILimiter<TState> inner, long lockou
 
     public long MaxDebt => _inner.MaxDebt;
 
+    public bool HasLevel => _inner is ILevelLimiter<TState>;
+
     public LockoutState<TState> Create(long now) => new(default, _inner.Create(now));
 
     /// <remarks>A bucket that is only presumed to be spent, after the loss of a silo, locks nobody out.</remarks>

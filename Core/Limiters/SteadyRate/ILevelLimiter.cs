@@ -4,6 +4,9 @@ namespace Throttle.Core.Limiters;
 internal interface ILevelLimiter<TState>
     where TState : struct
 {
+    /// <summary>False for a lockout around an algorithm that forgets its permits by time, such as a window.</summary>
+    bool HasLevel => true;
+
     /// <summary>
     /// Returns the part of a grant that has not refilled since, exactly and for each level. Whole permits would make each failed call cost a monthly
     /// quota one. A level with reservations stays as it is.
