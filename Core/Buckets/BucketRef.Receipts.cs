@@ -93,8 +93,7 @@ public ref partial struct BucketRef<TState>
     {
         foreach (var entry in entries)
         {
-            // A copy, because the entry itself still waits in a queue of its bucket, and would be due twice.
-            Remember(entry with { });
+            Remember(entry);
         }
     }
 

@@ -116,7 +116,8 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         {
             while (group is not null && group.ByTime.TryPeek(out var next, out var at))
             {
-                var isPresent = IsPresent(next);
+                // An entry that was replaced and put back has two places, and its expiry outdates the second one.
+                var isPresent = IsPresent(next) && at == next.DueAt;
                 if (isPresent && at > now)
                 {
                     dueAt = Math.Min(dueAt, at);
