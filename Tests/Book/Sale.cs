@@ -17,9 +17,6 @@ internal sealed record Sale(Customer Customer, ThrottleRequest Request, Decision
     /// <summary>The amount of the refund that has named the request; null if there was none.</summary>
     public long? Refund { get; set; }
 
-    /// <summary>Whether the id was refunded in an earlier life of the request.</summary>
-    public bool HadRefund { get; set; }
-
     /// <summary>Whether the request, sent again now, reaches the accounts that it has charged, and no others.</summary>
     public bool ReachesItsAccounts(AccountBook book) => Request.Rule == book.Find(Customer.Rule)?.Id && Charges.Length == Lines.Length
         && book.LinesOf(Customer).Where(line => line.Limit.HasBuckets).Select(line => line.Account).SequenceEqual(Charges.Select(charge => charge.Line.Account))

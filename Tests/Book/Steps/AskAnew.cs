@@ -13,11 +13,7 @@ internal sealed record AskAnew(int Back) : BookStep
         }
 
         run.Book.Sales.Remove(sale);
-        if (await new Acquire(sale.Customer, sale.Request.Cost, null) { GivesUp = GivesUp }.SendAsync(run, sale.Request.Id))
-        {
-            run.Book.Sales[^1].HadRefund = sale.HadRefund || sale.Refund is not null;
-        }
-
+        await new Acquire(sale.Customer, sale.Request.Cost, null) { GivesUp = GivesUp }.SendAsync(run, sale.Request.Id);
         return true;
     }
 

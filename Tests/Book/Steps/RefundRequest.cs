@@ -13,7 +13,7 @@ internal sealed record RefundRequest(int Back, int Percent, bool IsByLibrary) : 
         if (Pick(run.Book.Sales.Where(sale => sale is { Request.Id: not null, Charges.Length: > 0 }), Back) is not { } sale
             || !sale.ReachesItsAccounts(run.Book)
             || !Array.TrueForAll(sale.Charges, charge => IsKnown(run, sale, charge))
-            || (sale is { IsOpen: false, Refund: null } && (IsByLibrary || sale.HadRefund)))
+            || (sale is { IsOpen: false, Refund: null } && IsByLibrary))
         {
             return false;
         }
