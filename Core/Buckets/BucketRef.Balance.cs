@@ -29,14 +29,16 @@ public ref partial struct BucketRef<TState>
 
         var before = state;
         var known = FindReceipt(receiptId);
-        if (known is null && _ledger?.Ids?.TransferCount >= Limits.MaxCreditIds)
-        {
-            return new(CreditOutcome.TooMuch, credits.Peek(state, 0, Now)) { Balance = state.Balance, HasTooManyIds = true };
-        }
-
+        var hasTooManyIds = known is null && _ledger?.Ids?.TransferCount >= Limits.MaxCreditIds;
         var outcome = known is not null ? OutcomeOfRepeat(known, amount, call)
+            : hasTooManyIds || (call != 0 && IsBarred(receiptId, call)) ? CreditOutcome.TooMuch
             : isDebit ? credits.Debit(ref state, permits, id)
             : credits.Credit(ref state, permits, id, Now);
+        if (outcome == CreditOutcome.TooMuch && call != 0)
+        {
+            Bar(receiptId, call);
+        }
+
         if (known is null && outcome == CreditOutcome.Added)
         {
             RestUnderPlan();
@@ -46,7 +48,8 @@ public ref partial struct BucketRef<TState>
             Undo = new UndoOp.OfBalance(receiptId, amount, before.Ids);
         }
 
-        return new(outcome, credits.Peek(state, 0, Now)) { Balance = state.Balance, Receipt = outcome == CreditOutcome.OtherAmount ? null : known?.Effect };
+        var receipt = outcome == CreditOutcome.OtherAmount ? null : known?.Effect;
+        return new(outcome, credits.Peek(state, 0, Now)) { Balance = state.Balance, Receipt = receipt, HasTooManyIds = hasTooManyIds };
     }
 
     internal void TakeBack(UndoOp.OfBalance change)

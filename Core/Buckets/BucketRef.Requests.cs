@@ -83,13 +83,7 @@ public ref partial struct BucketRef<TState>
             return 0;
         }
 
-        // The call's message may still arrive, and must then take nothing.
-        if (!Context.IsOutOfIds && (request is null || (request.State == RequestState.Cancelled && !request.Calls.IsPast(op.Call))))
-        {
-            var endsAt = Ticks.Add(Now, RequestId.DefaultLifetime.Ticks);
-            Remember(new RequestEntry(op.Id, endsAt) { State = RequestState.Cancelled, Calls = new(op.Call), Units = 1, Grant = new(0, Now) });
-        }
-
+        Bar(op.Id, op.Call);
         return 0;
     }
 
@@ -101,6 +95,18 @@ public ref partial struct BucketRef<TState>
             Apply(request, RequestEvent.Undo);
         }
     }
+
+    /// <summary>Makes the messages of a call take nothing, because they may still arrive. A later call can use the id.</summary>
+    private void Bar(Guid id, long call)
+    {
+        if (!Context.IsOutOfIds && FindRequest(id) is null or { State: RequestState.Cancelled } && !IsBarred(id, call))
+        {
+            var endsAt = Ticks.Add(Now, RequestId.DefaultLifetime.Ticks);
+            Remember(new RequestEntry(id, endsAt) { State = RequestState.Cancelled, Calls = new(call), Units = 1, Grant = new(0, Now) });
+        }
+    }
+
+    private readonly bool IsBarred(Guid id, long call) => FindRequest(id) is { State: RequestState.Cancelled } cancelled && cancelled.Calls.IsPast(call);
 
     private readonly RequestEntry? FindRequest(Guid id) => _ledger?.Ids?.Find(id) as RequestEntry;
 

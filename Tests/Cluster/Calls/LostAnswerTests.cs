@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
@@ -45,7 +46,7 @@ public sealed class LostAnswerTests
     [Fact]
     public async Task Request_WhoseFirstMessageArrivesAfterItsRefusal_CostsNothing()
     {
-        var late = new DelaysFirstRequest();
+        var late = new DelaysFirstMessage(op => op is AcquireOnceOp);
         await using var cluster = await ThrottleCluster.StartAsync(new()
         {
             Silos = 1,
@@ -62,6 +63,32 @@ public sealed class LostAnswerTests
         await Eventually.IsTrueAsync(async () => await LeftAsync(cluster) == 50, "the balance has the whole purchase");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Transfer_WhoseFirstMessageArrivesAfterItsRefusal_ChangesNothingAndLeavesItsIdFree(bool isDebit)
+    {
+        var late = new DelaysFirstMessage(op => op is CreditOp { Id: "late" } or DebitOp { Id: "late" });
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = [Paid with { Limit = new CreditsSpec(2_000, 1_000) }],
+            Services = services => services.AddSingleton<IIncomingGrainCallFilter>(late),
+        });
+        var sign = isDebit ? -1 : 1;
+
+        Assert.Equal(CreditOutcome.TooMuch, await TransferAsync(sign * 1_001, "late"));
+        await TransferAsync(-sign, "room");
+        await late.DeliverAsync();
+
+        Assert.Equal(1_000 - sign, await LeftAsync(cluster));
+        Assert.Equal(CreditOutcome.Added, await TransferAsync(sign * 1_001, "late"));
+        Assert.Equal(1_000 + (sign * 1_000), await LeftAsync(cluster));
+
+        async Task<CreditOutcome> TransferAsync(long amount, string id) =>
+            (await cluster.Throttle.RunAsync<CreditResult>("paid", "1", amount < 0 ? new DebitOp(-amount, id) : new CreditOp(amount, id)))!.Value.Value.Outcome;
+    }
+
     private static async Task<Decision[]> AskInEveryWayAsync(IThrottle throttle)
     {
         ThrottleRequest request = new([("user", "1")], 10);
@@ -71,8 +98,8 @@ public sealed class LostAnswerTests
 
     private static async Task<long> LeftAsync(ThrottleCluster cluster) => (await cluster.Throttle.InspectAsync("paid", "1"))!.Value.Limiter.Remaining;
 
-    /// <summary>Fails the first message of a request with an id for its sender, and delivers it later.</summary>
-    private sealed class DelaysFirstRequest : IIncomingGrainCallFilter
+    /// <summary>Fails the first message with a certain operation for its sender, and delivers it later.</summary>
+    private sealed class DelaysFirstMessage(Func<object, bool> isMeant) : IIncomingGrainCallFilter
     {
         private Func<Task>? _deliver;
 
@@ -81,7 +108,7 @@ public sealed class LostAnswerTests
         public Task Invoke(IIncomingGrainCallContext context)
         {
             if (_deliver is not null || context.MethodName != nameof(IBucketGrain.RunAsync) || context.Request.GetArgument(0) is not OpWire wire
-                || wire.ToOp().Op is not AcquireOnceOp)
+                || !isMeant(wire.ToOp().Op))
             {
                 return context.Invoke();
             }
