@@ -132,7 +132,17 @@ public ref partial struct BucketRef<TState>
             ? reservations.Return(grant, ref _state, Limiter, Now)
             : Limiter.Return(ref _state, grant, Now);
         ServeLine();
-        return isReturned;
+        return isReturned || ReturnToDebt(grant);
+    }
+
+    /// <summary>
+    /// Returns permits to a level below zero. Its limiter refuses them, because reservations may rely on that level. But settlements, lower limits,
+    /// other regions and write-ahead cause debts, too.
+    /// </summary>
+    private bool ReturnToDebt(in Grant grant)
+    {
+        var isReliedOn = grant.ValidAt > Now || _waiting?.Reservations?.HasAny(Now) == true;
+        return HasLevel && !isReliedOn && grant.Permits > 0 && Limiter.Peek(_state, 0, Now).Remaining == 0 && TryCharge(-grant.Permits);
     }
 
     /// <summary>
