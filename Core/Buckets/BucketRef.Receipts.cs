@@ -14,7 +14,7 @@ public ref partial struct BucketRef<TState>
     internal RefundResult Refund(RefundOp op)
     {
         var (known, request) = (FindReceipt(op.Id), FindRequest(op.Request));
-        if (known is not null && !IsChargedAgain(request, known, op.Call))
+        if (known is not null && !IsChargedAgain(request, known, op))
         {
             return new(known.Amount != op.Grant.Permits ? OnceOutcome.OtherRequest : known.IsOf(op.Call) ? OnceOutcome.New : OnceOutcome.Repeated, false);
         }
@@ -98,9 +98,10 @@ public ref partial struct BucketRef<TState>
     }
 
     /// <summary>Whether a request was charged anew after the refund of a receipt, so that a later call with that id is a new refund.</summary>
-    private static bool IsChargedAgain(RequestEntry? request, ReceiptEntry refund, long call) =>
-        request is { IsRefunded: false, State: not RequestState.Cancelled } && refund.Effect.At <= request.Grant.ValidAt
-        && !RequestNote.IsSameOrAfter(refund.Call, call);
+    /// <remarks>A cancelled request has nothing to refund, so a call with the receipt's amount more likely repeats the earlier refund.</remarks>
+    private static bool IsChargedAgain(RequestEntry? request, ReceiptEntry refund, RefundOp op) =>
+        request is { IsRefunded: false, Grant.Permits: > 0 } && (request.State != RequestState.Cancelled || refund.Amount != op.Grant.Permits)
+        && refund.Effect.At <= request.Grant.ValidAt && !RequestNote.IsSameOrAfter(refund.Call, op.Call);
 
     private RefundResult RefundBalance(RefundOp op, RequestEntry? request, out UndoOp undo)
     {

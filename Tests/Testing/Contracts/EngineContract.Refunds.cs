@@ -116,6 +116,7 @@ public abstract partial class EngineContract
     [InlineData(500L, 500, 5000)]
     [InlineData(120L, 120, 5000)]
     [InlineData(500L, 200, 4700)]
+    [InlineData(0L, 200, 5000)]
     public async Task Refund_OfALaterRequestWithTheSameId_CountsOnce(long? settledAt, long refunded, long left)
     {
         await using var engine = await StartAsync(Wallet);
