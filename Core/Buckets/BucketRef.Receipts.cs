@@ -31,6 +31,10 @@ public ref partial struct BucketRef<TState>
         if (op.Id != default)
         {
             KeepReceipt(op.Id, ReceiptKind.Refund, op.Grant.Permits, op.Call, before, isToBalance);
+            if (FindRequest(op.Request) is { } refunded)
+            {
+                Remember(refunded with { IsRefunded = true });
+            }
         }
 
         return result;

@@ -211,7 +211,6 @@ public ref partial struct BucketRef<TState>
                 Settlement = settlement,
                 Calls = request.Calls.EndedBy(call ?? request.Calls.Latest),
                 GraceTicks = request.State == RequestState.Open ? 0 : request.GraceTicks,
-                IsRefunded = request.IsRefunded || happened == RequestEvent.Refund,
             };
             Remember(request);
         }

@@ -44,7 +44,7 @@ internal sealed record RequestEntry(Guid Id, long EndsAt) : LedgerEntry(Id, Ends
     /// <summary>Whether the permits came from the key's balance, and not from a limit that refills.</summary>
     public bool IsOfBalance { get; init; }
 
-    /// <summary>Whether a refund has named the request. If not, a receipt under its id belongs to an earlier request with that id.</summary>
+    /// <summary>Whether a refund of the request has left a receipt. If not, a receipt under its id belongs to an earlier request with that id.</summary>
     public bool IsRefunded { get; init; }
 
     /// <summary>Whether the request is settled or cancelled.</summary>

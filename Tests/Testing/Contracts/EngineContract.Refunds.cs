@@ -133,6 +133,24 @@ public abstract partial class EngineContract
     }
 
     [Theory]
+    [InlineData(500, 5000)]
+    [InlineData(100, 4800)]
+    public async Task Refund_OfALaterRequestThatTheProgramHasPartlyReturned_Counts(long refunded, long left)
+    {
+        await using var engine = await StartAsync(Wallet);
+        var (throttle, refund) = (engine.Throttle, Render with { Id = new("job-1") { IsOfRefund = true } });
+        await throttle.AcquireAsync(Render);
+        await throttle.ReturnAsync(refund);
+        await throttle.AcquireAsync(Render);
+        await throttle.ReturnAsync(Render with { Cost = 200 });
+
+        Assert.False((await throttle.ReturnAsync(refund with { Cost = refunded })).IsRepeated);
+        Assert.True((await throttle.ReturnAsync(refund with { Cost = refunded })).IsRepeated);
+
+        Assert.Equal(left, await WalletAsync(throttle));
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Settle_WhileTheRuleIsRemoved_TellsWhatRests(bool isBalance)
