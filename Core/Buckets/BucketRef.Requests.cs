@@ -267,8 +267,20 @@ public ref partial struct BucketRef<TState>
     private Settlement ChargeMore(RequestEntry request, long more)
     {
         var isLate = request.State == RequestState.Expired || (!request.IsOfBalance && request.Cost > 0 && !HasLevel && Now >= request.CountsUntil);
-        var charged = request.IsOfBalance ? ChargeBalance(more) : ChargeQuotas(more);
+        var charged = request.IsOfBalance ? ChargeBalance(more) : ChargePayer(request, more);
         return new(request.Cost + charged, more - charged, isLate);
+    }
+
+    /// <summary>Charges the present limit. If the request came from a longer quota that rests by now, that quota pays as much as it has.</summary>
+    private long ChargePayer(RequestEntry request, long permits)
+    {
+        var payer = _ledger?.Resting?.FindQuota(leftSince: request.Grant.ValidAt, longerThan: CountsUse ? Peek(0).ResetAfterTicks : 0);
+        payer?.Charge(0, Now);
+        var room = Math.Min(permits, payer?.Bucket.Peek(0, Now).Remaining ?? 0);
+        var charged = ChargeQuotas(permits);
+        _ledger?.Resting?.Count(Math.Max(0, room - charged), Now);
+        payer?.Until = Math.Max(payer.Until, Ticks.Add(Now, payer.Bucket.FreshAfter(Now)));
+        return Math.Max(charged, room);
     }
 
     /// <summary>Takes as many of the permits as the limit has or may owe, and counts them in the quotas that rest.</summary>

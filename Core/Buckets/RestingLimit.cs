@@ -8,6 +8,9 @@ namespace Throttle.Core.Buckets;
 /// <param name="Until">The instant at which the use from before then no longer counts, here or in a shorter quota, in ticks.</param>
 internal sealed record RestingLimit(Bucket Bucket, long Since, long Until)
 {
+    /// <summary>A settlement above its estimate moves this end, because it adds to the earlier use.</summary>
+    public long Until { get; set; } = Until;
+
     /// <summary>The permits that a quota owes: it was exhausted when they were granted, or they were spent ahead in storage.</summary>
     public long Owed { get; set; }
 

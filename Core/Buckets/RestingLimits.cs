@@ -68,6 +68,10 @@ internal sealed class RestingLimits
     public long EndOfQuotas(LimiterSpec shorterThan) =>
         _all.Where(limit => !limit.Bucket.IsBalance && limit.Bucket.Spec.RefillTicks < shorterThan.RefillTicks).Max(limit => (long?)limit.Until) ?? 0;
 
+    /// <summary>Finds the first quota that the key has left since an instant, among those whose period is longer than some ticks.</summary>
+    public RestingLimit? FindQuota(long leftSince, long longerThan) =>
+        _all.Find(limit => !limit.Bucket.IsBalance && limit.Since >= leftSince && limit.Bucket.Spec.RefillTicks > longerThan);
+
     /// <summary>Returns the permits that the most used quota has counted.</summary>
     public long MostUsed(long now) =>
         _all.Max(limit => limit.Bucket.IsBalance ? 0 : limit.OwedWith(limit.Bucket.Run(new Ops.MissingOp(), now)));

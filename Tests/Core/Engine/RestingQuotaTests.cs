@@ -87,17 +87,34 @@ public sealed class RestingQuotaTests
         Assert.Equal(1000, LeftUnder(TenDays, bucket, Now + (Ticks.PerDay / 2)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Settle_AboveTheEstimateDuringTheStay_CountsUntilAllOfItHasRefilled(bool isPrepaid)
+    {
+        var bucket = Bucket.Create(TenDays, Now);
+        bucket.Run(Hold(10), Now);
+        bucket = KeyLimit.Follow(bucket, isPrepaid ? new CreditsSpec(10, 10) : Minute, OnChange.CarryOver, Now);
+
+        bucket.Run(new SettleOp(Hold(10).Request.Id, Units: 600), Now);
+
+        Assert.Equal(500, LeftUnder(TenDays, Bucket.Restore(bucket.Spec, bucket.Save()), Now + Ticks.PerDay));
+    }
+
     [Fact]
     public void Merge_AfterAHoldHasReturnedItsPermits_DoesNotReturnThemAgain()
     {
         var (bucket, later) = (Bucket.Create(Month, Now), Now + (Ticks.PerDay / 2));
-        bucket.Run(new AcquireOnceOp(new(new(1, 0, 0, new byte[8]), 0, 300, Ticks.PerSecond, ReturnsAtEnd: true) { IsHold = true }, 300), Now);
+        bucket.Run(Hold(300), Now);
         bucket.Acquire(500, later);
 
         KeyLimit.Merge(bucket, 500, (Bucket.Create(Month, Now), 1), LimitBy.Unlimited("any") with { Limit = Month }, default, later);
 
         Assert.Equal(500, Bucket.Restore(Month, bucket.Save()).Peek(0, later).Remaining);
     }
+
+    private static AcquireOnceOp Hold(long permits) =>
+        new(new(new(1, 0, 0, new byte[8]), 0, permits, Ticks.PerSecond, ReturnsAtEnd: true) { IsHold = true }, permits);
 
     private static Bucket Stay(LimiterSpec quota, long used, long? leftAt = null)
     {

@@ -192,5 +192,25 @@ public abstract partial class EngineContract
         Assert.Equal(2500, await WalletAsync(engine.Throttle));
     }
 
+    [Theory]
+    [InlineData(false, 3000, 3000)]
+    [InlineData(true, 3000, 3000)]
+    [InlineData(false, 9000, 4990)]
+    [InlineData(true, 9000, 4990)]
+    public async Task Settle_UnderASmallerLimit_ChargesTheQuotaThatPaidTheEstimate(bool isBucket, long cost, long charged)
+    {
+        var quota = isBucket ? LimitBy.TokenBucket("wallet", 5000, "100/30d", "user") : LimitBy.FixedWindow("wallet", 5000, "30d", "user");
+        await using var engine = await StartAsync(quota);
+        var held = await engine.Throttle.AcquireAsync(Render);
+        await engine.Rules.ReplaceAsync([LimitBy.TokenBucket("wallet", 100, "100/h", "user")]);
+        await engine.Throttle.AcquireAsync([("user", "ann")], 10);
+
+        var settlement = (await engine.Throttle.SettleAsync(held.Hold!, cost)).Single().Settlement;
+
+        Assert.Equal((charged, cost - charged), (settlement?.Charged, settlement?.Uncharged));
+        await engine.Rules.ReplaceAsync([quota]);
+        Assert.Equal(4990 - charged, await WalletAsync(engine.Throttle));
+    }
+
     private static async Task<long> WalletAsync(IThrottle throttle) => (await throttle.InspectAsync("wallet", "ann"))!.Value.Limiter.Remaining;
 }
