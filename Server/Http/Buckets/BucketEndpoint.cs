@@ -149,6 +149,8 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
 
     private static ApiProblem? ProblemOf(string rule, Transfer transfer, CreditResult result) => result.Outcome switch
     {
+        CreditOutcome.NotCredits when transfer.Plan is { } plan =>
+            new(409, "not-credits", $"Plan '{plan}' of rule '{rule}' accepts no credits; name a plan with the algorithm credits.") { Field = "plan" },
         CreditOutcome.NotCredits => new(409, "not-credits", $"Rule '{rule}' accepts no credits; only rules with the algorithm credits do.") { Field = "rule" },
         CreditOutcome.TooMuch when result.HasTooManyIds => new(
             409,

@@ -56,6 +56,7 @@ public sealed class CreditTests
     [Theory]
     [InlineData("""/v1/buckets/prepaid/42/credit {"permits":91}""", 409, "too-much")]
     [InlineData("""/v1/buckets/other/42/credit {"permits":1}""", 409, "not-credits")]
+    [InlineData("""/v1/buckets/other/42/credit {"permits":1,"plan":"default"}""", 409, "not-credits")]
     [InlineData("""/v1/buckets/nobody/42/credit {"permits":1}""", 404, "no-such-rule")]
     [InlineData("""/v1/buckets/prepaid/42/credit {"permits":0}""", 400, "invalid-field")]
     [InlineData("""/v1/buckets/prepaid/42/credit {"permits":1.5}""", 400, "invalid-field")]
