@@ -43,8 +43,7 @@ internal static class LimitChange
         bucket = Convert(bucket, limit, startsAnew ? null : onChange, isStay, ref resting, now);
         if (resumable is not null)
         {
-            var resumed = resting!.Resume(resumable, now);
-            bucket.ContinueFrom(resumed.Spec == limit ? resumed : Convert(resumed, limit, onChange, isStay, ref resting, now));
+            bucket.ContinueFrom(Resume(resumable, limit, onChange, isStay, ref resting, now));
         }
 
         // The ids of a short limit end with its buckets.
@@ -67,6 +66,14 @@ internal static class LimitChange
         }
     }
 
+    /// <summary>Returns a resting state under a limit, which may have been edited meanwhile.</summary>
+    private static Bucket Resume(RestingLimit rested, LimiterSpec limit, OnChange onChange, bool isStay, ref RestingLimits? resting, long now)
+    {
+        var resumed = resting!.Resume(rested, now);
+        resumed = resumed.Spec == limit ? resumed : Convert(resumed, limit, onChange, isStay, ref resting, now);
+        return resumed;
+    }
+
     /// <summary>Converts a state, or starts a new one if there is no way to convert. The old state rests if the new one would lose it.</summary>
     private static Bucket Convert(Bucket bucket, LimiterSpec limit, OnChange? onChange, bool isStay, ref RestingLimits? resting, long now)
     {
@@ -76,18 +83,10 @@ internal static class LimitChange
             return bucket.ChangeTo(limit, bucket.IsUnused(now) ? OnChange.Reset : OnChange.CarryOver, now);
         }
 
-        // A balance that is whole again must still pay a late settlement.
-        if (bucket.IsBalance && bucket.IsUnused(now) && bucket.Ids?.All.Any(entry => entry is RequestEntry { IsOfBalance: true, HasEnded: false }) == true)
-        {
-            (resting ??= new()).Add(new(bucket.CopyState(), now, Ticks.Never));
-        }
-
         // A short limit rests, too, while the key spends its balance. Otherwise each change of the plan would refill it.
         var mayRest = bucket.IsBalance || IsQuota(from) || (limit is CreditsSpec && CountsUse(from));
-
-        // Shorter quotas may have inherited its use. It outlasts them, or it would inherit that use back after it was returned or has refilled.
-        var heirsEndAt = IsQuota(from) ? resting?.EndOfQuotas(shorterThan: from) ?? 0 : 0;
-        var left = mayRest && (!bucket.IsUnused(now) || heirsEndAt > now) ? bucket.CopyState() : null;
+        var neededUntil = NeededUntil(bucket, limit, resting, now);
+        var left = mayRest && (!bucket.IsUnused(now) || neededUntil > now) ? bucket.CopyState() : null;
         var isConverted = onChange is not null && (from.Kind == limit.Kind || (IsConvertible(from) && IsConvertible(limit)));
         var used = isConverted && CountsOnlyUse(from, limit, onChange, isStay) ? bucket.Run(new MissingOp(), now) : (long?)null;
         bucket = bucket.ChangeTo(limit, isConverted ? onChange!.Value : OnChange.Reset, now);
@@ -103,10 +102,28 @@ internal static class LimitChange
                 || (onChange == OnChange.CarryOver && bucket.Peek(0, now).ResetAfterTicks < lasts)))
         {
             var inherited = IsQuota(limit) && limit.RefillTicks < from.RefillTicks ? bucket.Peek(0, now).ResetAfterTicks : 0;
-            (resting ??= new()).Add(new(left, now, Math.Max(heirsEndAt, Ticks.Add(now, Math.Max(lasts, inherited)))));
+            (resting ??= new()).Add(new(left, now, Math.Max(neededUntil, Ticks.Add(now, Math.Max(lasts, inherited)))));
         }
 
         return bucket;
+    }
+
+    /// <summary>Returns the instant until which a state must rest even if it is unused, in ticks.</summary>
+    /// <remarks>
+    /// An unsettled request may still cost more. And a shorter quota may have inherited use, which the state would inherit back after it was
+    /// returned or has refilled. A quota of at least the same period takes both duties over.
+    /// </remarks>
+    private static long NeededUntil(Bucket bucket, LimiterSpec next, RestingLimits? resting, long now)
+    {
+        if (bucket.IsBalance)
+        {
+            var isNeeded = !bucket.IsUnused(now) || bucket.Ids?.All.Any(entry => entry is RequestEntry { IsOfBalance: true, HasEnded: false }) == true;
+            return isNeeded ? Ticks.Never : 0;
+        }
+
+        return IsQuota(bucket.Spec) && (!CountsUse(next) || next.RefillTicks < bucket.Spec.RefillTicks)
+            ? Math.Max(bucket.Ids?.UnsettledUntil ?? 0, resting?.EndOfQuotas(shorterThan: bucket.Spec) ?? 0)
+            : 0;
     }
 
     /// <summary>

@@ -57,6 +57,9 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     /// <summary>An instant by which every entry is forgotten, in ticks. Settled ones are forgotten sooner.</summary>
     public long LastEndAt { get; private set; }
 
+    /// <summary>An instant after which no request to a limit that refills can be settled, in ticks; 0 if none can be now.</summary>
+    public long UnsettledUntil { get => _groups[(int)GroupName.Holds]?.Count > 0 || _groups[(int)GroupName.Open]?.Count > 0 ? field : 0; private set; }
+
     /// <summary>The end of every request up to this instant was handled. Saving this one number keeps a hold from being refunded twice.</summary>
     public long ExpiredUntil { get; private set; } = expiredUntil;
 
@@ -187,6 +190,11 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         group.ByTime.Enqueue(entry, entry.DueAt);
         (_dueAt, LastEndAt) = (Math.Min(_dueAt, entry.DueAt), Math.Max(LastEndAt, entry.ForgottenAt));
         Count(entry, 1);
+        if (entry is RequestEntry { HasEnded: false, IsOfBalance: false })
+        {
+            UnsettledUntil = Math.Max(UnsettledUntil, entry.ForgottenAt);
+        }
+
         while (group.Count > BoundOf(name))
         {
             if (group.ByTime.Dequeue() is var first && IsPresent(first))

@@ -101,6 +101,20 @@ public sealed class RestingQuotaTests
         Assert.Equal(500, LeftUnder(TenDays, Bucket.Restore(bucket.Spec, bucket.Save()), Now + Ticks.PerDay));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Settle_LateAndAfterTheEstimateHasRefilled_ChargesTheQuota(bool isLeftAfterTheRefill)
+    {
+        var (bucket, later) = (Bucket.Create(TenDays, Now), Now + (Ticks.PerDay / 2));
+        bucket.Run(Hold(10) with { Request = Hold(10).Request with { ReturnsAtEnd = false } }, Now);
+        bucket = KeyLimit.Follow(bucket, new CreditsSpec(10, 10), OnChange.CarryOver, isLeftAfterTheRefill ? later : Now);
+
+        bucket.Run(new SettleOp(Hold(10).Request.Id, Units: 610), later);
+
+        Assert.Equal(400, LeftUnder(TenDays, bucket, later));
+    }
+
     [Fact]
     public void Merge_AfterAHoldHasReturnedItsPermits_DoesNotReturnThemAgain()
     {
