@@ -71,6 +71,9 @@ internal static class LimitChange
     {
         var resumed = resting!.Resume(rested, now);
         resumed = resumed.Spec == limit ? resumed : Convert(resumed, limit, onChange, isStay, ref resting, now);
+
+        // A larger limit has room for the permits that the quota could not count.
+        resumed.TakeUpTo(rested.Owed, now);
         return resumed;
     }
 

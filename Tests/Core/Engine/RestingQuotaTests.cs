@@ -116,6 +116,15 @@ public sealed class RestingQuotaTests
     }
 
     [Fact]
+    public void Use_BeyondTheRestingLimit_CountsIfTheQuotaResumesUnderALargerOne()
+    {
+        var (bucket, later) = (Stay(Month, used: 600), Now + Ticks.PerDay);
+        bucket.Acquire(1900, later);
+
+        Assert.Equal(500, LeftUnder(new FixedWindowSpec(3000, 0, CalendarUnit.Month), bucket, later));
+    }
+
+    [Fact]
     public void Merge_AfterAHoldHasReturnedItsPermits_DoesNotReturnThemAgain()
     {
         var (bucket, later) = (Bucket.Create(Month, Now), Now + (Ticks.PerDay / 2));
