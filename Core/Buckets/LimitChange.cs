@@ -113,8 +113,8 @@ internal static class LimitChange
 
     /// <summary>Returns the instant until which a state must rest even if it is unused, in ticks.</summary>
     /// <remarks>
-    /// An unsettled request may still cost more. And a shorter quota may have inherited use, which the state would inherit back after it was
-    /// returned or has refilled. A quota of at least the same period takes both duties over.
+    /// Its requests may still be settled or repeated. And a shorter quota may have inherited use, which the state would inherit back after it
+    /// was returned or has refilled. A quota of at least the same period takes both duties over.
     /// </remarks>
     private static long NeededUntil(Bucket bucket, LimiterSpec next, RestingLimits? resting, long now)
     {
@@ -125,7 +125,7 @@ internal static class LimitChange
         }
 
         return IsQuota(bucket.Spec) && (!CountsUse(next) || next.RefillTicks < bucket.Spec.RefillTicks)
-            ? Math.Max(bucket.Ids?.UnsettledUntil ?? 0, resting?.EndOfQuotas(shorterThan: bucket.Spec) ?? 0)
+            ? Math.Max(bucket.Ids?.QuotaRequestsEndAt ?? 0, resting?.EndOfQuotas(shorterThan: bucket.Spec) ?? 0)
             : 0;
     }
 

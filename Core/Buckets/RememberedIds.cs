@@ -57,8 +57,8 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     /// <summary>An instant by which every entry is forgotten, in ticks. Settled ones are forgotten sooner.</summary>
     public long LastEndAt { get; private set; }
 
-    /// <summary>An instant after which no request to a limit that refills can be settled, in ticks; 0 if none can be now.</summary>
-    public long UnsettledUntil { get => _groups[(int)GroupName.Holds]?.Count > 0 || _groups[(int)GroupName.Open]?.Count > 0 ? field : 0; private set; }
+    /// <summary>An instant by which every request to a limit that refills is forgotten, in ticks.</summary>
+    public long QuotaRequestsEndAt { get => RequestCount > 0 ? field : 0; private set; }
 
     /// <summary>The end of every request up to this instant was handled. Saving this one number keeps a hold from being refunded twice.</summary>
     public long ExpiredUntil { get; private set; } = expiredUntil;
@@ -190,9 +190,9 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         group.ByTime.Enqueue(entry, entry.DueAt);
         (_dueAt, LastEndAt) = (Math.Min(_dueAt, entry.DueAt), Math.Max(LastEndAt, entry.ForgottenAt));
         Count(entry, 1);
-        if (entry is RequestEntry { HasEnded: false, IsOfBalance: false })
+        if (entry is RequestEntry { IsOfBalance: false })
         {
-            UnsettledUntil = Math.Max(UnsettledUntil, entry.ForgottenAt);
+            QuotaRequestsEndAt = Math.Max(QuotaRequestsEndAt, entry.ForgottenAt);
         }
 
         while (group.Count > BoundOf(name))

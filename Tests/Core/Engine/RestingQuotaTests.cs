@@ -116,6 +116,19 @@ public sealed class RestingQuotaTests
     }
 
     [Fact]
+    public void Quota_ThatIsUnusedAfterACancellation_RestsWhileThatRequestIsKnown()
+    {
+        var bucket = Bucket.Create(Month, Now);
+        bucket.Run(Hold(10), Now);
+        bucket.Run(new SettleOp(Hold(10).Request.Id, Units: 0), Now);
+
+        bucket = KeyLimit.Follow(bucket, Minute, OnChange.CarryOver, Now);
+
+        // Only a resting limit keeps a bucket of a minute in storage.
+        Assert.Equal((true, false), (KeyLimit.IsLasting(bucket, Now), KeyLimit.IsLasting(bucket, Now + (2 * Ticks.PerDay))));
+    }
+
+    [Fact]
     public void Use_BeyondTheRestingLimit_CountsIfTheQuotaResumesUnderALargerOne()
     {
         var (bucket, later) = (Stay(Month, used: 600), Now + Ticks.PerDay);
