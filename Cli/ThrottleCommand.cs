@@ -58,7 +58,8 @@ internal static class ThrottleCommand
         }
         catch (Exception e)
         {
-            terminal.Error.WriteLine($"throttle: {string.Join(Environment.NewLine, OneLine(e).Split(["\r\n", "\n"], StringSplitOptions.None).Select(Tables.Printable))}");
+            var lines = Passwords.Hide(OneLine(e)).Split(["\r\n", "\n"], StringSplitOptions.None);
+            terminal.Error.WriteLine($"throttle: {string.Join(Environment.NewLine, lines.Select(Tables.Printable))}");
             return ExitCodes.Error;
         }
     }
@@ -117,7 +118,8 @@ internal static class ThrottleCommand
         var faults = command.Subcommands.Count > 0
             ? [$"'{parsed.UnmatchedTokens[0]}' is not a command; use {string.Join(", ", command.Subcommands.Select(c => c.Name))}."]
             : parsed.Errors.Select(error => error.Message.ReplaceLineEndings(" ")).Distinct(StringComparer.Ordinal);
-        terminal.Error.WriteLine($"throttle: {Tables.Printable(string.Join(' ', faults).Replace(" \t", " ", StringComparison.Ordinal))} See '{name} --help'.");
+        var text = Passwords.Hide(string.Join(' ', faults)).Replace(" \t", " ", StringComparison.Ordinal);
+        terminal.Error.WriteLine($"throttle: {Tables.Printable(text)} See '{name} --help'.");
         return ExitCodes.Error;
     }
 

@@ -33,7 +33,7 @@ public static class ServeCommand
         if (parsed.Action is ParseErrorAction)
         {
             var faults = parsed.Errors.Select(fault => fault.Message.ReplaceLineEndings(" ")).Distinct(StringComparer.Ordinal);
-            error.WriteLine($"throttle: {string.Join(' ', faults)} See --help.");
+            error.WriteLine($"throttle: {Passwords.Hide(string.Join(' ', faults))} See --help.");
             return 1;
         }
 
@@ -132,7 +132,7 @@ public static class ServeCommand
     {
         foreach (var fault in faults)
         {
-            Print(builder, error, $"throttle: {fault}", LogLevel.Critical);
+            Print(builder, error, $"throttle: {Passwords.Hide(fault)}", LogLevel.Critical);
         }
 
         return 1;

@@ -57,7 +57,7 @@ public sealed partial class MemberOptions : IValidatableObject
         "--redis",
         "CONNECTION",
         "The Redis server that stores the list of members, the rules and the persisted buckets. Without Redis or PostgreSQL, the cluster keeps them in memory.",
-        Range = StoreAddress.RedisExample,
+        Range = RedisAddress.Example,
         IsSecret = true)]
     public string? Redis { get; set; }
 
@@ -66,7 +66,7 @@ public sealed partial class MemberOptions : IValidatableObject
         "--postgres",
         "CONNECTION",
         "The PostgreSQL database that stores the list of members, the rules and the persisted buckets. The server creates the schema throttle in it.",
-        Range = StoreAddress.PostgresExample + ", or a postgres:// URL",
+        Range = PostgresAddress.Example,
         IsSecret = true)]
     public string? Postgres { get; set; }
 
@@ -127,7 +127,7 @@ public sealed partial class MemberOptions : IValidatableObject
     public bool Dashboard { get; set; }
 
     /// <summary>The address of Redis or PostgreSQL; null if the data is elsewhere.</summary>
-    internal StoreAddress? Store => Redis is not null ? StoreAddress.OfRedis(Redis) : Postgres is not null ? StoreAddress.OfPostgres(Postgres) : null;
+    internal StoreAddress? Store => Redis is not null ? RedisAddress.Parse(Redis) : Postgres is not null ? PostgresAddress.Parse(Postgres) : null;
 
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
@@ -170,7 +170,7 @@ public sealed partial class MemberOptions : IValidatableObject
     {
         try
         {
-            return Store?.Redis is not null && Postgres is not null ? "and {Postgres} are both given, but a cluster has one store; use one of them." : null;
+            return Store is RedisAddress && Postgres is not null ? "and {Postgres} are both given, but a cluster has one store; use one of them." : null;
         }
         catch (FormatException e)
         {

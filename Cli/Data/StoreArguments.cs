@@ -39,8 +39,8 @@ internal sealed class StoreArguments
             return (given is (null, null, null) ? (Variable("Data"), SecretVariable("Redis"), SecretVariable("Postgres")) : given) switch
             {
                 ({ Length: > 0 } folder, null, null) => new(folder),
-                (null, { } redis, null) => new(null, StoreAddress.OfRedis(redis), service),
-                (null, null, { } postgres) => new(null, StoreAddress.OfPostgres(postgres), service),
+                (null, { } redis, null) => new(null, RedisAddress.Parse(redis), service),
+                (null, null, { } postgres) => new(null, PostgresAddress.Parse(postgres), service),
                 _ => throw new CliException("Name one store, with --data, --redis or --postgres."),
             };
         }

@@ -34,15 +34,16 @@ internal sealed partial class PostgresStore : SharedStore
     private readonly Batcher<Change, bool> _changes;
     private long _lastTag = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
-    private PostgresStore(StoreAddress address, string serviceId)
+    private PostgresStore(PostgresAddress address, string serviceId)
         : base(address)
     {
-        _pool = NpgsqlDataSource.Create(address.Postgres!);
+        address.Settings.SearchPath = PostgresSchema.Name;
+        _pool = address.CreatePool();
         _primary = (_pool as NpgsqlMultiHostDataSource)?.WithTargetSession(TargetSessionAttributes.Primary) ?? _pool;
         (_serviceId, _reads, _changes) = (serviceId, new(ReadAllAsync), new(ChangeAllAsync));
     }
 
-    public static async Task<PostgresStore> OpenAsync(StoreAddress address, string serviceId, CancellationToken cancellationToken)
+    public static async Task<PostgresStore> OpenAsync(PostgresAddress address, string serviceId, CancellationToken cancellationToken)
     {
         PostgresStore? store = null;
         try

@@ -12,7 +12,7 @@ internal sealed partial class RedisStore
 
     public override void AddClustering(ISiloBuilder silo) => silo.UseRedisClustering(clustering =>
     {
-        clustering.ConfigurationOptions = Address.Redis;
+        clustering.ConfigurationOptions = ((RedisAddress)Address).Options;
         clustering.CreateMultiplexer = _ => Task.FromResult((redis, IsShared: true));
     });
 

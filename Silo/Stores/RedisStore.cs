@@ -28,11 +28,11 @@ internal sealed partial class RedisStore(StoreAddress address, string serviceId,
     private readonly string _prefix = $"{serviceId}/state/";
     private long _lastTag = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
-    public static async Task<RedisStore> OpenAsync(StoreAddress address, string serviceId)
+    public static async Task<RedisStore> OpenAsync(RedisAddress address, string serviceId)
     {
         try
         {
-            return new(address, serviceId, await ConnectionMultiplexer.ConnectAsync(address.Redis!.Clone()).ConfigureAwait(false));
+            return new(address, serviceId, await ConnectionMultiplexer.ConnectAsync(address.Options.Clone()).ConfigureAwait(false));
         }
         catch (Exception e) when (IsOfRedis(e))
         {

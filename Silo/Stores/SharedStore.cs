@@ -1,4 +1,5 @@
 using Throttle.Grains.Storage;
+using Throttle.Server.Hosting;
 
 namespace Throttle.Silo.Stores;
 
@@ -12,9 +13,9 @@ internal abstract class SharedStore(StoreAddress address) : IRecords, IAsyncDisp
 
     /// <summary>Connects once, and creates the schema if the store needs one.</summary>
     /// <exception cref="IOException">The store cannot be reached, or refuses (<see cref="StoreRefusedException"/>).</exception>
-    public static async Task<SharedStore> ConnectAsync(StoreAddress address, string serviceId, CancellationToken cancellationToken) => address.Redis is null
-        ? await PostgresStore.OpenAsync(address, serviceId, cancellationToken).ConfigureAwait(false)
-        : await RedisStore.OpenAsync(address, serviceId).WaitAsync(cancellationToken).ConfigureAwait(false);
+    public static async Task<SharedStore> ConnectAsync(StoreAddress address, string serviceId, CancellationToken cancellationToken) => address is PostgresAddress postgres
+        ? await PostgresStore.OpenAsync(postgres, serviceId, cancellationToken).ConfigureAwait(false)
+        : await RedisStore.OpenAsync((RedisAddress)address, serviceId).WaitAsync(cancellationToken).ConfigureAwait(false);
 
     public abstract Task<RawRecord?> ReadAsync(RecordName name);
 
@@ -41,7 +42,7 @@ internal abstract class SharedStore(StoreAddress address) : IRecords, IAsyncDisp
     /// <summary>Returns a failure that names the store. It has no inner exception, which could quote a key.</summary>
     protected static IOException FailureOf(StoreAddress store, string reason, bool isRefusal = false)
     {
-        var message = $"{store} cannot be used: {reason.TrimEnd('.')}.";
+        var message = $"{store} cannot be used: {Passwords.Hide(reason).TrimEnd('.')}.";
         return isRefusal ? new StoreRefusedException(message) : new IOException(message);
     }
 }

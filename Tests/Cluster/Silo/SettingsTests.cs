@@ -151,7 +151,7 @@ public sealed class SettingsTests
 
     [Theory]
     [InlineData("password=secret", "names no server")]
-    [InlineData("10.0.0.5:6379,secret=secret", "cannot be read")]
+    [InlineData("10.0.0.5:6379,pasword=secret", "unknown parameter 'pasword'")]
     public void Redis_Faulty_IsToldWithoutItsPassword(string value, string text)
     {
         var fault = Assert.Single(FaultsOf(("Cluster:Redis", value)));

@@ -32,7 +32,7 @@ public sealed class StoreLossTests : IDisposable
     {
         await using var redis = await RedisServer.StartAsync();
         var text = redis.ConnectionString + StoreTests.Patient;
-        await RunAsync(("Cluster:Redis", text), StoreAddress.OfRedis(text), redis.StopAsync, redis.StartAgainAsync, client => client.UseRedisClustering(text));
+        await RunAsync(("Cluster:Redis", text), RedisAddress.Parse(text), redis.StopAsync, redis.StartAgainAsync, client => client.UseRedisClustering(text));
     }
 
     [PostgresFact]
@@ -42,7 +42,7 @@ public sealed class StoreLossTests : IDisposable
 
         // The second host is a standby that is down.
         var text = $"{postgres.ConnectionString};Host=127.0.0.1:{postgres.Port},127.0.0.1:{FreePorts.Take()}";
-        await RunAsync(("Cluster:Postgres", text), StoreAddress.OfPostgres(text), postgres.StopAsync, postgres.StartEmptyAsync, client => client.UseAdoNetClustering(
+        await RunAsync(("Cluster:Postgres", text), PostgresAddress.Parse(text), postgres.StopAsync, postgres.StartEmptyAsync, client => client.UseAdoNetClustering(
             (AdoNetClusteringClientOptions options) => (options.Invariant, options.ConnectionString) = ("Npgsql", $"{postgres.ConnectionString};Search Path=throttle")));
     }
 

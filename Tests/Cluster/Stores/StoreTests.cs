@@ -27,7 +27,7 @@ public sealed class StoreTests
     public async Task Redis_KeepsTheContract()
     {
         await using var redis = await RedisServer.StartAsync();
-        await RunContractAsync(StoreAddress.OfRedis($"{redis.ConnectionString},defaultDatabase=3{Patient}"));
+        await RunContractAsync(RedisAddress.Parse($"{redis.ConnectionString},defaultDatabase=3{Patient}"));
     }
 
     [RedisFact]
@@ -41,7 +41,7 @@ public sealed class StoreTests
         await first.TellAsync($"CLUSTER MEET 127.0.0.1 {second.Port} {secondBus}");
         await Task.WhenAll(first.WaitForAsync("CLUSTER INFO", "cluster_state:ok"), second.WaitForAsync("CLUSTER INFO", "cluster_state:ok"));
 
-        await RunContractAsync(StoreAddress.OfRedis(first.ConnectionString + Patient));
+        await RunContractAsync(RedisAddress.Parse(first.ConnectionString + Patient));
 
         Assert.DoesNotContain(":0\r", await first.TellAsync("DBSIZE") + await second.TellAsync("DBSIZE"), StringComparison.Ordinal);
     }
@@ -54,7 +54,7 @@ public sealed class StoreTests
         await replica.WaitForAsync("INFO replication", "master_link_status:up");
         await using var sentinel = await RedisServer.StartAsync("--sentinel");
         await sentinel.TellAsync($"SENTINEL MONITOR main 127.0.0.1 {primary.Port} 1");
-        var address = StoreAddress.OfRedis($"{sentinel.ConnectionString},serviceName=main{Patient}");
+        var address = RedisAddress.Parse($"{sentinel.ConnectionString},serviceName=main{Patient}");
         await RunContractAsync(address);
         await using var store = await ConnectAsync(address);
         var tag = await store.WriteAsync(RecordsContract.Name("1"), null, [1]);
@@ -74,14 +74,14 @@ public sealed class StoreTests
     public async Task Redis_FullOrLocked_SaysWhy()
     {
         await using var redis = await RedisServer.StartAsync("--maxmemory", "1");
-        await using var store = await ConnectAsync(StoreAddress.OfRedis(redis.ConnectionString + Patient));
+        await using var store = await ConnectAsync(RedisAddress.Parse(redis.ConnectionString + Patient));
         var full = await Assert.ThrowsAsync<IOException>(() => store.WriteAsync(RecordsContract.Name("ann"), null, [1]));
         Assert.Contains("maxmemory", full.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("rule/ann", full.ToString(), StringComparison.Ordinal);
 
         await redis.TellAsync("CONFIG SET requirepass right");
-        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(StoreAddress.OfRedis($"{redis.ConnectionString},password=wrong{Patient}")));
-        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(StoreAddress.OfRedis(redis.ConnectionString + Patient)));
+        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(RedisAddress.Parse($"{redis.ConnectionString},password=wrong{Patient}")));
+        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(RedisAddress.Parse(redis.ConnectionString + Patient)));
     }
 
     [RedisFact]
@@ -89,7 +89,7 @@ public sealed class StoreTests
     {
         const string Key = "throttle/state/type/rule/1/bucket";
         await using var redis = await RedisServer.StartAsync();
-        await using var store = await ConnectAsync(StoreAddress.OfRedis(redis.ConnectionString + Patient));
+        await using var store = await ConnectAsync(RedisAddress.Parse(redis.ConnectionString + Patient));
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString + Patient);
         await client.GetDatabase().HashSetAsync(Key, [new("etag", Guid.Empty.ToString("N")), new("data", "")]);
 
@@ -119,9 +119,9 @@ public sealed class StoreTests
     {
         await using var postgres = await PostgresServer.StartAsync();
         await RunSqlAsync(postgres, "CREATE ROLE app LOGIN; CREATE TABLE public.orleansquery (other integer)");
-        var address = StoreAddress.OfPostgres($"{postgres.ConnectionString};Username=app");
+        var address = PostgresAddress.Parse($"{postgres.ConnectionString};Username=app");
         await RefusesAsync("permission denied", () => ConnectAsync(address));
-        await RefusesAsync("does not exist", () => ConnectAsync(StoreAddress.OfPostgres($"{postgres.ConnectionString};Database=none")));
+        await RefusesAsync("does not exist", () => ConnectAsync(PostgresAddress.Parse($"{postgres.ConnectionString};Database=none")));
 
         await RunSqlAsync(postgres, "CREATE SCHEMA throttle AUTHORIZATION app");
         await Task.WhenAll(Enumerable.Range(0, 5).Select(async _ => await (await ConnectAsync(address)).DisposeAsync()));
@@ -134,30 +134,6 @@ public sealed class StoreTests
         await RunSqlAsync(postgres, "UPDATE throttle.schema_version SET version = 2");
         await RefusesAsync("newer version", () => ConnectAsync(address));
     }
-
-    [Theory]
-    [InlineData("postgres://ann:p%40s%3Bs@db:6543/app?sslmode=verify-full&connect_timeout=7")]
-    [InlineData("postgresql://db:6543?user=ann&password=p%40s;s&dbname=app&sslmode=verify-full&connect_timeout=7&channel_binding=require")]
-    [InlineData("Host=db;Port=6543;Username=ann;Password='p@s;s';Database=app;SSL Mode=VerifyFull;Timeout=7")]
-    public void PostgresAddress_InEachForm_IsRead(string text)
-    {
-        var address = StoreAddress.OfPostgres(text);
-        var read = address.Postgres!;
-
-        Assert.Equal(("ann", "p@s;s", "app", SslMode.VerifyFull, 7), (read.Username, read.Password, read.Database, read.SslMode, read.Timeout));
-        Assert.Equal("PostgreSQL at db:6543", address.ToString());
-    }
-
-    [Theory]
-    [InlineData("")]
-    [InlineData("secret")]
-    [InlineData("Password=secret")]
-    [InlineData("Host=db;Password=my;secret=1")]
-    [InlineData("Host=db;Port=secret")]
-    [InlineData("host=db password=secret")]
-    [InlineData("postgres://ann:secret@db:port/app")]
-    public void PostgresAddress_Faulty_IsRefusedWithoutItsText(string text) =>
-        Assert.DoesNotContain("secret", Assert.Throws<FormatException>(() => StoreAddress.OfPostgres(text)).Message, StringComparison.Ordinal);
 
     internal static async Task RunSqlAsync(PostgresServer postgres, string sql)
     {

@@ -21,8 +21,8 @@ public sealed class BackupTests
         {
             using var folder = new TempFolder();
             FixtureFiles.Copy(Fixtures.PathOf(release, $"{Store.DataFolder}"), folder.Root);
-            var (first, last) = (new OfflineStore(folder.Root), new OfflineStore(null, StoreAddress.OfPostgres(postgres.ConnectionString), release));
-            var second = new OfflineStore(null, StoreAddress.OfRedis($"{redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000"), $"between-{release}");
+            var (first, last) = (new OfflineStore(folder.Root), new OfflineStore(null, PostgresAddress.Parse(postgres.ConnectionString), release));
+            var second = new OfflineStore(null, RedisAddress.Parse($"{redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000"), $"between-{release}");
 
             await ImportAsync(await ExportAsync(first), second);
             await ImportAsync(await ExportAsync(second), last);
