@@ -55,8 +55,9 @@ internal static class Members
             SharedStore? store = null;
             try
             {
-                store = await SharedStore.ConnectAsync(member.Store!, member.ServiceId, cancellationToken).ConfigureAwait(false);
-                await store.CreateMembersAsync(member.ClusterId).ConfigureAwait(false);
+                store = await SharedStore.ConnectAsync(member.Store!, member.ServiceId, mayCreate: true, cancellationToken).ConfigureAwait(false);
+                await store.Members.CreateAsync(member.ClusterId).ConfigureAwait(false);
+                await store.Members.ReadAsync(member.ClusterId).ConfigureAwait(false);
                 return store;
             }
             catch (IOException e)

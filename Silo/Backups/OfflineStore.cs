@@ -21,7 +21,7 @@ internal sealed record OfflineStore(string? Folder, StoreAddress? Address = null
     {
         if (Folder is null)
         {
-            await using var shared = await SharedStore.ConnectAsync(Address!, ServiceId, cancellationToken).ConfigureAwait(false);
+            await using var shared = await SharedStore.ConnectAsync(Address!, ServiceId, mayCreate: false, cancellationToken).ConfigureAwait(false);
             return await read(shared).ConfigureAwait(false);
         }
 
@@ -47,7 +47,7 @@ internal sealed record OfflineStore(string? Folder, StoreAddress? Address = null
             return await change(folder.Records).ConfigureAwait(false);
         }
 
-        await using var shared = await SharedStore.ConnectAsync(Address!, ServiceId, cancellationToken).ConfigureAwait(false);
+        await using var shared = await SharedStore.ConnectAsync(Address!, ServiceId, mayCreate: true, cancellationToken).ConfigureAwait(false);
         return await shared.CountActiveSilosAsync().ConfigureAwait(false) is > 0 and var silos
             ? throw new IOException($"{Address} has active silos ({silos}). Stop them first. A silo that has crashed counts for a few more minutes.")
             : await change(shared).ConfigureAwait(false);

@@ -107,13 +107,13 @@ public sealed class StoreLossTests : IDisposable
         Assert.Equal(0, await store.CountActiveSilosAsync());
     }
 
-    /// <summary>A dead row has a vote, so this shows that Orleans reads all that the store writes back.</summary>
+    /// <summary>A dead row has a vote, so this shows that the store reads all that it writes.</summary>
     private static async Task ExpectRowsToSurviveAsync(IMembershipTable table, SharedStore store)
     {
         var before = await table.ReadAllAsync(CancellationToken.None);
         var dead = before.Members.Single(member => member.Item1.Status == SiloStatus.Dead).Item1;
-        await store.RestoreMembersAsync("throttle", before.Version.Version - 1, 1_000, [dead]);
-        await store.RestoreMembersAsync("throttle", before.Version.Version, before.Version.Version + 2, [dead]);
+        Assert.False(await store.Members.WriteAsync("throttle", before.Version.Version - 1, 1_000, [dead]));
+        Assert.True(await store.Members.WriteAsync("throttle", before.Version.Version, before.Version.Version + 2, [dead]));
 
         var after = await table.ReadAllAsync(CancellationToken.None);
         Assert.Equal((before.Version.Version + 2, 2), (after.Version.Version, after.Members.Count));

@@ -1,6 +1,7 @@
 using Npgsql;
 using StackExchange.Redis;
 using Throttle.Silo;
+using Throttle.Silo.Backups;
 using Throttle.Silo.Data;
 using Throttle.Silo.Stores;
 
@@ -129,10 +130,24 @@ public sealed class StoreTests
 
         await using var first = await ConnectAsync(address, "first");
         await using var second = await ConnectAsync(address, "second");
-        await first.CreateMembersAsync("shared");
-        await RefusesAsync("belongs to the service 'first'", () => second.CreateMembersAsync("shared"));
+        await first.Members.CreateAsync("shared");
+        await RefusesAsync("belongs to the service 'first'", () => second.Members.CreateAsync("shared"));
         await RunSqlAsync(postgres, "UPDATE throttle.schema_version SET version = 2");
         await RefusesAsync("newer version", () => ConnectAsync(address));
+    }
+
+    [PostgresFact]
+    public async Task Postgres_ReadOrWithAnApplicationsTables_GetsNoTables()
+    {
+        await using var postgres = await PostgresServer.StartAsync();
+        var address = PostgresAddress.Parse(postgres.ConnectionString);
+
+        await RefusesAsync("no tables of Throttle", () => new OfflineStore(null, address).ReadAsync(_ => Task.FromResult(0), default));
+        await RunSqlAsync(postgres, "CREATE SCHEMA throttle; CREATE TABLE throttle.schema_version (version text)");
+        await RefusesAsync("other tables", () => ConnectAsync(address));
+
+        // This fails if the schema has another table.
+        await RunSqlAsync(postgres, "DROP TABLE throttle.schema_version; DROP SCHEMA throttle");
     }
 
     internal static async Task RunSqlAsync(PostgresServer postgres, string sql)
@@ -142,12 +157,13 @@ public sealed class StoreTests
         await command.ExecuteNonQueryAsync();
     }
 
-    internal static Task<SharedStore> ConnectAsync(StoreAddress address, string service = "throttle") => SharedStore.ConnectAsync(address, service, CancellationToken.None);
+    internal static Task<SharedStore> ConnectAsync(StoreAddress address, string service = "throttle") =>
+        SharedStore.ConnectAsync(address, service, mayCreate: true, CancellationToken.None);
 
     private static async Task RefusesAsync(string reason, Func<Task> use) =>
         Assert.Contains(reason, (await Assert.ThrowsAsync<StoreRefusedException>(use)).Message, StringComparison.Ordinal);
 
-    private static Task RunContractAsync(StoreAddress address) => RecordsContract.RunAsync(async (service, test) =>
+    internal static Task RunContractAsync(StoreAddress address) => RecordsContract.RunAsync(async (service, test) =>
     {
         await using var store = await ConnectAsync(address, service);
         await test(store);

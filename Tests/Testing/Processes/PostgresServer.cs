@@ -30,11 +30,7 @@ public sealed class PostgresServer : IAsyncDisposable
         var server = new PostgresServer();
         try
         {
-            if (Environment.IsPrivilegedProcess)
-            {
-                await TestProcess.RunAsync("chown", "65534:65534", server._folder.Root);
-            }
-
+            await Unprivileged.OwnAsync(server._folder);
             await server.StartEmptyAsync();
             return server;
         }
@@ -74,11 +70,6 @@ public sealed class PostgresServer : IAsyncDisposable
         _folder.Dispose();
     }
 
-    /// <summary>PostgreSQL does not run as root, so root starts it as the user nobody.</summary>
-    private TestProcess Run(string program, params string[] arguments)
-    {
-        string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : [];
-        string[] command = [.. user, Path.Combine(ProgramFolder!, program), "-D", _folder.PathOf("data"), .. arguments];
-        return TestProcess.StartIn(_folder.Root, command[0], command[1..]);
-    }
+    private TestProcess Run(string program, params string[] arguments) =>
+        Unprivileged.Start(_folder, Path.Combine(ProgramFolder!, program), ["-D", _folder.PathOf("data"), .. arguments]);
 }

@@ -4,11 +4,11 @@ using Microsoft.Extensions.Logging;
 namespace Throttle.Silo.Stores;
 
 /// <summary>
-/// Writes the membership table back when the store has lost it, or has failed over to an older one. Orleans would ignore the older table for
-/// ever, and the next silo to start would found a second cluster in it.
+/// The membership table of a server. It writes the table back when the store has lost it, or has failed over to an older one. Orleans would ignore
+/// the older table for ever, and the next silo to start would found a second cluster in it.
 /// </summary>
 internal sealed partial class RestoringMembershipTable(
-    IMembershipTable inner, SharedStore store, ILocalSiloDetails self, Lazy<IClusterMembershipService> members, ILogger log) : IMembershipTable
+    SharedStore store, ILocalSiloDetails self, Lazy<IClusterMembershipService> members, ILogger log) : IMembershipTable
 {
     private const int MostRepairs = 5;
 
@@ -18,25 +18,16 @@ internal sealed partial class RestoringMembershipTable(
     private readonly Lock _gate = new();
     private volatile MembershipTableData? _known;
 
-    /// <summary>Registers the store's membership table, with this class around it.</summary>
-    public static void AddTo(ISiloBuilder silo, SharedStore store)
-    {
-        store.AddClustering(silo);
-        var table = silo.Services.Last(service => service.ServiceType == typeof(IMembershipTable));
-        silo.Services.Remove(table);
-        silo.Services.AddSingleton<IMembershipTable>(services => new RestoringMembershipTable(
-            (IMembershipTable)(table.ImplementationFactory?.Invoke(services) ?? ActivatorUtilities.CreateInstance(services, table.ImplementationType!)),
-            store,
-            services.GetRequiredService<ILocalSiloDetails>(),
-            new(services.GetRequiredService<IClusterMembershipService>),
-            services.GetRequiredService<ILogger<RestoringMembershipTable>>()));
-    }
+    public static void AddTo(ISiloBuilder silo, SharedStore store) => silo.Services.AddSingleton<IMembershipTable>(services => new RestoringMembershipTable(
+        store,
+        services.GetRequiredService<ILocalSiloDetails>(),
+        new(services.GetRequiredService<IClusterMembershipService>),
+        services.GetRequiredService<ILogger<RestoringMembershipTable>>()));
 
     public async Task InitializeMembershipTable(bool tryInitTableVersion)
     {
         // After a failed start, the silo reads the table to mark itself dead while its services are disposed of. It can look up none by then.
         _ = members.Value;
-        await inner.InitializeMembershipTableAsync(tryInitTableVersion, CancellationToken.None).ConfigureAwait(false);
 
         // An empty table is a new cluster, or one whose silos have not noticed the loss yet.
         if ((await ReadOrCreateAsync().ConfigureAwait(false)).Members.Count == 0)
@@ -58,7 +49,7 @@ internal sealed partial class RestoringMembershipTable(
                 return stored;
             }
 
-            await store.RestoreMembersAsync(self.ClusterId, stored.Version.Version, version, rows).ConfigureAwait(false);
+            await store.Members.WriteAsync(self.ClusterId, stored.Version.Version, version, rows).ConfigureAwait(false);
             LogRestored(log, store.Address, stored.Version.Version, known.Version.Version);
         }
 
@@ -71,28 +62,45 @@ internal sealed partial class RestoringMembershipTable(
         return table.TryGet(key) is { } row ? new(row, table.Version) : new(table.Version);
     }
 
-    public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) => inner.InsertRowAsync(entry, tableVersion, CancellationToken.None);
+    // Orleans has read the version before this one, and so knows whether the row exists.
+    public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) =>
+        store.Members.WriteAsync(self.ClusterId, tableVersion.Version - 1, tableVersion.Version, [entry]);
 
-    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => inner.UpdateRowAsync(entry, etag, tableVersion, CancellationToken.None);
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => InsertRow(entry, tableVersion);
 
-    public Task UpdateIAmAlive(MembershipEntry entry) => inner.UpdateIAmAliveAsync(entry, CancellationToken.None);
+    public Task UpdateIAmAlive(MembershipEntry entry) => store.Members.ConfirmAsync(self.ClusterId, entry.SiloAddress, entry.IAmAliveTime);
 
-    public Task DeleteMembershipTableEntries(string clusterId) => inner.DeleteMembershipTableEntriesAsync(clusterId, CancellationToken.None);
+    public Task DeleteMembershipTableEntries(string clusterId) => throw new NotSupportedException("A server never deletes its membership table.");
 
-    public Task CleanupDefunctSiloEntries(DateTimeOffset beforeDate) => inner.CleanupDefunctSiloEntriesAsync(beforeDate, CancellationToken.None);
+    public async Task CleanupDefunctSiloEntries(DateTimeOffset beforeDate)
+    {
+        foreach (var (row, _) in (await ReadOrCreateAsync().ConfigureAwait(false)).Members)
+        {
+            // The votes tell a joining silo when this one was lost.
+            var latest = (row.SuspectTimes ?? []).Select(vote => vote.Item2).Append(row.IAmAliveTime).Append(row.StartTime).Max();
+            if (row.Status == SiloStatus.Dead && latest < beforeDate.UtcDateTime)
+            {
+                await store.Members.RemoveAsync(self.ClusterId, row.SiloAddress).ConfigureAwait(false);
+            }
+        }
+    }
 
     private async Task<MembershipTableData> ReadOrCreateAsync()
     {
         try
         {
-            return await inner.ReadAllAsync(CancellationToken.None).ConfigureAwait(false);
+            if (await store.Members.ReadAsync(self.ClusterId).ConfigureAwait(false) is { } table)
+            {
+                return table;
+            }
         }
-        catch (Exception)
+        catch (StoreRefusedException)
         {
-            // The providers have no exception of their own for a missing table. During an outage, this call fails with the reason.
-            await store.CreateMembersAsync(self.ClusterId).ConfigureAwait(false);
-            return await inner.ReadAllAsync(CancellationToken.None).ConfigureAwait(false);
+            // PostgreSQL may have lost its schema. Otherwise the next calls fail with the reason.
         }
+
+        await store.Members.CreateAsync(self.ClusterId).ConfigureAwait(false);
+        return await store.Members.ReadAsync(self.ClusterId).ConfigureAwait(false) ?? throw new IOException($"{store.Address} keeps losing the membership table.");
     }
 
     private void Remember(MembershipTableData stored)
@@ -102,7 +110,7 @@ internal sealed partial class RestoringMembershipTable(
             if (_known is null || stored.Version.Version >= _known.Version.Version)
             {
                 // Orleans changes the rows that it has read.
-                _known = MembershipRepair.Copy(stored);
+                _known = MemberRow.Copy(stored);
             }
         }
     }

@@ -32,31 +32,12 @@ internal static class MembershipRepair
         // The gap in the versions tells the grain directory that it has missed a view.
         return (
             Math.Max(known.Version.Version, stored.Version.Version) + 2,
-            [.. lost.Select(row => row.Status == SiloStatus.Dead ? row : Copy(row, row.Status, now)), .. strangers.Select(row => Copy(row, SiloStatus.Dead, now))]);
+            [.. lost.Select(row => row.Status == SiloStatus.Dead ? row : row.With(row.Status, now)), .. strangers.Select(row => row.With(SiloStatus.Dead, now))]);
     }
 
     /// <summary>Adds the changes that a silo has heard of since it read a table.</summary>
     public static MembershipTableData Update(MembershipTableData read, ClusterMembershipSnapshot heard) => heard.Version.Value <= read.Version.Version
         ? read
-        : new(
-            [.. read.Members.Select(member => Tuple.Create(
-                Copy(member.Item1, heard.Members.GetValueOrDefault(member.Item1.SiloAddress)?.Status ?? SiloStatus.Dead, member.Item1.IAmAliveTime), member.Item2))],
-            new((int)heard.Version.Value, ""));
-
-    private static MembershipEntry Copy(MembershipEntry row, SiloStatus status, DateTime aliveAt) => new()
-    {
-        SiloAddress = row.SiloAddress,
-        Status = status,
-        SuspectTimes = [.. row.SuspectTimes ?? []],
-        ProxyPort = row.ProxyPort,
-        HostName = row.HostName,
-        SiloName = row.SiloName,
-        RoleName = row.RoleName,
-        StartTime = row.StartTime,
-        IAmAliveTime = aliveAt,
-    };
-
-    /// <summary>Returns a table that later changes of these rows do not affect.</summary>
-    public static MembershipTableData Copy(MembershipTableData table) => new(
-        [.. table.Members.Select(member => Tuple.Create(Copy(member.Item1, member.Item1.Status, member.Item1.IAmAliveTime), member.Item2))], table.Version);
+        : MemberRow.TableOf((int)heard.Version.Value, read.Members.Select(member => member.Item1).Select(
+            row => row.With(heard.Members.GetValueOrDefault(row.SiloAddress)?.Status ?? SiloStatus.Dead, row.IAmAliveTime)));
 }

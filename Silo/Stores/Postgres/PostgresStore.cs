@@ -1,21 +1,17 @@
 using System.Globalization;
-using System.Net.Sockets;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
 using Npgsql;
 using Throttle.Grains.Storage;
-using Throttle.Server.Hosting;
 
 namespace Throttle.Silo.Stores;
 
 /// <summary>Records in PostgreSQL. Concurrent reads share one statement, and so do concurrent changes.</summary>
 /// <remarks>No transaction spans a round trip, so a silo that freezes holds no locks. Ids are bytes, because <c>text</c> cannot hold NUL.</remarks>
-internal sealed partial class PostgresStore : SharedStore
+internal sealed class PostgresStore : SharedStore
 {
     // An index entry has at most 2,704 bytes. A longer id is cut and gets a hash, and the column long_id has all of it.
     private const int MostIdBytes = 1_000;
-    private const int MostDeadlocks = 3;
 
     // If several changes name one record, PostgreSQL applies one of them.
     private const string ChangeSql = """
@@ -27,39 +23,27 @@ internal sealed partial class PostgresStore : SharedStore
         TABLE made UNION ALL TABLE changed UNION ALL TABLE deleted
         """;
 
-    private readonly NpgsqlDataSource _pool;
-    private readonly NpgsqlDataSource _primary;
+    private readonly PostgresLink _link;
     private readonly string _serviceId;
     private readonly Batcher<RecordName, RawRecord?> _reads;
     private readonly Batcher<Change, bool> _changes;
     private long _lastTag = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
-    private PostgresStore(PostgresAddress address, string serviceId)
-        : base(address)
-    {
-        address.Settings.SearchPath = PostgresSchema.Name;
-        _pool = address.CreatePool();
-        _primary = (_pool as NpgsqlMultiHostDataSource)?.WithTargetSession(TargetSessionAttributes.Primary) ?? _pool;
-        (_serviceId, _reads, _changes) = (serviceId, new(ReadAllAsync), new(ChangeAllAsync));
-    }
+    private PostgresStore(PostgresLink link, string serviceId)
+        : base(link.Address, new PostgresMembers(link, serviceId)) =>
+        (_link, _serviceId, _reads, _changes) = (link, serviceId, new(ReadAllAsync), new(ChangeAllAsync));
 
-    public static async Task<PostgresStore> OpenAsync(PostgresAddress address, string serviceId, CancellationToken cancellationToken)
+    public static async Task<PostgresStore> OpenAsync(PostgresAddress address, string serviceId, bool mayCreate, CancellationToken cancellationToken)
     {
-        PostgresStore? store = null;
+        var link = new PostgresLink(address);
         try
         {
-            store = new(address, serviceId);
-            await store.CreateSchemaAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-            return store;
+            await PostgresSchema.RequireAsync(link, mayCreate).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return new(link, serviceId);
         }
-        catch (Exception e)
+        catch
         {
-            await (store?.DisposeAsync() ?? default).ConfigureAwait(false);
-            if (e is ArgumentException or FormatException or NotSupportedException)
-            {
-                throw FailureOf(address, Errors.FirstLine(e), isRefusal: true);
-            }
-
+            await link.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -74,7 +58,7 @@ internal sealed partial class PostgresStore : SharedStore
     {
         var start = WholeIdOf(prefix);
         var range = KeyRange.Of(start[..Math.Min(start.Length, MostIdBytes)], cursor);
-        var rows = await QueryAsync(
+        var rows = await _link.QueryAsync(
             "SELECT tag, value, id, coalesce(long_id, id) FROM throttle.records WHERE id >= $1 AND id < $2 ORDER BY id LIMIT $3",
             [range.From, range.Below, count],
             row => (Id: row.GetFieldValue<byte[]>(2), Record: RecordOf(NameOf(row.GetFieldValue<byte[]>(3)), row))).ConfigureAwait(false);
@@ -83,7 +67,7 @@ internal sealed partial class PostgresStore : SharedStore
             rows.Count < count ? null : KeyRange.CursorAfter(rows[^1].Id));
     }
 
-    public override ValueTask DisposeAsync() => _pool.DisposeAsync();
+    public override ValueTask DisposeAsync() => _link.DisposeAsync();
 
     private static RawRecord RecordOf(RecordName name, NpgsqlDataReader row) =>
         new(name, row.GetInt64(0).ToString(CultureInfo.InvariantCulture), row.GetFieldValue<byte[]>(1));
@@ -95,20 +79,10 @@ internal sealed partial class PostgresStore : SharedStore
 
     private RecordName NameOf(byte[] wholeId) => RecordName.Parse(Encoding.UTF8.GetString(wholeId)[(_serviceId.Length + 1)..]);
 
-    private async Task CreateSchemaAsync()
-    {
-        await QueryAsync(PostgresSchema.Create, [], _ => 0).ConfigureAwait(false);
-        var formats = await QueryAsync("SELECT version FROM throttle.schema_version", [], row => row.GetInt32(0)).ConfigureAwait(false);
-        if (formats.Exists(format => format > PostgresSchema.Format))
-        {
-            throw FailureOf(Address, "a newer version of Throttle has changed its tables", isRefusal: true);
-        }
-    }
-
     private async Task<RawRecord?[]> ReadAllAsync(RecordName[] names)
     {
         var records = new RawRecord?[names.Length];
-        await QueryAsync(
+        await _link.QueryAsync(
             "SELECT r.tag, r.value, c.place::integer - 1 FROM unnest($1) WITH ORDINALITY AS c (id, place), "
                 + "LATERAL (SELECT tag, value FROM throttle.records WHERE id = c.id LIMIT 1) r",
             [Array.ConvertAll(names, name => Shorten(WholeIdOf(name)))],
@@ -132,48 +106,9 @@ internal sealed partial class PostgresStore : SharedStore
             Array.ConvertAll(changes, change => change.Tag),
             Array.ConvertAll(changes, change => change.Value),
         ];
-        HashSet<long> made = [.. await QueryAsync(ChangeSql, columns, row => row.GetInt64(0)).ConfigureAwait(false)];
+        HashSet<long> made = [.. await _link.QueryAsync(ChangeSql, columns, row => row.GetInt64(0)).ConfigureAwait(false)];
         return Array.ConvertAll(changes, change => made.Contains(change.Tag));
     }
-
-    /// <remarks>Statements are not prepared: a plan that was cached for a small table would scan the table after it has grown.</remarks>
-    private async Task<List<T>> QueryAsync<T>(string sql, object[] values, Func<NpgsqlDataReader, T> read)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                await using var command = _primary.CreateCommand(sql);
-                Array.ForEach(values, value => command.Parameters.Add(new NpgsqlParameter { Value = value }));
-                await using var reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
-                var rows = new List<T>();
-                while (await reader.ReadAsync().ConfigureAwait(false))
-                {
-                    rows.Add(read(reader));
-                }
-
-                // The commit follows the last row, and can still fail.
-                await reader.NextResultAsync().ConfigureAwait(false);
-                return rows;
-            }
-            catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.SerializationFailure && attempt < MostDeadlocks)
-            {
-                // Two silos have changed the same records. PostgreSQL has rolled this statement back.
-            }
-            catch (Exception e) when (e is NpgsqlException or SocketException or TimeoutException)
-            {
-                throw Explain(e);
-            }
-        }
-    }
-
-    private IOException Explain(Exception e) => e switch
-    {
-        PostgresException refusal => FailureOf(Address, refusal.MessageText, isRefusal: !refusal.IsTransient),
-        { InnerException: TimeoutException } => FailureOf(Address, "it does not answer"),
-        _ => FailureOf(
-            Address, Errors.FirstLine(e.GetBaseException()), isRefusal: e is NpgsqlException { InnerException: AuthenticationException } || e.Message.Contains("password", StringComparison.Ordinal)),
-    };
 
     /// <summary>A write, or without a value a deletion.</summary>
     private sealed record Change(byte[] WholeId, long? Expected, long Tag, byte[]? Value);

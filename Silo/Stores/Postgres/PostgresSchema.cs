@@ -1,20 +1,30 @@
 namespace Throttle.Silo.Stores;
 
-/// <summary>The tables in PostgreSQL, and the queries that Orleans' ADO.NET membership provider looks up by name.</summary>
-/// <remarks>The provider dictates the table <c>orleansquery</c>, the parameters, and the names of the columns that it reads.</remarks>
+/// <summary>The tables in PostgreSQL. A schema of its own keeps Throttle apart from an application that uses Orleans in the same database.</summary>
+/// <remarks>
+/// Orleans clients and servers of 0.2.0 use Orleans' ADO.NET membership provider. It dictates the table <c>orleansquery</c>, the parameters of the
+/// queries, and the names of the columns that it reads.
+/// </remarks>
 internal static class PostgresSchema
 {
-    /// <summary>A schema of its own keeps Throttle apart from an application that uses Orleans in the same database.</summary>
-    public const string Name = "throttle";
+    private const int Format = 1;
 
-    public const int Format = 1;
+    private const string Names = "ARRAY['schema_version', 'records', 'clusters', 'members', 'orleansquery']";
+    private const string Found = $"pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = 'throttle' AND relname = ANY ({Names})";
 
-    /// <summary>Creates what is missing. It needs no right to create anything once the tables exist. The lock makes concurrent starts wait.</summary>
-    public const string Create = $"""
+    // The column long_id tells Throttle's tables from an application's that have the same names.
+    private const string Inspect = $"""
+        SELECT count(*) = 0, count(*) = cardinality({Names})
+            AND bool_or(relname = 'records' AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attname = 'long_id'))
+        FROM {Found}
+        """;
+
+    // The lock makes concurrent starts wait.
+    private const string Create = $"""
         DO $create$ BEGIN
         PERFORM pg_advisory_xact_lock(hashtext('throttle schema'));
         IF NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = 'throttle') THEN CREATE SCHEMA throttle; END IF;
-        IF NOT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'throttle' AND tablename = 'schema_version') THEN
+        IF NOT EXISTS (SELECT FROM {Found}) THEN
         {Tables}
         {Queries}
         END IF;
@@ -60,4 +70,31 @@ internal static class PostgresSchema
         ('DeleteMembershipTableEntriesKey', 'DELETE FROM throttle.clusters WHERE cluster = @DeploymentId'),
         ('CleanupDefunctSiloEntriesKey', 'DELETE FROM throttle.members WHERE cluster = @DeploymentId AND status = 6 AND iamalivetime < @IAmAliveTime');
         """;
+
+    /// <summary>Checks that the database has Throttle's tables. It needs no right to create anything once they exist.</summary>
+    /// <param name="link">The database.</param>
+    /// <param name="mayCreate">Whether to create the tables if none of them exists.</param>
+    /// <exception cref="StoreRefusedException">The tables are missing, are somebody else's, or are too new.</exception>
+    public static async Task RequireAsync(PostgresLink link, bool mayCreate)
+    {
+        var (isEmpty, isOurs) = (await link.QueryAsync(Inspect, [], row => (row.GetBoolean(0), row.GetBoolean(1))).ConfigureAwait(false))[0];
+        if (isEmpty && mayCreate)
+        {
+            await link.QueryAsync(Create, [], _ => 0).ConfigureAwait(false);
+            await RequireAsync(link, mayCreate: false).ConfigureAwait(false);
+            return;
+        }
+
+        var fault = isEmpty ? "its database has no tables of Throttle; check the address"
+            : !isOurs ? "its schema 'throttle' has other tables with the names that Throttle needs, or only some of Throttle's; use another database"
+            : await IsNewerAsync(link).ConfigureAwait(false) ? "a newer version of Throttle has changed its tables"
+            : null;
+        if (fault is not null)
+        {
+            throw link.Address.Failure(fault, isRefusal: true);
+        }
+    }
+
+    private static async Task<bool> IsNewerAsync(PostgresLink link) =>
+        (await link.QueryAsync("SELECT version FROM throttle.schema_version", [], row => row.GetInt32(0)).ConfigureAwait(false)).Exists(format => format > Format);
 }

@@ -1,0 +1,100 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using Npgsql;
+using Throttle.Server.Hosting;
+
+namespace Throttle.Silo.Stores;
+
+/// <summary>Runs statements on the primary of PostgreSQL. Safe for concurrent use.</summary>
+/// <remarks>
+/// No statement leaves anything in its session, so a pooler may pass each one to another connection. Statements are not prepared either: a plan
+/// that was cached for a small table would scan the table after it has grown.
+/// </remarks>
+internal sealed class PostgresLink : IAsyncDisposable
+{
+    private const int MostAttempts = 3;
+
+    private readonly NpgsqlDataSource _pool;
+    private readonly NpgsqlDataSource _primary;
+
+    /// <exception cref="StoreRefusedException">The settings do not fit together.</exception>
+    public PostgresLink(PostgresAddress address)
+    {
+        try
+        {
+            (Address, _pool) = (address, address.CreatePool());
+            _primary = (_pool as NpgsqlMultiHostDataSource)?.WithTargetSession(TargetSessionAttributes.Primary) ?? _pool;
+        }
+        catch (Exception e) when (IsOfSettings(e))
+        {
+            throw address.Failure(Errors.FirstLine(e), isRefusal: true);
+        }
+    }
+
+    public PostgresAddress Address { get; }
+
+    /// <summary>Runs one statement as a transaction of its own, and reads its rows.</summary>
+    /// <exception cref="IOException">The statement has failed, or its outcome is unknown.</exception>
+    public async Task<List<T>> QueryAsync<T>(string sql, object[] values, Func<NpgsqlDataReader, T> read)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await RunAsync(sql, values, read).ConfigureAwait(false);
+            }
+            catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.SerializationFailure && attempt < MostAttempts)
+            {
+                // Two silos have changed the same records. PostgreSQL has rolled this statement back.
+            }
+            catch (Exception e) when (e is NpgsqlException or SocketException or TimeoutException)
+            {
+                throw Explain(e);
+            }
+        }
+    }
+
+    public ValueTask DisposeAsync() => _pool.DisposeAsync();
+
+    private static bool IsOfSettings(Exception e) => e is ArgumentException or FormatException or NotSupportedException or CryptographicException;
+
+    private async Task<List<T>> RunAsync<T>(string sql, object[] values, Func<NpgsqlDataReader, T> read)
+    {
+        await using var connection = await OpenAsync().ConfigureAwait(false);
+        await using var command = new NpgsqlCommand(sql, connection);
+        Array.ForEach(values, value => command.Parameters.Add(new NpgsqlParameter { Value = value }));
+        await using var reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
+        var rows = new List<T>();
+        while (await reader.ReadAsync().ConfigureAwait(false))
+        {
+            rows.Add(read(reader));
+        }
+
+        // The commit follows the last row, and can still fail.
+        await reader.NextResultAsync().ConfigureAwait(false);
+        return rows;
+    }
+
+    private async ValueTask<NpgsqlConnection> OpenAsync()
+    {
+        try
+        {
+            return await _primary.OpenConnectionAsync().ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsOfSettings(e))
+        {
+            throw Address.Failure(Errors.FirstLine(e), isRefusal: true);
+        }
+    }
+
+    private IOException Explain(Exception e) => e switch
+    {
+        PostgresException refusal => Address.Failure(refusal.MessageText, isRefusal: !refusal.IsTransient),
+        { InnerException: TimeoutException } => Address.Failure("it does not answer"),
+        _ => Address.Failure(
+            Errors.FirstLine(e.GetBaseException()),
+            isRefusal: e.InnerException is AuthenticationException or FileNotFoundException or CryptographicException
+                || e.Message.Contains("password", StringComparison.Ordinal) || e.Message.StartsWith("SSL connection requested", StringComparison.Ordinal)),
+    };
+}

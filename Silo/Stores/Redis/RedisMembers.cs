@@ -1,0 +1,96 @@
+using System.Text.Json;
+using StackExchange.Redis;
+
+namespace Throttle.Silo.Stores;
+
+/// <summary>The membership tables in the layout of Orleans' provider: one hash for each cluster, with the version and a JSON field for each silo.</summary>
+/// <remarks>Orleans' own provider keeps its first connection for ever, so it could not follow a new primary.</remarks>
+internal sealed class RedisMembers(RedisLink link, string serviceId) : IMemberRows
+{
+    private const string VersionField = "Version";
+    private const string CreateScript = "return redis.call('HGET', KEYS[1], 'Version') or redis.call('HSET', KEYS[1], 'Version', 0)";
+
+    private const string WriteScript = """
+        if redis.call('HGET', KEYS[1], 'Version') ~= ARGV[1] then return 0 end
+        redis.call('HSET', KEYS[1], 'Version', unpack(ARGV, 2))
+        return 1
+        """;
+
+    private const string ConfirmScript = """
+        local row = redis.call('HGET', KEYS[1], ARGV[1])
+        return row and redis.call('HSET', KEYS[1], ARGV[1], (row:gsub('("IAmAliveTime":)"[^"]*"', '%1' .. ARGV[2], 1)))
+        """;
+
+    public async Task<IReadOnlyCollection<string>> ListClustersAsync()
+    {
+        var (start, scan, clusters) = (TableOf(""), new RedisScan(link), new HashSet<string>(StringComparer.Ordinal));
+        string? cursor = null;
+        do
+        {
+            (var keys, cursor) = await scan.ReadPageAsync($"{RedisScan.Escape(start)}*", cursor, 10_000).ConfigureAwait(false);
+            clusters.UnionWith(keys.Select(key => key[start.Length..]));
+        }
+        while (cursor is not null);
+
+        return clusters;
+    }
+
+    public Task CreateAsync(string clusterId) => link.EvaluateAsync(CreateScript, TableOf(clusterId));
+
+    public async Task<MembershipTableData?> ReadAsync(string clusterId)
+    {
+        var fields = await link.RunAsync(database => database.HashGetAllAsync(TableOf(clusterId), CommandFlags.DemandMaster)).ConfigureAwait(false);
+        try
+        {
+            return Array.Find(fields, field => field.Name == VersionField).Value is { HasValue: true } version
+                ? MemberRow.TableOf((int)version, fields.Where(field => field.Name != VersionField).Select(field => EntryOf(JsonElement.Parse($"{field.Value}"))))
+                : null;
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or InvalidCastException or FormatException)
+        {
+            throw link.Address.Failure($"its key '{TableOf(clusterId)}' is no membership table; use another --service-id", isRefusal: true);
+        }
+    }
+
+    public async Task<bool> WriteAsync(string clusterId, int expected, int version, IReadOnlyList<MembershipEntry> rows) => (bool)await link.EvaluateAsync(
+        WriteScript, TableOf(clusterId), [expected, version, .. rows.SelectMany(row => (RedisValue[])[row.SiloAddress.ToString(), JsonOf(row)])]).ConfigureAwait(false);
+
+    public Task ConfirmAsync(string clusterId, SiloAddress silo, DateTime aliveAt) =>
+        link.EvaluateAsync(ConfirmScript, TableOf(clusterId), silo.ToString(), JsonSerializer.Serialize(MemberRow.AsUtc(aliveAt)));
+
+    public Task RemoveAsync(string clusterId, SiloAddress silo) => link.RunAsync(database => database.HashDeleteAsync(TableOf(clusterId), silo.ToString()));
+
+    private static string JsonOf(MembershipEntry row) => JsonSerializer.Serialize(new
+    {
+        SiloAddress = new { SiloAddress = row.SiloAddress.ToParsableString() },
+        row.Status,
+        SuspectTimes = (row.SuspectTimes ?? []).Select(vote => new { Item1 = new { SiloAddress = vote.Item1.ToParsableString() }, Item2 = MemberRow.AsUtc(vote.Item2) }),
+        row.ProxyPort,
+        row.HostName,
+        row.SiloName,
+        row.RoleName,
+        StartTime = MemberRow.AsUtc(row.StartTime),
+        IAmAliveTime = MemberRow.AsUtc(row.IAmAliveTime),
+    });
+
+    private static MembershipEntry EntryOf(JsonElement row) => new()
+    {
+        SiloAddress = SiloOf(row.GetProperty("SiloAddress")),
+        Status = (SiloStatus)row.GetProperty("Status").GetInt32(),
+        SuspectTimes = row.GetProperty("SuspectTimes") is { ValueKind: JsonValueKind.Array } votes
+            ? [.. votes.EnumerateArray().Select(vote => Tuple.Create(SiloOf(vote.GetProperty("Item1")), TimeOf(vote, "Item2")))]
+            : [],
+        ProxyPort = row.GetProperty("ProxyPort").GetInt32(),
+        HostName = row.GetProperty("HostName").GetString()!,
+        SiloName = row.GetProperty("SiloName").GetString()!,
+        RoleName = row.GetProperty("RoleName").GetString(),
+        StartTime = TimeOf(row, "StartTime"),
+        IAmAliveTime = TimeOf(row, "IAmAliveTime"),
+    };
+
+    private static SiloAddress SiloOf(JsonElement silo) => SiloAddress.FromParsableString(silo.GetProperty("SiloAddress").GetString()!);
+
+    private static DateTime TimeOf(JsonElement parent, string name) => parent.GetProperty(name).GetDateTimeOffset().UtcDateTime;
+
+    private string TableOf(string clusterId) => $"{serviceId}/members/{clusterId}";
+}

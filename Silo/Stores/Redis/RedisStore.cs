@@ -1,0 +1,65 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using StackExchange.Redis;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Silo.Stores;
+
+/// <summary>Records in Redis, in the layout of Orleans' provider: one hash for each record, with the fields <c>etag</c> and <c>data</c>.</summary>
+internal sealed class RedisStore(RedisLink link, string serviceId) : SharedStore(link.Address, new RedisMembers(link, serviceId))
+{
+    // Orleans' provider can leave a cleared record behind, with a tag of this length and no data. Our tags are shorter, so an emptied record is damage.
+    private const int OrleansTagLength = 32;
+
+    private const string WriteScript = """
+        local tag = redis.call('HGET', KEYS[1], 'etag') or ''
+        if tag ~= ARGV[1] and not (ARGV[1] == '' and #tag == 32 and redis.call('HSTRLEN', KEYS[1], 'data') == 0) then return 0 end
+        redis.call('HSET', KEYS[1], 'etag', ARGV[2], 'data', ARGV[3])
+        return 1
+        """;
+
+    private const string DeleteScript = "return (redis.call('HGET', KEYS[1], 'etag') or '') == ARGV[1] and redis.call('DEL', KEYS[1]) or 0";
+
+    private static readonly RedisValue[] Fields = ["etag", "data"];
+    private readonly RedisScan _scan = new(link);
+    private readonly string _prefix = $"{serviceId}/state/";
+    private long _lastTag = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+
+    public static async Task<RedisStore> OpenAsync(RedisAddress address, string serviceId) => new(await RedisLink.OpenAsync(address).ConfigureAwait(false), serviceId);
+
+    public override async Task<RawRecord?> ReadAsync(RecordName name)
+    {
+        var fields = await link.RunAsync(database => database.HashGetAsync(KeyOf(name), Fields, CommandFlags.DemandMaster)).ConfigureAwait(false);
+        var (tag, value) = ((string?)fields[0], (byte[]?)fields[1] ?? []);
+        return value.Length == 0 && tag?.Length is null or OrleansTagLength ? null : new(name, tag ?? "", value);
+    }
+
+    public override async Task<string?> WriteAsync(RecordName name, string? expected, byte[] value)
+    {
+        var tag = Interlocked.Increment(ref _lastTag).ToString("x", CultureInfo.InvariantCulture);
+        return (bool)await link.EvaluateAsync(WriteScript, KeyOf(name), expected ?? "", tag, value).ConfigureAwait(false) ? tag : null;
+    }
+
+    public override async Task<bool> DeleteAsync(RecordName name, string expected) =>
+        (bool)await link.EvaluateAsync(DeleteScript, KeyOf(name), expected).ConfigureAwait(false);
+
+    public override async Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count)
+    {
+        var pattern = prefix is { } start
+            ? $"{RedisScan.Escape($"{_prefix}{start.Type}/{start.Key}")}*/{RedisScan.Escape(start.State)}"
+            : $"{RedisScan.Escape(_prefix)}*/*/*";
+        var (keys, next) = await _scan.ReadPageAsync(pattern, cursor, count).ConfigureAwait(false);
+        var records = await Task.WhenAll(keys.Select(key => ReadAsync(NameOf(key[_prefix.Length..])))).ConfigureAwait(false);
+        return new([.. records.OfType<RawRecord>()], next);
+    }
+
+    public override ValueTask DisposeAsync() => link.DisposeAsync();
+
+    private static RecordName NameOf(string key)
+    {
+        var (first, last) = (key.IndexOf('/', StringComparison.Ordinal), key.LastIndexOf('/'));
+        return new(key[(last + 1)..], key[..first], key[(first + 1)..last]);
+    }
+
+    private string KeyOf(RecordName name) => $"{_prefix}{name.Type}/{name.Key}/{name.State}";
+}
