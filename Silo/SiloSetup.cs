@@ -146,6 +146,12 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
         silo.Services.AddSingleton(circuit).AddSingleton<IRecords>(circuit).AddSingleton<IStoreHealth>(circuit).AddSingleton<IHealthWarning>(circuit);
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StoreWatch>();
         silo.Services.AddKeyedSingleton<IGrainStorage, RecordStorage>(StorageName);
+        if (store is not null)
+        {
+            silo.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<StoreRisks>(provider, store))
+                .AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<StoreRisks>())
+                .AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreRisks>());
+        }
     }
 
     private void Configure(EndpointOptions endpoints)

@@ -29,6 +29,7 @@ internal interface IRecords
     /// <param name="cursor">The <see cref="RecordPage.Next"/> of the previous page; null for the first page.</param>
     /// <param name="count">The size of the page, at least 1.</param>
     /// <exception cref="FormatException">The cursor is not from this kind of store.</exception>
+    /// <exception cref="ScanInterruptedException">The scan cannot keep its promise.</exception>
     Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count);
 
     /// <summary>Removes the bytes of deleted records from the store's files, if the store lets a client do so. Only SQLite does.</summary>

@@ -64,7 +64,7 @@ internal sealed partial class RecordSweep(
             {
                 // An outage of the store is reported elsewhere.
                 LogFailed(log, e is IOException ? LogLevel.Debug : LogLevel.Warning, e);
-                _cursor = e is IOException ? _cursor : null;
+                _cursor = e is IOException and not ScanInterruptedException ? _cursor : null;
             }
         }
     }

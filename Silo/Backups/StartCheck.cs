@@ -23,6 +23,10 @@ internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan 
 
                 return;
             }
+            catch (StoreRefusedException e)
+            {
+                throw new ServerStartException([e.Message]);
+            }
             catch (IOException) when (TimeProvider.System.GetElapsedTime(began) < patience)
             {
                 // A starting silo waits for its store.

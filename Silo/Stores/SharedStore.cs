@@ -31,6 +31,9 @@ internal abstract class SharedStore(StoreAddress address, IMemberRows members) :
 
     public abstract Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count);
 
+    /// <summary>Describes the settings of the store that put data at risk, without its address; null if there are none.</summary>
+    public virtual Task<string?> FindRiskAsync() => Task.FromResult<string?>(null);
+
     /// <summary>Counts the silos of this service, in any cluster, that are not dead and have recently given a sign of life.</summary>
     public async Task<int> CountActiveSilosAsync()
     {

@@ -27,14 +27,15 @@ internal sealed class StoreCircuit(IRecords inner, string storeName, int patienc
 
     private string Silence => $"{storeName} cannot be used: it does not answer.";
 
-    public Task<RawRecord?> ReadAsync(RecordName name) => PassAsync(() => inner.ReadAsync(name), isWrite: false);
+    public Task<RawRecord?> ReadAsync(RecordName name) => PassAsync(() => ObserveAsync(inner.ReadAsync(name), isWrite: false));
 
-    public Task<string?> WriteAsync(RecordName name, string? expected, byte[] value) => PassAsync(() => inner.WriteAsync(name, expected, value), isWrite: true);
+    public Task<string?> WriteAsync(RecordName name, string? expected, byte[] value) =>
+        PassAsync(() => ObserveAsync(inner.WriteAsync(name, expected, value), isWrite: true));
 
-    // A full Redis still deletes, so a deletion says nothing about writes.
-    public Task<bool> DeleteAsync(RecordName name, string expected) => PassAsync(() => inner.DeleteAsync(name, expected), isWrite: false);
+    // Deletions and scans say nothing about the store. A full Redis still deletes, and a missing right or a reshard fails only these.
+    public Task<bool> DeleteAsync(RecordName name, string expected) => PassAsync(() => inner.DeleteAsync(name, expected));
 
-    public Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count) => PassAsync(() => inner.ScanAsync(prefix, cursor, count), isWrite: false);
+    public Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count) => PassAsync(() => inner.ScanAsync(prefix, cursor, count));
 
     public Task ScrubAsync() => inner.ScrubAsync();
 
@@ -60,12 +61,12 @@ internal sealed class StoreCircuit(IRecords inner, string storeName, int patienc
         ObserveAsync(inner.ReadAsync(new("probe", "probe", FormattableString.Invariant($"{now}"))), isWrite: false).Ignore();
     }
 
-    private async Task<T> PassAsync<T>(Func<Task<T>> operation, bool isWrite)
+    private async Task<T> PassAsync<T>(Func<Task<T>> operation)
     {
         var open = _open.Token;
         if (!open.IsCancellationRequested)
         {
-            var running = ObserveAsync(operation(), isWrite);
+            var running = operation();
             try
             {
                 return await running.WaitAsync(open).ConfigureAwait(false);

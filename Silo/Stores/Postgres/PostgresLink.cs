@@ -15,8 +15,11 @@ internal sealed class PostgresLink : IAsyncDisposable
 {
     private const int MostAttempts = 3;
 
+    private static readonly TimeSpan LeastDropInterval = TimeSpan.FromMilliseconds(500);
+
     private readonly NpgsqlDataSource _pool;
     private readonly NpgsqlDataSource _primary;
+    private long _droppedAt;
 
     /// <exception cref="StoreRefusedException">The settings do not fit together.</exception>
     public PostgresLink(PostgresAddress address)
@@ -48,8 +51,19 @@ internal sealed class PostgresLink : IAsyncDisposable
             {
                 // Two silos have changed the same records. PostgreSQL has rolled this statement back.
             }
+            catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.ReadOnlySqlTransaction && attempt == 1)
+            {
+                // The old primary may live on as a standby. It has changed nothing.
+                DropConnections();
+            }
+            catch (PostgresException e)
+            {
+                throw Address.Failure(e.MessageText, isRefusal: !e.IsTransient);
+            }
             catch (Exception e) when (e is NpgsqlException or SocketException or TimeoutException)
             {
+                // The other connections lead to the same server, and each would take as long to fail.
+                DropConnections();
                 throw Explain(e);
             }
         }
@@ -58,6 +72,18 @@ internal sealed class PostgresLink : IAsyncDisposable
     public ValueTask DisposeAsync() => _pool.DisposeAsync();
 
     private static bool IsOfSettings(Exception e) => e is ArgumentException or FormatException or NotSupportedException or CryptographicException;
+
+    /// <summary>Makes later statements connect anew, so that they follow an address that has moved to a new primary.</summary>
+    private void DropConnections()
+    {
+        // A server that stays read-only must not get a new connection for each statement.
+        var (last, now) = (Volatile.Read(ref _droppedAt), TimeProvider.System.GetTimestamp());
+        if (TimeProvider.System.GetElapsedTime(last, now) >= LeastDropInterval && Interlocked.CompareExchange(ref _droppedAt, now, last) == last)
+        {
+            _pool.Clear();
+            (_pool as NpgsqlMultiHostDataSource)?.ClearDatabaseStates();
+        }
+    }
 
     private async Task<List<T>> RunAsync<T>(string sql, object[] values, Func<NpgsqlDataReader, T> read)
     {
@@ -90,7 +116,6 @@ internal sealed class PostgresLink : IAsyncDisposable
 
     private IOException Explain(Exception e) => e switch
     {
-        PostgresException refusal => Address.Failure(refusal.MessageText, isRefusal: !refusal.IsTransient),
         { InnerException: TimeoutException } => Address.Failure("it does not answer"),
         _ => Address.Failure(
             Errors.FirstLine(e.GetBaseException()),

@@ -3,19 +3,21 @@ using Throttle.Server.Hosting;
 
 namespace Throttle.Silo.Stores;
 
-/// <summary>Runs commands on Redis. The client pipelines concurrent ones. Safe for concurrent use.</summary>
-internal sealed class RedisLink(RedisAddress address, IConnectionMultiplexer redis) : IAsyncDisposable
+/// <summary>Runs commands on the primary of Redis, and explains their failures. The client pipelines concurrent ones. Safe for concurrent use.</summary>
+internal sealed class RedisLink(RedisAddress address, RedisPrimary primary) : IAsyncDisposable
 {
     public RedisAddress Address => address;
 
+    /// <param name="address">The store.</param>
+    /// <param name="unusedKey">A key of Throttle's that never exists.</param>
     /// <exception cref="IOException">Redis cannot be reached, or refuses.</exception>
-    public static async Task<RedisLink> OpenAsync(RedisAddress address)
+    public static async Task<RedisLink> OpenAsync(RedisAddress address, string unusedKey)
     {
         try
         {
-            return new(address, await ConnectionMultiplexer.ConnectAsync(address.Options.Clone()).ConfigureAwait(false));
+            return new(address, await RedisPrimary.ConnectAsync(address.Options, unusedKey).ConfigureAwait(false));
         }
-        catch (Exception e) when (IsOfRedis(e))
+        catch (Exception e) when (RedisErrors.IsOfRedis(e))
         {
             throw Explain(address, e);
         }
@@ -26,10 +28,15 @@ internal sealed class RedisLink(RedisAddress address, IConnectionMultiplexer red
     {
         try
         {
-            return await command(redis.GetDatabase()).ConfigureAwait(false);
+            return await command(await primary.Database.ConfigureAwait(false)).ConfigureAwait(false);
         }
-        catch (Exception e) when (IsOfRedis(e))
+        catch (Exception e) when (RedisErrors.IsOfRedis(e))
         {
+            if (RedisErrors.SuggestsNewPrimary(e))
+            {
+                primary.Doubt();
+            }
+
             throw Explain(address, e);
         }
     }
@@ -39,16 +46,17 @@ internal sealed class RedisLink(RedisAddress address, IConnectionMultiplexer red
     public Task<RedisResult> EvaluateAsync(string script, string key, params RedisValue[] values) =>
         RunAsync(database => database.ScriptEvaluateAsync(script, new RedisKey[] { key }, values, CommandFlags.DemandMaster));
 
-    public ValueTask DisposeAsync() => redis.DisposeAsync();
-
-    private static bool IsOfRedis(Exception e) => e is RedisException or RedisCommandException or TimeoutException;
+    public ValueTask DisposeAsync() => primary.DisposeAsync();
 
     private static IOException Explain(StoreAddress address, Exception e) => e switch
     {
         RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure } =>
             address.Failure("authentication failed; check the user, the password and the TLS certificate", isRefusal: true),
-        RedisConnectionException => address.Failure("there is no connection"),
+        RedisConnectionException or ObjectDisposedException => address.Failure("there is no connection to a primary"),
         TimeoutException => address.Failure("it does not answer"),
-        _ => address.Failure(Errors.FirstLine(e).Split(" script: ")[0]),
+        _ when RedisErrors.IsForbidden(e) => address.Failure($"its user lacks a right that Throttle needs ({TextOf(e)})", isRefusal: true),
+        _ => address.Failure(TextOf(e)),
     };
+
+    private static string TextOf(Exception e) => Errors.FirstLine(e).Split(" script: ")[0];
 }

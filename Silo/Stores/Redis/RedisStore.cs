@@ -25,7 +25,8 @@ internal sealed class RedisStore(RedisLink link, string serviceId) : SharedStore
     private readonly string _prefix = $"{serviceId}/state/";
     private long _lastTag = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
-    public static async Task<RedisStore> OpenAsync(RedisAddress address, string serviceId) => new(await RedisLink.OpenAsync(address).ConfigureAwait(false), serviceId);
+    public static async Task<RedisStore> OpenAsync(RedisAddress address, string serviceId) =>
+        new(await RedisLink.OpenAsync(address, UnusedKeyOf(serviceId)).ConfigureAwait(false), serviceId);
 
     public override async Task<RawRecord?> ReadAsync(RecordName name)
     {
@@ -53,7 +54,11 @@ internal sealed class RedisStore(RedisLink link, string serviceId) : SharedStore
         return new([.. records.OfType<RawRecord>()], next);
     }
 
+    public override Task<string?> FindRiskAsync() => RedisRisks.FindAsync(link, UnusedKeyOf(serviceId));
+
     public override ValueTask DisposeAsync() => link.DisposeAsync();
+
+    private static string UnusedKeyOf(string serviceId) => $"{serviceId}/state/throttle-probe/unused/probe";
 
     private static RecordName NameOf(string key)
     {

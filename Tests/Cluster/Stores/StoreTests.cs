@@ -34,17 +34,11 @@ public sealed class StoreTests
     [RedisFact]
     public async Task RedisCluster_KeepsTheContract()
     {
-        var (firstBus, secondBus) = ($"{FreePorts.Take()}", $"{FreePorts.Take()}");
-        await using var first = await RedisServer.StartAsync("--cluster-enabled", "yes", "--cluster-node-timeout", "120000", "--cluster-port", firstBus);
-        await using var second = await RedisServer.StartAsync("--cluster-enabled", "yes", "--cluster-node-timeout", "120000", "--cluster-port", secondBus);
-        await first.TellAsync("CLUSTER ADDSLOTSRANGE 0 8000");
-        await second.TellAsync("CLUSTER ADDSLOTSRANGE 8001 16383");
-        await first.TellAsync($"CLUSTER MEET 127.0.0.1 {second.Port} {secondBus}");
-        await Task.WhenAll(first.WaitForAsync("CLUSTER INFO", "cluster_state:ok"), second.WaitForAsync("CLUSTER INFO", "cluster_state:ok"));
+        await using var cluster = await RedisCluster.StartAsync();
 
-        await RunContractAsync(RedisAddress.Parse(first.ConnectionString + Patient));
+        await RunContractAsync(RedisAddress.Parse(cluster.First.ConnectionString + Patient));
 
-        Assert.DoesNotContain(":0\r", await first.TellAsync("DBSIZE") + await second.TellAsync("DBSIZE"), StringComparison.Ordinal);
+        Assert.DoesNotContain(":0\r", await cluster.First.TellAsync("DBSIZE") + await cluster.Second.TellAsync("DBSIZE"), StringComparison.Ordinal);
     }
 
     [RedisFact]

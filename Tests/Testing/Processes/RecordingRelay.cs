@@ -24,8 +24,8 @@ public sealed class RecordingRelay : IAsyncDisposable
     /// <summary>The port on which it listens.</summary>
     public int Port { get; }
 
-    /// <summary>The address to which it passes connections on.</summary>
-    public IPEndPoint Target { get; } = new(IPAddress.Loopback, FreePorts.Take());
+    /// <summary>The address to which it passes new connections on.</summary>
+    public IPEndPoint Target { get; set; } = new(IPAddress.Loopback, FreePorts.Take());
 
     /// <summary>The number of bytes so far, in both directions.</summary>
     public long Length

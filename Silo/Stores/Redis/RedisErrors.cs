@@ -1,0 +1,20 @@
+using StackExchange.Redis;
+
+namespace Throttle.Silo.Stores;
+
+/// <summary>Sorts the exceptions of the Redis client. An error within a script keeps only its text, so the text decides.</summary>
+internal static class RedisErrors
+{
+    public static bool IsOfRedis(Exception e) => e is RedisException or RedisCommandException or TimeoutException or ObjectDisposedException;
+
+    /// <summary>Whether a server that is no longer the primary would fail in this way.</summary>
+    public static bool SuggestsNewPrimary(Exception e) => e is RedisConnectionException or TimeoutException || Says(e, "READONLY", "MASTERDOWN", "to a replica");
+
+    /// <summary>Whether an ACL forbids the command or its key, or the command was removed.</summary>
+    public static bool IsForbidden(Exception e) => e is RedisServerException && Says(e, "NOPERM", "ACL failure", "user executing the script", "unknown command");
+
+    /// <summary>Whether the key has a value of another type, and so is not Throttle's.</summary>
+    public static bool IsOfOtherType(Exception e) => e is RedisServerException && Says(e, "WRONGTYPE");
+
+    private static bool Says(Exception e, params string[] texts) => Array.Exists(texts, text => e.Message.Contains(text, StringComparison.Ordinal));
+}

@@ -1,0 +1,29 @@
+using System.Globalization;
+using System.Net;
+using StackExchange.Redis;
+
+namespace Throttle.Silo.Stores;
+
+/// <summary>The view that one sentinel has of a primary.</summary>
+/// <param name="Primary">The address of the primary.</param>
+/// <param name="Epoch">The number of the failover that chose it.</param>
+/// <param name="IsPromoting">Whether this sentinel is about to promote a replica. A write to the old primary may then never reach that one.</param>
+internal sealed record SentinelReport(EndPoint Primary, long Epoch, bool IsPromoting)
+{
+    public static async Task<SentinelReport> ReadAsync(IServer sentinel, string serviceName)
+    {
+        // In this order: a promotion between the two answers shows as one that still runs. The first answer names the new address only much later.
+        var state = (await sentinel.SentinelMasterAsync(serviceName).ConfigureAwait(false)).ToDictionary(StringComparer.Ordinal);
+        return new(
+            await sentinel.SentinelGetMasterAddressByNameAsync(serviceName).ConfigureAwait(false) ?? throw new RedisException("Sentinel names no primary."),
+            long.Parse(state.GetValueOrDefault("config-epoch", "0"), CultureInfo.InvariantCulture),
+            state.GetValueOrDefault("failover-state") is "select_slave" or "send_slaveof_noone" or "wait_promotion");
+    }
+
+    /// <summary>Returns the primary by the newest reports, of which there is at least one; null while it is being replaced.</summary>
+    public static EndPoint? PrimaryOf(IReadOnlyCollection<SentinelReport> reports)
+    {
+        var newest = reports.MaxBy(report => report.Epoch)!;
+        return reports.Any(report => report.Epoch == newest.Epoch && report.IsPromoting) ? null : newest.Primary;
+    }
+}
