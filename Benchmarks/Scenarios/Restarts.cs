@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Benchmarks.Measuring;
 using Throttle.Core;
+using Throttle.Core.Time;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 using Throttle.Server;
@@ -51,6 +52,9 @@ internal static class Restarts
         });
         builder.Options.VirtualClock = new DateTimeOffset(2026, 1, 1 + day, 12, 0, 0, TimeSpan.Zero);
         await using var server = await builder.StartAsync();
+
+        // The day passes while the server runs. After a stop of a day, the sweep would first doubt the clock.
+        ((VirtualTimeProvider)server.Services.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains)).Advance(TimeSpan.FromDays(1));
         await Parallel.ForAsync(0, Keys, new ParallelOptions { MaxDegreeOfParallelism = 50 }, async (key, stop) => await server.Throttle.AcquireAsync([("user", $"{day:00}-{key}")], cancellationToken: stop));
         await Task.Delay(IdleTime, TimeProvider.System);
         var stored = await server.Services.GetRequiredService<IRecords>().PagesAsync(new(RecordNames.Bucket, RecordNames.TokenGrain, ""), CancellationToken.None)

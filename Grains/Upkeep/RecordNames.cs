@@ -22,13 +22,16 @@ internal static class RecordNames
 
     public static RecordName Floor { get; } = Rules with { State = VersionFloorRecord.StateName };
 
+    /// <summary>The <see cref="ClockMark"/>.</summary>
+    public static RecordName Clock { get; } = new("clock", "throttle-sweep", "clock");
+
     public static IEnumerable<RecordName> OverridePages => Enumerable.Range(0, StoredOverrides.PageCount).Select(number => Rules with { State = $"{Overrides}-{number}" });
 
     /// <summary>Returns the state name without the number of a page.</summary>
     public static string Kind(this RecordName name) => name.State != WorkIndex && name.State.LastIndexOf('-') is > 0 and var end ? name.State[..end] : name.State;
 
-    /// <summary>Whether an import derives the record from the others, so that an export leaves it out.</summary>
-    public static bool IsDerived(this RecordName name) => name.State == WorkIndex || name == Floor;
+    /// <summary>Whether an import or a server derives the record from the others, so that an export leaves it out.</summary>
+    public static bool IsDerived(this RecordName name) => name.State == WorkIndex || name == Floor || name == Clock;
 
     /// <summary>Whether a record belongs to the grain of a bucket.</summary>
     public static bool IsOfBucket(this RecordName name) => name.Type is TokenGrain or QueueGrain && name.Key.IndexOf('/', StringComparison.Ordinal) > 0;

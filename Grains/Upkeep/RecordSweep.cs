@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Throttle.Client;
 using Throttle.Core.Engine;
+using Throttle.Core.Time;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Storage;
 
@@ -40,7 +41,8 @@ internal sealed partial class RecordSweep(
     private Task Start(CancellationToken cancellationToken)
     {
         instruments.Meter.CreateObservableCounter("throttle.records.expired", () => Volatile.Read(ref _expired), "{record}", "Stored records that the sweep has deleted.");
-        _running = Task.WhenAll(RepeatAsync(SweepAsync, SweepPause), RepeatAsync(unreadable.RecheckAsync, RecheckPause));
+        var clock = new SweepClock(records, codec, context.Clock.Now, mark => LogDoubt(log, Ticks.ToInstant(context.Clock.Now), Ticks.ToInstant(mark.Trusted)));
+        _running = Task.WhenAll(RepeatAsync(() => SweepAsync(clock), SweepPause), RepeatAsync(unreadable.RecheckAsync, RecheckPause));
         return Task.CompletedTask;
     }
 
@@ -69,13 +71,18 @@ internal sealed partial class RecordSweep(
         }
     }
 
-    private async Task SweepAsync()
+    private async Task SweepAsync(SweepClock clock)
     {
-        while (IsOurs)
+        for (var (trusted, markedAt) = (0L, (long?)null); IsOurs;)
         {
+            if (markedAt is null || context.RealTime.GetElapsedTime(markedAt.Value) > SweepPause)
+            {
+                (trusted, markedAt) = (await clock.AdvanceAsync(context.Clock.Now, _stopping.Token).ConfigureAwait(false), context.RealTime.GetTimestamp());
+            }
+
             var began = context.RealTime.GetTimestamp();
             var page = await records.ScanAsync(null, _cursor, RecordScans.PageSize).ConfigureAwait(false);
-            var deleted = await _expiry.SweepAsync(page.Records, context.Rules.Current, context.Clock.Now).ConfigureAwait(false);
+            var deleted = await _expiry.SweepAsync(page.Records, context.Rules.Current, trusted).ConfigureAwait(false);
             Interlocked.Add(ref _expired, deleted);
             if ((_cursor = page.Next) is null)
             {
@@ -87,6 +94,9 @@ internal sealed partial class RecordSweep(
             await Task.Delay(rest < LongestRest ? rest : LongestRest, context.RealTime, _stopping.Token).ConfigureAwait(false);
         }
     }
+
+    [LoggerMessage(2, LogLevel.Warning, "The clock shows {Now:u}, but the store was last used at {Then:u}. Check the clock. No record expires by the difference until servers have run with it for 6 hours")]
+    private static partial void LogDoubt(ILogger log, DateTimeOffset now, DateTimeOffset then);
 
     [LoggerMessage(EventId = 1, Message = "The sweep of the store was interrupted, and continues later")]
     private static partial void LogFailed(ILogger log, LogLevel level, Exception reason);

@@ -6,6 +6,7 @@ using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 using Throttle.Server;
 using Throttle.Silo.Backups;
+using Throttle.Silo.Stores;
 using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Upkeep;
@@ -40,7 +41,16 @@ internal sealed class DataServer : IAsyncDisposable
     /// <summary>The setting of a store to use instead of the folder.</summary>
     public (string Key, string Value)? SharedStore { get; init; }
 
+    public (string Key, string Value)[] Settings { get; init; } = [];
+
     public ThrottleServer Server => _server!;
+
+    public OfflineStore Offline => SharedStore switch
+    {
+        null => new(Folder.Root),
+        ("Cluster:Redis", var text) => new(null, RedisAddress.Parse(text)),
+        (_, var text) => new(null, PostgresAddress.Parse(text)),
+    };
 
     public IRecords Records => Server.Services.GetRequiredService<IRecords>();
 
@@ -56,7 +66,7 @@ internal sealed class DataServer : IAsyncDisposable
         (string, string)[] store = SharedStore is { } shared
             ? [shared, ("Cluster:SiloPort", $"{FreePorts.Take()}"), ("Cluster:AdvertisedAddress", "127.0.0.1")]
             : [("Cluster:Data", Folder.Root)];
-        _server = await SiloServer.StartAsync([.. store, ("Log", "Throttle=Error Throttle.Grains=Error"), .. rules], _stoppedAt + downtime);
+        _server = await SiloServer.StartAsync([.. store, ("Log", "Throttle=Error Throttle.Grains=Error"), .. rules, .. Settings], _stoppedAt + downtime);
     }
 
     public async Task StopAsync()
@@ -104,11 +114,21 @@ internal sealed class DataServer : IAsyncDisposable
         return await StoredAsync();
     }
 
+    /// <summary>Restarts the server later, as if another silo had used the store meanwhile.</summary>
+    public async Task StartAfterOthersAsync(TimeSpan later)
+    {
+        await StopAsync();
+        var mark = RecordChecksum.Seal(RecordNames.Clock, new ClockMark((_stoppedAt + later).UtcTicks).ToBytes());
+        await Offline.ChangeAsync(
+            async records => await records.WriteAsync(RecordNames.Clock, (await records.ReadAsync(RecordNames.Clock))?.Tag, mark), default);
+        await StartAsync(later);
+    }
+
     /// <summary>Cuts records short, while the server is stopped.</summary>
     public async Task DamageAsync(params RecordName[] names)
     {
         await StopAsync();
-        await new OfflineStore(Folder.Root).ChangeAsync(
+        await Offline.ChangeAsync(
             records => Task.WhenAll(names.Select(async name => await records.ReadAsync(name) is var raw ? await records.WriteAsync(name, raw!.Tag, raw.Value[..9]) : null)), default);
     }
 

@@ -97,7 +97,7 @@ public sealed class ExpiryTests
         await using var server = new DataServer();
         File.Copy(Fixtures.PathOf("0.1.0", "DataFolder/throttle.db"), server.Folder.PathOf("throttle.db"));
 
-        await server.StartAsync(TimeSpan.FromDays(900));
+        await server.StartAfterOthersAsync(TimeSpan.FromDays(900));
 
         await Eventually.IsTrueAsync(async () => (await server.StoredAsync()).Except(["bucket mail/a"]).Count() <= 3, "a sweep has run");
         Assert.Equal(["bucket credits/a", "bucket credits/holds", "work mail/a"], (await server.StoredAsync()).Except(["bucket mail/a"]));

@@ -37,7 +37,7 @@ public sealed class SharedStoreUpkeepTests
         await server.SendAsync("POST /v1/erase {'value':'a*'}");
         Assert.Equal(["bucket daily/never/returns", "bucket prepaid/ab"], await server.StoredAsync());
 
-        await server.StartAsync(TimeSpan.FromDays(2));
+        await server.StartAfterOthersAsync(TimeSpan.FromDays(2));
         await Eventually.IsTrueAsync(async () => await server.StoredAsync() is ["bucket prepaid/ab"], "only the balance is left");
         Assert.Equal((0, 7), (await server.RemainingAsync("prepaid/a*"), await server.RemainingAsync("prepaid/ab")));
     }
