@@ -118,7 +118,7 @@ public sealed partial class MemberOptions : IValidatableObject
     public int DeathVotes { get; set; } = 2;
 
     /// <summary>The interval at which a silo confirms in the list of members that it is alive.</summary>
-    [Option("--alive-interval", "DURATION", "The interval at which a silo confirms in the list of members that it is alive. After a crash of the whole cluster, the first silos to restart wait three times this long for a silo that does not return.")]
+    [Option("--alive-interval", "DURATION", "The longest interval at which a silo confirms in the list of members that it is alive. After a crash of the whole cluster, the first silos to restart wait up to three times this long for a silo that does not return.")]
     [Range(typeof(TimeSpan), "0:00:01", "0:10:00")]
     public TimeSpan AliveInterval { get; set; } = TimeSpan.FromSeconds(30);
 

@@ -48,8 +48,7 @@ internal sealed record OfflineStore(string? Folder, StoreAddress? Address = null
         }
 
         await using var shared = await SharedStore.ConnectAsync(Address!, ServiceId, mayCreate: true, cancellationToken).ConfigureAwait(false);
-        return await shared.CountActiveSilosAsync().ConfigureAwait(false) is > 0 and var silos
-            ? throw new IOException($"{Address} has active silos ({silos}). Stop them first. A silo that has crashed counts for a few more minutes.")
-            : await change(shared).ConfigureAwait(false);
+        await shared.RollCall.RequireNoSiloAsync(cancellationToken).ConfigureAwait(false);
+        return await change(shared).ConfigureAwait(false);
     }
 }

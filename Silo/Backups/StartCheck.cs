@@ -8,15 +8,24 @@ namespace Throttle.Silo.Backups;
 /// <summary>Ends the start of a silo whose store would make it answer with wrong balances or wrong rules.</summary>
 internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan patience, bool hasRuleFile) : ILifecycleParticipant<ISiloLifecycle>
 {
-    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(StartCheck), ServiceLifecycleStage.RuntimeInitialize - 1, CheckAsync);
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        lifecycle.Subscribe(nameof(StartCheck), ServiceLifecycleStage.RuntimeInitialize - 1, token => CheckAsync(FaultOfAsync, token));
 
-    private async Task CheckAsync(CancellationToken cancellationToken)
+        // An import writes its marker and then looks for silos. The silo has written its row by this stage, so one of the two sees the other.
+        lifecycle.Subscribe(nameof(StartCheck), ServiceLifecycleStage.AfterRuntimeGrainServices + 1, token => CheckAsync((store, _) => FindImportAsync(store), token));
+    }
+
+    private static async Task<string?> FindImportAsync(IRecords store) =>
+        await store.ReadAsync(StoreImport.Unfinished).ConfigureAwait(false) is null ? null : StoreImport.UnfinishedFault;
+
+    private async Task CheckAsync(Func<IRecords, CancellationToken, Task<string?>> findFault, CancellationToken cancellationToken)
     {
         for (var began = TimeProvider.System.GetTimestamp(); records is not null;)
         {
             try
             {
-                if (await FaultOfAsync(records, cancellationToken).ConfigureAwait(false) is { } fault)
+                if (await findFault(records, cancellationToken).ConfigureAwait(false) is { } fault)
                 {
                     throw new ServerStartException([fault]);
                 }
@@ -37,9 +46,9 @@ internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan 
 
     private async Task<string?> FaultOfAsync(IRecords store, CancellationToken cancellationToken)
     {
-        if (await store.ReadAsync(StoreImport.Unfinished).ConfigureAwait(false) is not null)
+        if (await FindImportAsync(store).ConfigureAwait(false) is { } import)
         {
-            return StoreImport.UnfinishedFault;
+            return import;
         }
 
         var needed = await Task.WhenAll(RecordNames.OverridePages.Prepend(RecordNames.Rules).Select(store.ReadAsync)).ConfigureAwait(false);
@@ -50,7 +59,7 @@ internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan 
         }
 
         // Running silos bring lost rules back.
-        if (needed[0] is not null || (store is SharedStore shared && await shared.CountActiveSilosAsync().ConfigureAwait(false) > 0)
+        if (needed[0] is not null || (store is SharedStore shared && await shared.RollCall.CountRecentAsync().ConfigureAwait(false) > 0)
             || !await store.HasAnyAsync(new(RecordNames.Bucket, RecordNames.TokenGrain, ""), cancellationToken).ConfigureAwait(false))
         {
             return null;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
+using Throttle.Silo.Stores;
 
 namespace Throttle.Silo.Backups;
 
@@ -45,19 +46,21 @@ internal sealed class StoreImport
     public async Task<bool> WriteAsync(IRecords records, RecordCodec codec, bool replaces, Action<long> reportProgress, CancellationToken cancellationToken)
     {
         var marker = await records.ReadAsync(Unfinished).ConfigureAwait(false);
-        if (marker?.Value.AsSpan().SequenceEqual(_marker) != true && await records.HasAnyAsync(null, cancellationToken).ConfigureAwait(false))
+        var hasOthers = marker?.Value.AsSpan().SequenceEqual(_marker) != true && await records.HasAnyAsync(null, cancellationToken).ConfigureAwait(false);
+        if (hasOthers && !replaces)
         {
-            if (!replaces)
-            {
-                return marker is null && await IsInAsync(records, cancellationToken).ConfigureAwait(false)
-                    ? false
-                    : throw new IOException("The store holds other data, and nothing was changed. Use an empty store, or --replace to delete that data first.");
-            }
-
-            await ClearAsync(records, cancellationToken).ConfigureAwait(false);
+            return marker is null && await IsInAsync(records, cancellationToken).ConfigureAwait(false)
+                ? false
+                : throw new IOException("The store holds other data, and nothing was changed. Use an empty store, or --replace to delete that data first.");
         }
 
-        await records.PutAsync(Unfinished, _marker).ConfigureAwait(false);
+        await ClaimAsync(records, wasClaimed: marker is not null, hasOthers).ConfigureAwait(false);
+        if (hasOthers)
+        {
+            await ClearAsync(records, cancellationToken).ConfigureAwait(false);
+            await records.PutAsync(Unfinished, _marker).ConfigureAwait(false);
+        }
+
         var (index, floor, count) = (new QueueIndex(codec), new VersionFloor(), 0L);
         await foreach (var page in PagesAsync(cancellationToken).ConfigureAwait(false))
         {
@@ -78,11 +81,21 @@ internal sealed class StoreImport
 
     private static async Task ClearAsync(IRecords records, CancellationToken cancellationToken)
     {
-        // This marker fits no export, so that a repeat clears the rest.
-        await records.PutAsync(Unfinished, RecordChecksum.Seal(Unfinished, [])).ConfigureAwait(false);
         await foreach (var page in records.PagesAsync(null, cancellationToken).ConfigureAwait(false))
         {
             await records.DeleteAllAsync(page.Where(raw => raw.Name != Unfinished)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Writes the marker, and then looks for a silo that has started since the store was opened.</summary>
+    private async Task ClaimAsync(IRecords records, bool wasClaimed, bool hasOthers)
+    {
+        // The empty marker fits no export, so that a repeat clears the rest.
+        await records.PutAsync(Unfinished, hasOthers ? RecordChecksum.Seal(Unfinished, []) : _marker).ConfigureAwait(false);
+        if (records is SharedStore shared && await shared.RollCall.CountRecentAsync().ConfigureAwait(false) is > 0 and var silos)
+        {
+            await records.DeleteAllAsync(!wasClaimed && await records.ReadAsync(Unfinished).ConfigureAwait(false) is { } own ? [own] : []).ConfigureAwait(false);
+            throw shared.RollCall.InUse(silos);
         }
     }
 

@@ -5,12 +5,11 @@ namespace Throttle.Silo.Stores;
 /// <summary>A connection to the store of a cluster, which holds its records and its membership table.</summary>
 internal abstract class SharedStore(StoreAddress address, IMemberRows members) : IRecords, IAsyncDisposable
 {
-    /// <summary>Three times the default interval between a silo's signs of life.</summary>
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(90);
-
     public StoreAddress Address => address;
 
     public IMemberRows Members => members;
+
+    public RollCall RollCall => new(this, TimeProvider.System);
 
     /// <summary>Connects once.</summary>
     /// <param name="address">The store.</param>
@@ -33,14 +32,6 @@ internal abstract class SharedStore(StoreAddress address, IMemberRows members) :
 
     /// <summary>Describes the settings of the store that put data at risk, without its address; null if there are none.</summary>
     public virtual Task<string?> FindRiskAsync() => Task.FromResult<string?>(null);
-
-    /// <summary>Counts the silos of this service, in any cluster, that are not dead and have recently given a sign of life.</summary>
-    public async Task<int> CountActiveSilosAsync()
-    {
-        var since = TimeProvider.System.GetUtcNow() - LongestSilence;
-        var tables = await Task.WhenAll((await members.ListClustersAsync().ConfigureAwait(false)).Select(members.ReadAsync)).ConfigureAwait(false);
-        return tables.SelectMany(table => table?.Members ?? []).Count(row => row.Item1.Status != SiloStatus.Dead && row.Item1.IAmAliveTime > since);
-    }
 
     public abstract ValueTask DisposeAsync();
 }

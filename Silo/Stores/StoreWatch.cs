@@ -3,7 +3,7 @@ using Throttle.Grains;
 
 namespace Throttle.Silo.Stores;
 
-/// <summary>Drives the <see cref="StoreCircuit"/>, logs outages, and has members and rules checked for lost writes.</summary>
+/// <summary>Drives the <see cref="StoreCircuit"/>, logs outages, gives signs of life, and has members and rules checked for lost writes.</summary>
 internal sealed partial class StoreWatch(StoreCircuit circuit, IMembershipTable table, ILocalSiloDetails self, SiloContext context, ILogger<StoreWatch> log)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
@@ -28,6 +28,7 @@ internal sealed partial class StoreWatch(StoreCircuit circuit, IMembershipTable 
         if (table is RestoringMembershipTable)
         {
             CheckAsync(_stopping.Token).Ignore();
+            GiveSignsAsync(_stopping.Token).Ignore();
         }
 
         return Task.CompletedTask;
@@ -51,6 +52,17 @@ internal sealed partial class StoreWatch(StoreCircuit circuit, IMembershipTable 
                 hasWarned = false;
                 LogBack(log);
             }
+        }
+    }
+
+    /// <summary>See <see cref="RollCall"/>. A sign is also a write, which an old primary refuses even while no bucket writes.</summary>
+    private async Task GiveSignsAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await Task.Delay(RollCall.SignInterval, TimeProvider.System, stopping).ConfigureAwait(false);
+            var sign = new MembershipEntry { SiloAddress = self.SiloAddress, IAmAliveTime = TimeProvider.System.GetUtcNow().UtcDateTime };
+            await table.UpdateIAmAliveAsync(sign, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

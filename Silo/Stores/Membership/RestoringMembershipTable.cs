@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace Throttle.Silo.Stores;
 
@@ -8,7 +10,7 @@ namespace Throttle.Silo.Stores;
 /// the older table for ever, and the next silo to start would found a second cluster in it.
 /// </summary>
 internal sealed partial class RestoringMembershipTable(
-    SharedStore store, ILocalSiloDetails self, Lazy<IClusterMembershipService> members, ILogger log) : IMembershipTable
+    SharedStore store, ILocalSiloDetails self, ClusterMembershipOptions options, Lazy<IClusterMembershipService> members, ILogger log) : IMembershipTable
 {
     private const int MostRepairs = 5;
 
@@ -18,13 +20,20 @@ internal sealed partial class RestoringMembershipTable(
     private readonly Lock _gate = new();
     private volatile MembershipTableData? _known;
 
-    public static void AddTo(ISiloBuilder silo, SharedStore store) => silo.Services.AddSingleton<IMembershipTable>(services => new RestoringMembershipTable(
-        store,
-        services.GetRequiredService<ILocalSiloDetails>(),
-        new(services.GetRequiredService<IClusterMembershipService>),
-        services.GetRequiredService<ILogger<RestoringMembershipTable>>()));
+    public static void AddTo(ISiloBuilder silo, SharedStore store)
+    {
+        silo.Configure<SiloOptions>(named => named.SiloName ??= $"{RollCall.ServerName}{Guid.NewGuid().ToString("N")[..5]}");
+        silo.Services.AddSingleton<IMembershipTable>(services => new RestoringMembershipTable(
+            store,
+            services.GetRequiredService<ILocalSiloDetails>(),
+            services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value,
+            new(services.GetRequiredService<IClusterMembershipService>),
+            services.GetRequiredService<ILogger<RestoringMembershipTable>>()));
+    }
 
-    public async Task InitializeMembershipTable(bool tryInitTableVersion)
+    public Task InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion, CancellationToken.None);
+
+    public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default)
     {
         // After a failed start, the silo reads the table to mark itself dead while its services are disposed of. It can look up none by then.
         _ = members.Value;
@@ -32,8 +41,17 @@ internal sealed partial class RestoringMembershipTable(
         // An empty table is a new cluster, or one whose silos have not noticed the loss yet.
         if ((await ReadOrCreateAsync().ConfigureAwait(false)).Members.Count == 0)
         {
-            await Task.Delay(FoundingDelay, TimeProvider.System).ConfigureAwait(false);
+            await Task.Delay(FoundingDelay, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            return;
         }
+
+        await store.RollCall.AwaitMembersAsync(
+            self.SiloAddress,
+            self.ClusterId,
+            options.IAmAliveTablePublishTimeout * options.NumMissedTableIAmAliveLimit,
+            options.MaxJoinAttemptTime,
+            (silos, areDead) => LogSilent(log, silos, areDead ? "They have crashed, or the store is a copy. This silo starts without them" : "Waiting for them"),
+            cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<MembershipTableData> ReadAll()
@@ -114,6 +132,9 @@ internal sealed partial class RestoringMembershipTable(
             }
         }
     }
+
+    [LoggerMessage(2, LogLevel.Warning, "The membership table lists silos at {Silos}, which give no sign of life in this store. {Outcome}")]
+    private static partial void LogSilent(ILogger log, string silos, string outcome);
 
     [LoggerMessage(1, LogLevel.Error, "{Store} has lost data: its membership table had version {Stored} after version {Known}. The silos write members, rules and overrides back, but buckets may be lost")]
     private static partial void LogRestored(ILogger log, StoreAddress store, int stored, int known);

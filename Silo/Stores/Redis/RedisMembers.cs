@@ -16,9 +16,10 @@ internal sealed class RedisMembers(RedisLink link, string serviceId) : IMemberRo
         return 1
         """;
 
+    // A full Redis lets a script write once that has deleted, even nothing. The silo would otherwise look dead.
     private const string ConfirmScript = """
         local row = redis.call('HGET', KEYS[1], ARGV[1])
-        return row and redis.call('HSET', KEYS[1], ARGV[1], (row:gsub('("IAmAliveTime":)"[^"]*"', '%1' .. ARGV[2], 1)))
+        return row and redis.pcall('HDEL', KEYS[1], '') and redis.call('HSET', KEYS[1], ARGV[1], (row:gsub('("IAmAliveTime":)"[^"]*"', '%1' .. ARGV[2], 1)))
         """;
 
     public async Task<IReadOnlyCollection<string>> ListClustersAsync()

@@ -94,7 +94,7 @@ public sealed class StoreLossTests : IDisposable
             async () => (await store.ScanAsync(null, null, 1_000)).Records.Count(record => record.Name.State.Split('-')[0] is "rules" or "overrides") == 2,
             "rules and overrides are stored again");
         await using var second = await StartAsync(setting);
-        Assert.Equal((2, 2, 2L), (await store.CountActiveSilosAsync(), await CountGatewaysAsync(addClustering), second.Rules.Current.Version));
+        Assert.Equal((2, 2, 2L), (await store.RollCall.CountRecentAsync(), await CountGatewaysAsync(addClustering), second.Rules.Current.Version));
         Assert.Contains("\"7\"", await CallAsync(second, "/v1/overrides"), StringComparison.Ordinal);
         await Eventually.IsTrueAsync(() => first.Services.GetRequiredService<IStoreHealth>().Problem is null, "the warning ends");
         Assert.True((await second.Throttle.AcquireAsync([("user", "ann")])).IsAllowed);
@@ -104,7 +104,7 @@ public sealed class StoreLossTests : IDisposable
         Assert.Contains("\"remaining\":98", await CallAsync(second, "/v1/buckets/quota/ann"), StringComparison.Ordinal);
         await ExpectRowsToSurviveAsync(second.Services.GetRequiredService<IMembershipTable>(), store);
         await second.StopAsync();
-        Assert.Equal(0, await store.CountActiveSilosAsync());
+        Assert.Equal(0, await store.RollCall.CountRecentAsync());
     }
 
     /// <summary>A dead row has a vote, so this shows that the store reads all that it writes.</summary>

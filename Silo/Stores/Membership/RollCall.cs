@@ -1,0 +1,148 @@
+using Throttle.Core.Time;
+using Throttle.Server.Hosting;
+
+namespace Throttle.Silo.Stores;
+
+/// <summary>Finds out whether the silos in a membership table use this store, without calling them.</summary>
+/// <remarks>
+/// A copy of a store lists the silos of the original, which may well be alive. Only a silo that uses this store changes its row here. Servers do so
+/// every <see cref="SignInterval"/>; other silos and earlier releases do at an interval that the table does not tell.
+/// </remarks>
+internal sealed class RollCall(SharedStore store, TimeProvider time)
+{
+    /// <summary>The start of the name of each silo that gives a sign of life every <see cref="SignInterval"/>.</summary>
+    public const string ServerName = "ThrottleServer_";
+
+    public static readonly TimeSpan SignInterval = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    // The times in the table are by other clocks, and silos need this long to follow a failover. So even an old row is watched for this time.
+    private static readonly TimeSpan LeastWatch = TimeSpan.FromSeconds(15);
+
+    // A wrong verdict costs a restart at a join, but data at an import. The longest --alive-interval is ten minutes.
+    private static readonly TimeSpan ServerSilenceAtJoin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ServerSilence = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan OtherSilence = TimeSpan.FromMinutes(11);
+
+    private DateTime Now => time.GetUtcNow().UtcDateTime;
+
+    /// <summary>Returns once a listed silo has given a sign of life in this store, or all of them are marked dead. A silo calls this before it joins.</summary>
+    /// <param name="self">The joining silo.</param>
+    /// <param name="clusterId">Its cluster.</param>
+    /// <param name="silence">The silence after which Orleans stops waiting for a silo.</param>
+    /// <param name="longest">The longest wait.</param>
+    /// <param name="report">Receives the silent silos after some seconds, and with true once they are marked dead.</param>
+    /// <param name="cancellationToken">Ends the start.</param>
+    /// <exception cref="ServerStartException">The longest wait is over.</exception>
+    public async Task AwaitMembersAsync(SiloAddress self, string clusterId, TimeSpan silence, TimeSpan longest, Action<string, bool> report, CancellationToken cancellationToken)
+    {
+        var hasReported = false;
+        for (Watch? watch = null; ; await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false))
+        {
+            var (version, listed) = await ReadAsync(clusterId).ConfigureAwait(false);
+            var others = listed.FindAll(row => !row.SiloAddress.Endpoint.Equals(self.Endpoint));
+            watch ??= new(others, time);
+            if (others.Count == 0 || watch.HasSign(others))
+            {
+                return;
+            }
+
+            // After a crash of the whole cluster, each silo that returns clears its own former row, so that the others need not wait for it.
+            var isOver = watch.Elapsed >= Min(LeastWatch, silence)
+                && others.TrueForAll(row => watch.SilenceOf(row) >= (IsServer(row) ? Min(ServerSilenceAtJoin, silence) : silence));
+            var gone = listed.FindAll(row => row.SiloAddress.Endpoint.Equals(self.Endpoint) ? row.SiloAddress.Generation < self.Generation : isOver);
+            var names = string.Join(", ", others.Select(row => row.SiloAddress.Endpoint));
+            if (gone.Count > 0 && await MarkDeadAsync(clusterId, version, gone, self).ConfigureAwait(false) && isOver)
+            {
+                report(names, true);
+                return;
+            }
+
+            if (watch.Elapsed >= longest)
+            {
+                throw new ServerStartException([
+                    $"The silos at {names} have given no sign of life in {store.Address} for {Durations.Format(longest.Ticks)} (--join-timeout). "
+                    + "If they have crashed, or if the store is a copy, use another --cluster-id or a longer --join-timeout."]);
+            }
+
+            if (!hasReported && watch.Elapsed > SignInterval * 2)
+            {
+                hasReported = true;
+                report(names, false);
+            }
+        }
+    }
+
+    /// <summary>Counts the silos of this service, in any cluster, that are not dead and may still run.</summary>
+    public async Task<int> CountRecentAsync() =>
+        (await ReadAllAsync().ConfigureAwait(false)).SelectMany(table => table.Rows).Count(row => Now - row.IAmAliveTime < (IsServer(row) ? ServerSilence : OtherSilence));
+
+    /// <summary>Makes sure that no silo uses the store. A silent server is marked dead, so that it ends if it was only paused.</summary>
+    /// <exception cref="IOException">A silo may still run.</exception>
+    public async Task RequireNoSiloAsync(CancellationToken cancellationToken)
+    {
+        var tables = await ReadAllAsync().ConfigureAwait(false);
+        var (watch, silos) = (new Watch(tables.SelectMany(table => table.Rows), time), await CountRecentAsync().ConfigureAwait(false));
+        while (silos == 0 && tables.Exists(table => table.Rows.Count > 0) && watch.Elapsed < LeastWatch)
+        {
+            await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
+            tables = await ReadAllAsync().ConfigureAwait(false);
+            silos = tables.Where(table => watch.HasSign(table.Rows)).Sum(table => table.Rows.Count);
+        }
+
+        foreach (var (clusterId, version, rows) in tables.Where(table => silos == 0 && table.Rows.Exists(IsServer)))
+        {
+            silos += await MarkDeadAsync(clusterId, version, rows.FindAll(IsServer), voter: null).ConfigureAwait(false) ? 0 : rows.Count;
+        }
+
+        if (silos > 0)
+        {
+            throw InUse(silos);
+        }
+    }
+
+    public IOException InUse(int silos) => new(FormattableString.Invariant(
+        $"{store.Address} has active silos ({silos}). Stop them first. A server that has crashed counts for 90 s; an own silo, or a server before 0.3.0, for 11 minutes."));
+
+    private static bool IsServer(MembershipEntry row) => row.SiloName?.StartsWith(ServerName, StringComparison.Ordinal) == true;
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private async Task<(int Version, List<MembershipEntry> Rows)> ReadAsync(string clusterId) => await store.Members.ReadAsync(clusterId).ConfigureAwait(false) is { } table
+        ? (table.Version.Version, [.. table.Members.Select(member => member.Item1).Where(row => row.Status != SiloStatus.Dead)])
+        : (0, []);
+
+    private async Task<List<(string ClusterId, int Version, List<MembershipEntry> Rows)>> ReadAllAsync()
+    {
+        var tables = new List<(string, int, List<MembershipEntry>)>();
+        foreach (var clusterId in await store.Members.ListClustersAsync().ConfigureAwait(false))
+        {
+            var (version, rows) = await ReadAsync(clusterId).ConfigureAwait(false);
+            tables.Add((clusterId, version, rows));
+        }
+
+        return tables;
+    }
+
+    /// <summary>The vote tells later silos that the buckets in memory were lost by now.</summary>
+    private Task<bool> MarkDeadAsync(string clusterId, int version, List<MembershipEntry> rows, SiloAddress? voter)
+    {
+        var dead = rows.ConvertAll(row => row.With(SiloStatus.Dead, row.IAmAliveTime));
+        dead.ForEach(row => row.AddSuspector(voter ?? row.SiloAddress, Now));
+        return store.Members.WriteAsync(clusterId, version, version + 1, dead);
+    }
+
+    /// <summary>The rows as they were when the watch began.</summary>
+    private sealed class Watch(IEnumerable<MembershipEntry> first, TimeProvider time)
+    {
+        private readonly HashSet<(SiloAddress, DateTime)> _signs = [.. first.Select(row => (row.SiloAddress, row.IAmAliveTime))];
+        private readonly long _began = time.GetTimestamp();
+
+        public TimeSpan Elapsed => time.GetElapsedTime(_began);
+
+        public bool HasSign(List<MembershipEntry> rows) => rows.Exists(row => !_signs.Contains((row.SiloAddress, row.IAmAliveTime)));
+
+        public TimeSpan SilenceOf(MembershipEntry row) => time.GetUtcNow().UtcDateTime - row.IAmAliveTime is var age && age > Elapsed ? age : Elapsed;
+    }
+}

@@ -1,0 +1,119 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core.Time;
+using Throttle.Server.Hosting;
+using Throttle.Silo.Stores;
+using Throttle.Tests.Cluster.Silo;
+using Throttle.Tests.Cluster.Upkeep;
+
+namespace Throttle.Tests.Cluster.Stores;
+
+/// <summary>Whether the silos of a membership table use this store.</summary>
+[Collection(SiloCollection.Name)]
+public sealed class RollCallTests
+{
+    private const string Server = RollCall.ServerName + "1";
+    private const string Other = "Silo_1";
+    private static readonly SiloAddress Self = SiloAddress.New(IPAddress.Loopback, 9, 8);
+
+    private readonly VirtualTimeProvider _time = new(new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+
+    private DateTime Now => _time.GetUtcNow().UtcDateTime;
+
+    [RedisFact]
+    public async Task Join_WaitsForASignOrForTheSilenceOfEachRow()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString + StoreTests.Patient));
+        (string Name, int Port, int Age, bool IsAlive, int Seconds, SiloStatus Status)[] cases =
+        [
+            (Server, 1, 0, false, 30, SiloStatus.Dead), (Other, 1, 0, false, 90, SiloStatus.Dead), (Other, 1, 86_400, false, 15, SiloStatus.Dead),
+            (Server, 1, -86_400, false, 30, SiloStatus.Dead), (Server, 1, 86_400, true, 15, SiloStatus.Active), (Server, 9, 0, false, 0, SiloStatus.Active),
+        ];
+        foreach (var (number, (name, port, age, isAlive, seconds, status)) in cases.Index())
+        {
+            var row = await ListAsync(store, $"{number}", MemberRowsTests.Row(port, Now.AddSeconds(-age), name));
+
+            var waited = await RunAsync(
+                new RollCall(store, _time).AwaitMembersAsync(Self, $"{number}", TimeSpan.FromSeconds(90), TimeSpan.FromMinutes(5), (_, _) => { }, default),
+                second => isAlive && second == 15 ? store.Members.ConfirmAsync($"{number}", row.SiloAddress, Now) : Task.CompletedTask);
+
+            Assert.Equal((number, seconds, status), (number, waited, await StatusAsync(store, $"{number}")));
+        }
+
+        await ListAsync(store, "slow", MemberRowsTests.Row(1, Now));
+        var fault = await Assert.ThrowsAsync<ServerStartException>(() => RunAsync(
+            new RollCall(store, _time).AwaitMembersAsync(Self, "slow", TimeSpan.FromMinutes(30), TimeSpan.FromMinutes(1), (_, _) => { }, default)));
+        Assert.Contains("127.0.0.1:1 have given no sign", fault.Message, StringComparison.Ordinal);
+    }
+
+    [RedisFact]
+    public async Task Import_RunsOnlyOnceNoSiloCanBeAlive()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        (string Name, int Age, bool IsAlive, bool IsRefused, SiloStatus Status)[] cases =
+        [
+            (Server, 89, false, true, SiloStatus.Active), (Server, 90, false, false, SiloStatus.Dead), (Server, 86_400, true, true, SiloStatus.Active),
+            (Other, 659, false, true, SiloStatus.Active), (Other, 660, false, false, SiloStatus.Active),
+        ];
+        foreach (var (number, (name, age, isAlive, isRefused, status)) in cases.Index())
+        {
+            await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString + StoreTests.Patient), $"{number}");
+            var row = await ListAsync(store, "any", MemberRowsTests.Row(1, Now.AddSeconds(-age), name));
+
+            // The clock of the living silo is a day behind.
+            var fault = await Record.ExceptionAsync(() => RunAsync(
+                new RollCall(store, _time).RequireNoSiloAsync(default),
+                second => isAlive && second == 2 ? store.Members.ConfirmAsync("any", row.SiloAddress, Now.AddDays(-1)) : Task.CompletedTask));
+
+            Assert.Equal((number, isRefused, status), (number, fault is IOException, await StatusAsync(store, "any")));
+        }
+    }
+
+    [RedisFact]
+    public async Task Server_OnACopy_StartsCallsNobodyAndGivesSignsWhateverItsInterval()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString + StoreTests.Patient));
+        using var original = new TcpListener(IPAddress.Loopback, 0);
+        original.Start();
+        await ListAsync(store, "throttle", MemberRowsTests.Row(((IPEndPoint)original.LocalEndpoint).Port, Now, Server));
+        await using var server = new DataServer { SharedStore = ("Cluster:Redis", redis.ConnectionString + StoreTests.Patient), Settings = [("Cluster:AliveInterval", "10m")] };
+
+        await server.StartAsync();
+
+        await server.SendAllAsync("POST /v1/buckets/prepaid/a/credit {'permits':5}");
+        var (self, started) = (server.Server.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress, TimeProvider.System.GetUtcNow().UtcDateTime);
+        await Eventually.IsTrueAsync(
+            async () => (await store.Members.ReadAsync("throttle"))!.TryGet(self)!.Item1.IAmAliveTime > started + RollCall.SignInterval, "the server gives signs");
+        await server.StopAsync();
+        Assert.False(original.Pending());
+    }
+
+    private static async Task<MembershipEntry> ListAsync(SharedStore store, string clusterId, MembershipEntry row)
+    {
+        await store.Members.CreateAsync(clusterId);
+        Assert.True(await store.Members.WriteAsync(clusterId, 0, 1, [row]));
+        return row;
+    }
+
+    private static async Task<SiloStatus> StatusAsync(SharedStore store, string clusterId) => (await store.Members.ReadAsync(clusterId))!.Members.Single().Item1.Status;
+
+    /// <summary>Advances the clock by a second whenever the roll call pauses, and returns the seconds.</summary>
+    private async Task<int> RunAsync(Task running, Func<int, Task>? beforeSecond = null)
+    {
+        for (var second = 0; ; second++)
+        {
+            await Eventually.IsTrueAsync(() => running.IsCompleted || _time.TimerCount > 0, "the roll call pauses or ends");
+            if (running.IsCompleted)
+            {
+                await running;
+                return second;
+            }
+
+            await (beforeSecond?.Invoke(second + 1) ?? Task.CompletedTask);
+            _time.Advance(TimeSpan.FromSeconds(1));
+        }
+    }
+}
