@@ -11,7 +11,7 @@ internal static class ImportCommand
     {
         var file = new Argument<string>("FILE") { Description = "A file of 'throttle export'; - for standard input." };
         var replace = new Option<bool>("--replace") { Description = "Delete the data in the store first." };
-        var command = new Command("import", "Fill an empty store from an export, while no server uses it. Repeat the command if it was interrupted.") { file, replace };
+        var command = new Command("import", "Fill an empty store from an export, while no server uses it. Repeat the command if it was interrupted. Exits with 2 if the export may lack records.") { file, replace };
         var stores = new StoreArguments(terminal, command);
         command.SetAction(async (result, cancellationToken) =>
         {
@@ -24,11 +24,25 @@ internal static class ImportCommand
             var import = await CheckAsync(copy ?? input, path, progress, cancellationToken).ConfigureAwait(false);
             var isNew = await store.ChangeAsync(
                 records => import.WriteAsync(records, OfflineStore.Codec, result.GetValue(replace), done => progress.Show("imported", done, import.Count), cancellationToken),
+                mayCreate: true,
                 cancellationToken).ConfigureAwait(false);
             terminal.Output.WriteLine($"{(isNew ? "Imported" : "The store already holds these")} {Tables.Count(import.Count, "record")}.");
-            return ExitCodes.Success;
+            return ReportGaps(terminal, import);
         });
         return command;
+    }
+
+    private static int ReportGaps(Terminal terminal, StoreImport import)
+    {
+        string?[] lines =
+        [
+            import.Foreign == 0 ? null : $"Left out {Tables.Count(import.Foreign, "record")} of grains that are not Throttle's.",
+            import.Unreadable == 0 ? null : $"The export is not whole: it has left out {Tables.Count(import.Unreadable, "unreadable record")}.",
+            import.Repeated == 0 ? null
+                : $"The export repeats {Tables.Count(import.Repeated, "record")}, and has no checksum. Unless it is from Redis, which can repeat records, others are missing.",
+        ];
+        Array.ForEach([.. lines.OfType<string>()], terminal.Error.WriteLine);
+        return import.Unreadable + import.Repeated > 0 ? ExitCodes.No : ExitCodes.Success;
     }
 
     private static Stream Open(Terminal terminal, string path)
@@ -47,7 +61,7 @@ internal static class ImportCommand
     {
         try
         {
-            return await StoreImport.CheckAsync(file, done => progress.Show("checked", done), cancellationToken).ConfigureAwait(false);
+            return await StoreImport.CheckAsync(new(file, LineLimit.OfProcess), done => progress.Show("checked", done), cancellationToken).ConfigureAwait(false);
         }
         catch (InvalidDataException e)
         {

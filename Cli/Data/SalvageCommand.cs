@@ -18,17 +18,21 @@ internal static class SalvageCommand
             var isDryRun = store.Folder is null && !result.GetValue(yes);
             var report = await (store.Folder is { } folder ? salvage.RebuildAsync(folder, cancellationToken)
                 : isDryRun ? store.ReadAsync(records => salvage.RepairAsync(records, isDryRun, cancellationToken), cancellationToken)
-                : store.ChangeAsync(records => salvage.RepairAsync(records, isDryRun, cancellationToken), cancellationToken)).ConfigureAwait(false);
+                : store.ChangeAsync(records => salvage.RepairAsync(records, isDryRun, cancellationToken), mayCreate: false, cancellationToken)).ConfigureAwait(false);
             string?[] lines =
             [
                 $"{Tables.Count(report.Readable, "readable record")}, {Tables.Number(report.Unreadable)} unreadable.",
-                report.Unreadable == 0 ? null : isDryRun ? "Nothing was changed; --yes deletes the unreadable records." : "The unreadable records were removed.",
+                report.Unreadable == 0 ? null
+                    : report.Readable == 0 ? "Nothing was changed: no record is readable, so the store may have another format."
+                    : isDryRun ? "Nothing was changed; --yes deletes the unreadable records."
+                    : "The unreadable records were removed.",
+                report.Kept == 0 ? null : $"Kept {Tables.Count(report.Kept, "intact record")} of a later release, or in JSON from an own silo. An export reads JSON, too.",
                 report.HasGaps ? "Parts of the file are lost, so further records may be missing. Compare the balances with your own books." : null,
                 report.HasRules || report.Readable == 0 ? null : "The rules are lost; start the server with --rules.",
                 report.Aside is null ? null : $"The damaged database is kept as '{report.Aside}'.",
             ];
             terminal.Output.WriteLine(string.Join(terminal.Output.NewLine, lines.OfType<string>()));
-            return isDryRun && report.Unreadable > 0 ? ExitCodes.No : ExitCodes.Success;
+            return report.Kept > 0 || (report.Unreadable > 0 && (isDryRun || report.Readable == 0)) ? ExitCodes.No : ExitCodes.Success;
         });
         return command;
     }

@@ -22,8 +22,8 @@ internal interface IRecords
     Task<bool> DeleteAsync(RecordName name, string expected);
 
     /// <summary>
-    /// Reads one page of records. A record that exists throughout a scan is on at least one page. Redis has no order, can repeat a record, and
-    /// can return an empty page or more than <paramref name="count"/> records.
+    /// Reads one page of Throttle's own records. A record that exists throughout a scan is on at least one page. Redis has no order, can repeat a
+    /// record, and can return an empty page or more than <paramref name="count"/> records.
     /// </summary>
     /// <param name="prefix">The state name and the grain type of the records, and the start of their keys; null for all records.</param>
     /// <param name="cursor">The <see cref="RecordPage.Next"/> of the previous page; null for the first page.</param>

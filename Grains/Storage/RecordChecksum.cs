@@ -27,11 +27,14 @@ internal static class RecordChecksum
         return value;
     }
 
+    /// <summary>Whether a value ends like one with a checksum. No value of Orleans' serializers does.</summary>
+    public static bool IsSealed(byte[] value) => value.Length >= TrailerLength && value[^1] == Marker;
+
     /// <summary>Finds the serialized record in a stored value. A value of version 0.1.0 has no checksum, and passes whole.</summary>
     /// <returns>False if the value is damaged.</returns>
     public static bool TryOpen(RecordName name, byte[] value, out ReadOnlyMemory<byte> payload)
     {
-        if (value.Length < TrailerLength || value[^1] != Marker)
+        if (!IsSealed(value))
         {
             payload = value;
             return value is [.., EndOfObject];

@@ -15,6 +15,7 @@ internal static class RecordNames
     public const string WorkIndex = "work-index";
     public const string History = "rule-history";
     public const string Overrides = "overrides";
+    public const string GrainPrefix = "throttle-";
     public const string TokenGrain = "throttle-token-bucket";
     public const string QueueGrain = "throttle-leaky-bucket";
 
@@ -29,6 +30,19 @@ internal static class RecordNames
 
     /// <summary>Returns the state name without the number of a page.</summary>
     public static string Kind(this RecordName name) => name.State != WorkIndex && name.State.LastIndexOf('-') is > 0 and var end ? name.State[..end] : name.State;
+
+    /// <summary>
+    /// Whether a record is provably Throttle's. An application's grains share the keys of a service in Redis. A record of 0.1.0 or of an own silo
+    /// has no checksum, so its name must prove it. A checksum stands for a later release's kind of record, or for a damaged name.
+    /// </summary>
+    public static bool IsThrottles(this RawRecord raw) => RecordChecksum.IsSealed(raw.Value) || (raw.Name.Type, raw.Name.Kind()) is
+        (TokenGrain or QueueGrain, Bucket or Ids)
+        or (QueueGrain, Work)
+        or ("throttle-work-index", WorkIndex)
+        or ("throttle-rules", RuleGrain.StateName or VersionFloorRecord.StateName or History or Overrides)
+        or ("throttle-audit", "audit")
+        or ("throttle-answers", "answers")
+        or ("throttle-usage", "usage");
 
     /// <summary>Whether an import or a server derives the record from the others, so that an export leaves it out.</summary>
     public static bool IsDerived(this RecordName name) => name.State == WorkIndex || name == Floor || name == Clock;

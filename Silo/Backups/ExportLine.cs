@@ -20,4 +20,10 @@ internal sealed record ExportLine
     public byte[]? Value { get; init; }
 
     public long? Records { get; init; }
+
+    /// <summary>The SHA-256 of all values in their order, in hexadecimal. Exports of 0.2.0 have none.</summary>
+    public string? Sha256 { get; init; }
+
+    /// <summary>The number of records that were left out; null for none.</summary>
+    public long? Unreadable { get; init; }
 }

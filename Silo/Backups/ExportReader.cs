@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Throttle.Core.Text;
@@ -8,13 +9,21 @@ using Throttle.Grains.Storage;
 namespace Throttle.Silo.Backups;
 
 /// <summary>Reads and checks an export. It may be compressed with gzip, and be in any encoding of <see cref="SavedText"/>.</summary>
-internal static class ExportReader
+/// <param name="file">A stream that can seek, and that stays open.</param>
+/// <param name="mostLineBytes">See <see cref="LineLimit"/>.</param>
+internal sealed class ExportReader(Stream file, long mostLineBytes)
 {
     private const string NoExport = "it does not begin like a file of 'throttle export'.";
 
-    /// <summary>Reads the records from the start of a stream that can seek.</summary>
+    /// <summary>The last line, once all records were read.</summary>
+    public ExportLine Last { get; private set; } = new();
+
+    /// <summary>The SHA-256 of all values, once they were read.</summary>
+    public byte[] Hash { get; private set; } = [];
+
+    /// <summary>Reads the records from the start.</summary>
     /// <exception cref="InvalidDataException">The file is damaged or incomplete. The message continues a sentence.</exception>
-    public static async IAsyncEnumerable<RawRecord> ReadAsync(Stream file, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<RawRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await using var unpacked = Unpack(file);
         var (start, source) = (StartOf(file), unpacked ?? file);
@@ -24,32 +33,38 @@ internal static class ExportReader
             throw new InvalidDataException(NoExport);
         }
 
-        await using var lines = JsonSerializer
-            .DeserializeAsyncEnumerable(transcoded ?? source, ExportJson.Default.ExportLine, topLevelValues: true, cancellationToken)
+        await using var text = new LineLimit(transcoded ?? source, mostLineBytes);
+        await using var lines = JsonSerializer.DeserializeAsyncEnumerable(text, ExportJson.Default.ExportLine, topLevelValues: true, cancellationToken)
             .GetAsyncEnumerator(cancellationToken);
-        var head = await NextAsync(lines).ConfigureAwait(false);
+        RequireHead(await NextAsync(lines, text).ConfigureAwait(false));
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var count = 0L;
+        ExportLine? line;
+        while ((line = await NextAsync(lines, text).ConfigureAwait(false)) is { Records: null })
+        {
+            var raw = RecordOf(line, ++count);
+            hash.AppendData(raw.Value);
+            yield return raw;
+        }
+
+        Hash = hash.GetHashAndReset();
+        var fault = line is null ? $"it was cut off after {count} records."
+            : line.Records != count ? $"it has {count} records, but its last line says {line.Records}."
+            : count == 0 ? "it has no records."
+            : line.Sha256?.Equals(Convert.ToHexString(Hash), StringComparison.OrdinalIgnoreCase) == false
+                ? "its records do not fit the checksum in its last line; a line was replaced, repeated or moved."
+            : await NextAsync(lines, text).ConfigureAwait(false) is not null ? "it continues after its last line."
+            : null;
+        Last = fault is null ? line! : throw new InvalidDataException(fault);
+    }
+
+    private static void RequireHead(ExportLine? head)
+    {
         if (head is not { Format: ExportLine.FormatName, Version: ExportLine.LatestVersion })
         {
             throw new InvalidDataException(head?.Format != ExportLine.FormatName
                 ? NoExport
                 : $"its format has version {head.Version}, and this version of Throttle reads {ExportLine.LatestVersion}.");
-        }
-
-        var count = 0L;
-        ExportLine? line;
-        while ((line = await NextAsync(lines).ConfigureAwait(false)) is { Records: null })
-        {
-            yield return RecordOf(line, ++count);
-        }
-
-        var fault = line is null ? $"it was cut off after {count} records."
-            : line.Records != count ? $"it has {count} records, but its last line says {line.Records}."
-            : count == 0 ? "it has no records."
-            : await NextAsync(lines).ConfigureAwait(false) is not null ? "it continues after its last line."
-            : null;
-        if (fault is not null)
-        {
-            throw new InvalidDataException(fault);
         }
     }
 
@@ -72,11 +87,13 @@ internal static class ExportReader
         return start[..length];
     }
 
-    private static async ValueTask<ExportLine?> NextAsync(IAsyncEnumerator<ExportLine?> lines)
+    private static async ValueTask<ExportLine?> NextAsync(IAsyncEnumerator<ExportLine?> lines, LineLimit text)
     {
         try
         {
-            return await lines.MoveNextAsync().ConfigureAwait(false) ? lines.Current ?? new() : null;
+            var line = await lines.MoveNextAsync().ConfigureAwait(false) ? lines.Current ?? new() : null;
+            text.EndLine();
+            return line;
         }
         catch (JsonException e) when (e.GetBaseException() is DecoderFallbackException)
         {

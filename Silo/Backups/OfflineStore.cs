@@ -39,7 +39,10 @@ internal sealed record OfflineStore(string? Folder, StoreAddress? Address = null
     }
 
     /// <summary>Changes the store, unless a server uses it. A missing folder is created.</summary>
-    public async Task<T> ChangeAsync<T>(Func<IRecords, Task<T>> change, CancellationToken cancellationToken)
+    /// <param name="change">The change.</param>
+    /// <param name="mayCreate">Whether PostgreSQL gets Throttle's tables if it has none.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<T> ChangeAsync<T>(Func<IRecords, Task<T>> change, bool mayCreate, CancellationToken cancellationToken)
     {
         if (Folder is not null)
         {
@@ -47,7 +50,7 @@ internal sealed record OfflineStore(string? Folder, StoreAddress? Address = null
             return await change(folder.Records).ConfigureAwait(false);
         }
 
-        await using var shared = await SharedStore.ConnectAsync(Address!, ServiceId, mayCreate: true, cancellationToken).ConfigureAwait(false);
+        await using var shared = await SharedStore.ConnectAsync(Address!, ServiceId, mayCreate, cancellationToken).ConfigureAwait(false);
         await shared.RollCall.RequireNoSiloAsync(cancellationToken).ConfigureAwait(false);
         return await change(shared).ConfigureAwait(false);
     }

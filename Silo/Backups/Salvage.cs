@@ -45,16 +45,21 @@ internal sealed class Salvage(RecordCodec codec, Action<RecordName> reportUnread
         }
     }
 
-    /// <summary>Deletes the unreadable records of a store, and makes the others fit together again.</summary>
+    /// <summary>Deletes the damaged records of a store, and makes the others fit together again.</summary>
     public async Task<SalvageReport> RepairAsync(IRecords records, bool isDryRun, CancellationToken cancellationToken)
     {
-        var hasRules = await records.ReadAsync(RecordNames.Rules).ConfigureAwait(false) is { } rules && codec.IsReadable(rules);
-        var (readable, unreadable, index) = (0L, 0L, new QueueIndex(codec));
+        var rules = await records.ReadAsync(RecordNames.Rules).ConfigureAwait(false);
+        var hasRules = rules is not null && (codec.IsReadable(rules) || IsWhole(rules));
+        var (readable, unreadable, kept, index) = (0L, 0L, 0L, new QueueIndex(codec));
+
+        // A store without any record that this version reads is not damaged, but somebody else's.
+        isDryRun |= !await records.PagesAsync(null, cancellationToken).AnyAsync(page => page.Any(codec.IsReadable), cancellationToken).ConfigureAwait(false);
         await foreach (var page in records.PagesAsync(null, cancellationToken).ConfigureAwait(false))
         {
-            var bad = page.Where(raw => !codec.IsReadable(raw)).ToList();
+            var unknown = page.Where(raw => !codec.IsReadable(raw)).ToList();
+            var bad = unknown.FindAll(raw => !IsWhole(raw));
             bad.ForEach(raw => reportUnreadable(raw.Name));
-            (readable, unreadable) = (readable + page.Count - bad.Count, unreadable + bad.Count);
+            (readable, unreadable, kept) = (readable + page.Count - unknown.Count, unreadable + bad.Count, kept + unknown.Count - bad.Count);
             if (!isDryRun)
             {
                 index.Add(page);
@@ -63,9 +68,13 @@ internal sealed class Salvage(RecordCodec codec, Action<RecordName> reportUnread
             }
         }
 
-        await index.WriteAsync(records).ConfigureAwait(false);
-        return new(readable, unreadable, hasRules);
+        // The index would lose the queues that this version cannot read.
+        await (kept == 0 ? index.WriteAsync(records) : Task.CompletedTask).ConfigureAwait(false);
+        return new(readable, unreadable, hasRules) { Kept = kept };
     }
+
+    /// <summary>Whether an unreadable record is intact: a later release has written it, or an own silo as JSON.</summary>
+    private static bool IsWhole(RawRecord raw) => JsonRecords.IsJson(raw) || (RecordChecksum.IsSealed(raw.Value) && RecordChecksum.TryOpen(raw.Name, raw.Value, out _));
 
     private static bool IsIntact(DatabaseFiles files)
     {

@@ -6,6 +6,9 @@ namespace Throttle.Silo.Backups;
 /// <param name="HasRules">Whether the rules are among the readable records.</param>
 internal sealed record SalvageReport(long Readable, long Unreadable, bool HasRules)
 {
+    /// <summary>The number of records that this version cannot read, but that are not damaged. They stay.</summary>
+    public long Kept { get; init; }
+
     /// <summary>Whether a part of the file is unreadable, so that records of unknown number may be lost.</summary>
     public bool HasGaps { get; init; }
 

@@ -54,8 +54,11 @@ internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan 
         var needed = await Task.WhenAll(RecordNames.OverridePages.Prepend(RecordNames.Rules).Select(store.ReadAsync)).ConfigureAwait(false);
         if (Array.Find(needed, raw => raw is not null && !codec.IsReadable(raw)) is { } bad)
         {
-            return $"The stored record '{bad.Name.State}' is damaged, or is from a newer version of Throttle. "
-                + "Restore a backup with 'throttle import', or remove the record with 'throttle salvage'.";
+            return JsonRecords.IsJson(bad)
+                ? $"The stored record '{bad.Name.State}' is JSON from an own silo, and servers read only Orleans' binary format. "
+                    + "Stop all silos, convert the store with 'throttle export' and 'throttle import --replace', and give own silos the OrleansGrainStorageSerializer."
+                : $"The stored record '{bad.Name.State}' is damaged, or is from a newer version of Throttle. "
+                    + "Restore a backup with 'throttle import', or remove the record with 'throttle salvage'.";
         }
 
         // Running silos bring lost rules back.

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
@@ -10,6 +11,8 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
     private const int PagesAtOnce = 64;
     private const int MostAttempts = 100;
 
+    private long _unreadable;
+
     /// <summary>Writes the export, and returns the number of its records. Unreadable ones are reported and left out.</summary>
     public async Task<long> WriteAsync(Stream output, Action<long> reportProgress, CancellationToken cancellationToken)
     {
@@ -19,6 +22,7 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
         }
 
         var (buffered, count) = (new BufferedStream(output, 1 << 16), 0L);
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         Write(buffered, new() { Format = ExportLine.FormatName, Version = ExportLine.LatestVersion });
         await foreach (var page in records.PagesAsync(null, cancellationToken).ConfigureAwait(false))
         {
@@ -27,7 +31,9 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
             {
                 foreach (var (name, _, value) in await WithPagesAsync(found).ConfigureAwait(false))
                 {
-                    Write(buffered, new() { State = name.State, Grain = name.Type, Key = name.Key, Value = Sealed(name, value) });
+                    var whole = Sealed(name, value)!;
+                    Write(buffered, new() { State = name.State, Grain = name.Type, Key = name.Key, Value = whole });
+                    hash.AppendData(whole);
                     count++;
                 }
             }
@@ -36,7 +42,12 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
         }
 
         // A mistyped service id must not look like a successful backup.
-        Write(buffered, new() { Records = count > 0 ? count : throw new IOException("The store holds no records. Check its address and --service-id.") });
+        Write(buffered, new()
+        {
+            Records = count > 0 ? count : throw new IOException("The store holds no records. Check its address and --service-id."),
+            Sha256 = Convert.ToHexStringLower(hash.GetHashAndReset()),
+            Unreadable = _unreadable > 0 ? _unreadable : null,
+        });
         await buffered.FlushAsync(cancellationToken).ConfigureAwait(false);
         return count;
     }
@@ -77,7 +88,7 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
             var newer = missing.Count == 0 || attempt == MostAttempts ? raw : await records.ReadAsync(raw.Name).ConfigureAwait(false);
             if (newer?.Tag == raw.Tag)
             {
-                missing.ForEach(reportUnreadable);
+                missing.ForEach(LeaveOut);
                 return [.. names.Select(name => pages[name]).OfType<RawRecord>().Where(page => Read(page) is not null), raw];
             }
 
@@ -92,9 +103,15 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
         var record = codec.Read(raw);
         if (record is null)
         {
-            reportUnreadable(raw.Name);
+            LeaveOut(raw.Name);
         }
 
         return record;
+    }
+
+    private void LeaveOut(RecordName name)
+    {
+        _unreadable++;
+        reportUnreadable(name);
     }
 }

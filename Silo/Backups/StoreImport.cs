@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using System.Text;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Stores;
@@ -14,30 +16,44 @@ internal sealed class StoreImport
 {
     public const string UnfinishedFault = "An import into the store has not finished. Repeat 'throttle import' with the same file.";
 
-    private readonly Stream _file;
+    private const int MostPageBytes = 4 << 20;
+
+    private readonly ExportReader _file;
     private readonly byte[] _marker;
 
-    private StoreImport(Stream file, long count, byte[] hash) => (_file, Count, _marker) = (file, count, RecordChecksum.Seal(Unfinished, hash));
+    private StoreImport(ExportReader file) => (_file, _marker) = (file, RecordChecksum.Seal(Unfinished, file.Hash));
 
     /// <summary>The name of the marker.</summary>
     public static RecordName Unfinished { get; } = new("import", "throttle-import", "unfinished");
 
-    /// <summary>The number of records in the export.</summary>
-    public long Count { get; }
+    /// <summary>The number of Throttle's records in the export.</summary>
+    public long Count { get; private init; }
 
-    /// <summary>Checks an export in a stream that can seek, and that stays open.</summary>
+    /// <summary>The number of records of an application's grains, which 0.2.0 took from a shared Redis. They are left out.</summary>
+    public long Foreign { get; private init; }
+
+    /// <summary>The number of records that the export says it has left out.</summary>
+    public long Unreadable { get; private init; }
+
+    /// <summary>The number of repeated records in an export without a checksum. A scan of Redis can repeat one, but so can an edit that drops another.</summary>
+    public long Repeated { get; private init; }
+
+    /// <summary>Checks an export.</summary>
     /// <exception cref="InvalidDataException">See <see cref="ExportReader.ReadAsync"/>.</exception>
-    public static async Task<StoreImport> CheckAsync(Stream file, Action<long> reportProgress, CancellationToken cancellationToken)
+    public static async Task<StoreImport> CheckAsync(ExportReader file, Action<long> reportProgress, CancellationToken cancellationToken)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var count = 0L;
-        await foreach (var raw in ExportReader.ReadAsync(file, cancellationToken).ConfigureAwait(false))
+        var (count, foreign) = (0L, 0L);
+        await foreach (var raw in file.ReadAsync(cancellationToken).ConfigureAwait(false))
         {
-            hash.AppendData(raw.Value);
+            foreign += IsForeign(raw) ? 1 : 0;
             reportProgress(++count);
         }
 
-        return new(file, count, hash.GetHashAndReset());
+        var distinct = file.Last.Sha256 is not null ? count : await file.ReadAsync(cancellationToken)
+            .Select(raw => BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(raw.Name.ToString())))).Distinct().LongCountAsync(cancellationToken).ConfigureAwait(false);
+        return count > foreign
+            ? new(file) { Count = count - foreign, Foreign = foreign, Unreadable = file.Last.Unreadable ?? 0, Repeated = count - distinct }
+            : throw new InvalidDataException("it has no records of Throttle.");
     }
 
     /// <summary>Writes the records.</summary>
@@ -79,6 +95,8 @@ internal sealed class StoreImport
             : throw new IOException("The store was emptied or changed during the import. Repeat the command with --replace.");
     }
 
+    private static bool IsForeign(RawRecord raw) => !raw.Name.Type.StartsWith(RecordNames.GrainPrefix, StringComparison.Ordinal);
+
     private static async Task ClearAsync(IRecords records, CancellationToken cancellationToken)
     {
         await foreach (var page in records.PagesAsync(null, cancellationToken).ConfigureAwait(false))
@@ -99,7 +117,21 @@ internal sealed class StoreImport
         }
     }
 
-    private IAsyncEnumerable<RawRecord[]> PagesAsync(CancellationToken cancellationToken) => ExportReader.ReadAsync(_file, cancellationToken).Chunk(RecordScans.PageSize);
+    private async IAsyncEnumerable<RawRecord[]> PagesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var (page, bytes) = (new List<RawRecord>(), 0L);
+        await foreach (var raw in _file.ReadAsync(cancellationToken).Where(raw => !IsForeign(raw)).ConfigureAwait(false))
+        {
+            page.Add(raw);
+            if ((bytes += raw.Value.Length) >= MostPageBytes || page.Count == RecordScans.PageSize)
+            {
+                yield return [.. page];
+                (page, bytes) = ([], 0);
+            }
+        }
+
+        yield return [.. page];
+    }
 
     /// <summary>Whether an export of the store would give the same records.</summary>
     private async Task<bool> IsInAsync(IRecords records, CancellationToken cancellationToken)

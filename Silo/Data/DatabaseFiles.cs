@@ -20,6 +20,11 @@ internal sealed record DatabaseFiles(string Path)
 
     public bool Exists => File.Exists(Path);
 
+    /// <summary>
+    /// The mode in which reading changes no file. A read-only connection would leave a new log behind, and any other would apply an old one.
+    /// </summary>
+    public SqliteOpenMode ReadingMode => File.Exists(LogPath) ? SqliteOpenMode.ReadOnly : SqliteOpenMode.ReadWrite;
+
     private bool HasLog => new FileInfo(LogPath) is { Exists: true, Length: > 0 };
 
     public static DatabaseFiles In(string folder) => new(System.IO.Path.Combine(folder, "throttle.db"));
@@ -30,8 +35,8 @@ internal sealed record DatabaseFiles(string Path)
     {
         var loss = !Exists ? (hadRules || HasLog ? "the file is missing" : null)
             : new FileInfo(Path).Length is < SmallestPage and var length ? $"the file has only {length} bytes"
-            : Ask(SqliteOpenMode.ReadOnly, "SELECT count(*) FROM sqlite_schema WHERE name = 'records'") is 0L ? "it has no table of records"
-            : hadRules && Ask(SqliteOpenMode.ReadOnly, "SELECT 1 FROM records LIMIT 1") is null ? "all records are gone"
+            : Ask(ReadingMode, "SELECT count(*) FROM pragma_table_info('records') WHERE name IN ('key', 'version', 'value')") is not 3L ? "it has no table of records"
+            : hadRules && Ask(ReadingMode, "SELECT 1 FROM records LIMIT 1") is null ? "all records are gone"
             : null;
         if (loss is not null)
         {

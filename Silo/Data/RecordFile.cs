@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Microsoft.Data.Sqlite;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
 using Throttle.Silo.Stores;
 
 namespace Throttle.Silo.Data;
@@ -106,7 +107,7 @@ internal sealed class RecordFile : IRecords, IDisposable
             records.Add(new(RecordName.Parse(Encoding.UTF8.GetString(key)), rows.GetString(0), rows.GetFieldValue<byte[]>(1)));
         }
 
-        return new RecordPage(records, records.Count < count ? null : KeyRange.CursorAfter(key));
+        return new RecordPage(records.FindAll(RecordNames.IsThrottles), records.Count < count ? null : KeyRange.CursorAfter(key));
     }));
 
     public Task ScrubAsync() => Task.Run(() =>
@@ -152,7 +153,7 @@ internal sealed class RecordFile : IRecords, IDisposable
     {
         // A backup with another program can lock the file for a moment.
         var text = new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = 1 };
-        text.Mode = isReadOnly ? SqliteOpenMode.ReadOnly : SqliteOpenMode.ReadWriteCreate;
+        text.Mode = isReadOnly ? new DatabaseFiles(path).ReadingMode : SqliteOpenMode.ReadWriteCreate;
         var connection = new SqliteConnection(text.ToString());
         try
         {

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Cli.Data;
 using Throttle.Core;
@@ -101,16 +102,40 @@ public sealed class DataTests : IDisposable
     [InlineData("throttle-export", "other", "does not begin like")]
     [InlineData("\"version\":1", "\"version\":2", "version 2")]
     [InlineData("credits/a", "credits/b", "checksum")]
-    [InlineData("{\"records\":37}", "", "cut off after 37")]
-    [InlineData(":37}", ":", "is damaged or cut off")]
-    [InlineData(":37}", ":38}", "says 38")]
-    [InlineData(":37}", ":37}{}", "continues")]
+    [InlineData("{\"records\":37.*", "", "cut off after 37")]
+    [InlineData(":37,.*", ":", "is damaged or cut off")]
+    [InlineData(":37,", ":38,", "says 38")]
+    [InlineData("(:37,.*)", "$1{}", "continues")]
+    [InlineData("(.*credits/a.*\n).*\n", "$1$1", "replaced, repeated or moved")]
     public async Task Import_Damaged_ChangesNothing(string part, string replacement, string fault)
     {
-        _folder.Write("bad", (await ExportAsync("a")).Replace(part, replacement, StringComparison.Ordinal));
+        _folder.Write("bad", Regex.Replace(await ExportAsync("a"), part, replacement, RegexOptions.None, TestProcess.Patience));
 
         Assert.Contains(fault, (await ImportAsync("bad")).Error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(_folder.PathOf("target")));
+    }
+
+    [Fact]
+    public async Task Import_OfAnExportThatMayLackRecords_SaysSo()
+    {
+        var lines = (await ExportAsync("a")).Split('\n');
+        _folder.Write("b", string.Join('\n', [lines[0], lines[2], .. lines[2..^2], "{\"records\":37,\"unreadable\":2}"]));
+
+        var run = await ImportAsync("b");
+
+        Assert.Equal(2, run.ExitCode);
+        ApprovedMessages.Expect("an export that may lack records", run.Error);
+    }
+
+    [Fact]
+    public async Task Export_OfAStoppedServer_ChangesAndCreatesNoFile()
+    {
+        var before = await File.ReadAllBytesAsync(_folder.PathOf("throttle.db"));
+
+        await ExportAsync("a");
+
+        Assert.Equal(["a", "throttle.db"], Directory.GetFiles(_folder.Root).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+        Assert.Equal(before, await File.ReadAllBytesAsync(_folder.PathOf("throttle.db")));
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Npgsql;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
 
 namespace Throttle.Silo.Stores;
 
@@ -63,7 +64,7 @@ internal sealed class PostgresStore : SharedStore
             [range.From, range.Below, count],
             row => (Id: row.GetFieldValue<byte[]>(2), Record: RecordOf(NameOf(row.GetFieldValue<byte[]>(3)), row))).ConfigureAwait(false);
         return new(
-            [.. rows.Select(row => row.Record).Where(record => record.Name.Key.StartsWith(prefix?.Key ?? "", StringComparison.Ordinal))],
+            [.. rows.Select(row => row.Record).Where(record => record.IsThrottles() && record.Name.Key.StartsWith(prefix?.Key ?? "", StringComparison.Ordinal))],
             rows.Count < count ? null : KeyRange.CursorAfter(rows[^1].Id));
     }
 

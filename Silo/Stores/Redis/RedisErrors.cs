@@ -13,8 +13,18 @@ internal static class RedisErrors
     /// <summary>Whether an ACL forbids the command or its key, or the command was removed.</summary>
     public static bool IsForbidden(Exception e) => e is RedisServerException && Says(e, "NOPERM", "ACL failure", "user executing the script", "unknown command");
 
-    /// <summary>Whether the key has a value of another type, and so is not Throttle's.</summary>
-    public static bool IsOfOtherType(Exception e) => e is RedisServerException && Says(e, "WRONGTYPE");
+    /// <summary>Returns the fields of a hash; none if the key has a value of another type, and so is not Throttle's.</summary>
+    public static async Task<T[]> OfHashAsync<T>(Task<T[]> reading)
+    {
+        try
+        {
+            return await reading.ConfigureAwait(false);
+        }
+        catch (RedisServerException e) when (Says(e, "WRONGTYPE"))
+        {
+            return [];
+        }
+    }
 
     private static bool Says(Exception e, params string[] texts) => Array.Exists(texts, text => e.Message.Contains(text, StringComparison.Ordinal));
 }

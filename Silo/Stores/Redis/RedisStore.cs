@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using StackExchange.Redis;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
 
 namespace Throttle.Silo.Stores;
 
@@ -30,8 +31,8 @@ internal sealed class RedisStore(RedisLink link, string serviceId) : SharedStore
 
     public override async Task<RawRecord?> ReadAsync(RecordName name)
     {
-        var fields = await link.RunAsync(database => database.HashGetAsync(KeyOf(name), Fields, CommandFlags.DemandMaster)).ConfigureAwait(false);
-        var (tag, value) = ((string?)fields[0], (byte[]?)fields[1] ?? []);
+        var fields = await link.RunAsync(database => RedisErrors.OfHashAsync(database.HashGetAsync(KeyOf(name), Fields, CommandFlags.DemandMaster))).ConfigureAwait(false);
+        var (tag, value) = fields is [var etag, var data] ? ((string?)etag, (byte[]?)data ?? []) : (null, []);
         return value.Length == 0 && tag?.Length is null or OrleansTagLength ? null : new(name, tag ?? "", value);
     }
 
@@ -48,10 +49,10 @@ internal sealed class RedisStore(RedisLink link, string serviceId) : SharedStore
     {
         var pattern = prefix is { } start
             ? $"{RedisScan.Escape($"{_prefix}{start.Type}/{start.Key}")}*/{RedisScan.Escape(start.State)}"
-            : $"{RedisScan.Escape(_prefix)}*/*/*";
+            : $"{RedisScan.Escape(_prefix)}{RecordNames.GrainPrefix}*/*/*";
         var (keys, next) = await _scan.ReadPageAsync(pattern, cursor, count).ConfigureAwait(false);
         var records = await Task.WhenAll(keys.Select(key => ReadAsync(NameOf(key[_prefix.Length..])))).ConfigureAwait(false);
-        return new([.. records.OfType<RawRecord>()], next);
+        return new([.. records.OfType<RawRecord>().Where(RecordNames.IsThrottles)], next);
     }
 
     public override Task<string?> FindRiskAsync() => RedisRisks.FindAsync(link, UnusedKeyOf(serviceId));

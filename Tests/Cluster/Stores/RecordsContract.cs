@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Orleans.Storage;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
 using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;
@@ -21,7 +22,7 @@ internal sealed class RecordsContract(IRecords records)
     private static readonly RecordName One = Name("1");
     private readonly RecordStorage _storage = new(records, Serializer);
 
-    public static RecordName Name(string key) => new("bucket", "type", $"rule/{key}");
+    public static RecordName Name(string key) => new("bucket", RecordNames.QueueGrain, $"rule/{key}");
 
     /// <param name="use">Opens the empty store of a service id, and runs a case on it.</param>
     public static async Task RunAsync(Func<string, Func<IRecords, Task>, Task> use)
@@ -66,7 +67,7 @@ internal sealed class RecordsContract(IRecords records)
     public async Task Keys_OfAnyKind_StayApartAndAreListed()
     {
         await Task.WhenAll(OddKeys.Select((key, i) => records.WriteAsync(Name(key), null, [(byte)i])));
-        RecordName[] others = [new("work", "type", "rule/a"), new("bucket", "type2", "rule/a"), new("bucket", "type", "rule2/a")];
+        RecordName[] others = [Name("a") with { State = "work" }, Name("a") with { Type = RecordNames.TokenGrain }, Name("a") with { Key = "rule2/a" }];
         await Task.WhenAll(others.Select(name => records.WriteAsync(name, null, [255])));
 
         foreach (var (i, key) in OddKeys.Index())

@@ -53,7 +53,7 @@ public sealed class StoreTests
         await RunContractAsync(address);
         await using var store = await ConnectAsync(address);
         var tag = await store.WriteAsync(RecordsContract.Name("1"), null, [1]);
-        await replica.WaitForAsync("EXISTS throttle/state/type/rule/1/bucket", ":1");
+        await replica.WaitForAsync("EXISTS throttle/state/throttle-leaky-bucket/rule/1/bucket", ":1");
 
         // The test does what Sentinel does, because Sentinel suspends failovers for 30 s whenever a busy machine delays it.
         await primary.StopAsync();
@@ -82,7 +82,7 @@ public sealed class StoreTests
     [RedisFact]
     public async Task Redis_RecordThatOrleansCleared_IsNoneAndKeepsOrleansLayout()
     {
-        const string Key = "throttle/state/type/rule/1/bucket";
+        const string Key = "throttle/state/throttle-leaky-bucket/rule/1/bucket";
         await using var redis = await RedisServer.StartAsync();
         await using var store = await ConnectAsync(RedisAddress.Parse(redis.ConnectionString + Patient));
         await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString + Patient);

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Backups;
@@ -56,6 +58,50 @@ public sealed class BackupTests
         }
     }
 
+    [RedisFact]
+    public async Task Records_ThatAnOwnSiloWroteAsJson_SurviveASalvageAndAreExportedWhole()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        foreach (var release in Fixtures.Releases)
+        {
+            var store = new OfflineStore(null, RedisAddress.Parse($"{redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000"), release);
+            var records = JsonElement.Parse(await File.ReadAllTextAsync(Fixtures.PathOf(release, "Json/records.json"))).EnumerateObject().ToList();
+            using var folder = new TempFolder();
+
+            var report = await store.ChangeAsync(
+                async stored =>
+                {
+                    await Task.WhenAll(records.Select(record => stored.PutAsync(NameOf(record), Encoding.UTF8.GetBytes(record.Value.GetRawText()))));
+                    await stored.PutAsync(RecordNames.Clock, RecordChecksum.Seal(RecordNames.Clock, [0]));
+                    return await new Salvage(OfflineStore.Codec, name => Assert.Fail($"{name} is damaged.")).RepairAsync(stored, isDryRun: false, default);
+                },
+                mayCreate: false,
+                default);
+            await ImportAsync(await ExportAsync(store), new(folder.Root));
+
+            Assert.Equal(records.Count, report.Kept);
+            await using var server = await FixtureServer.OpenAsync(Fixtures.PathOf(release), Store.DataFolder);
+            server.OtherStore = new() { ["Cluster:Data"] = folder.Root };
+            FixtureFiles.Read<string>(Fixtures.PathOf(release, $"Json/{FixtureFiles.Texts}")).ToList().ForEach(text => server.Texts[text.Key] = text.Value);
+            await StoredDataTests.CompareAsync(server, release, Store.Json);
+        }
+
+        // Orleans' Redis provider gets each key as it is.
+        static RecordName NameOf(JsonProperty record) =>
+            RecordName.Parse(record.Name) is var name && record.Value.TryGetProperty("GrainKey", out var key) ? name with { Key = key.GetString()! } : name;
+    }
+
+    [Fact]
+    public async Task Import_WithAnOversizedLine_StopsReadingIt()
+    {
+        using var file = new MemoryStream([.. "{\"format\":\"throttle-export\",\"version\":1}\n{\"key\":\""u8, .. Enumerable.Repeat((byte)'a', 16 << 20)]);
+
+        var fault = await Assert.ThrowsAsync<InvalidDataException>(() => StoreImport.CheckAsync(new(file, 1 << 20), _ => { }, default));
+
+        Assert.StartsWith("line 2 has more than 1 MiB", fault.Message, StringComparison.Ordinal);
+        Assert.InRange(file.Position, 0, 5 << 20);
+    }
+
     [Fact]
     public async Task Export_OfARunningServer_KeepsTheIdsOfItsCredits()
     {
@@ -93,20 +139,20 @@ public sealed class BackupTests
         await Assert.ThrowsAsync<IOException>(() => ImportAsync(other, target));
         Assert.Equal(await ValuesAsync(source), await ValuesAsync(target));
 
-        Task PutAsync(string key) => data.Records.PutAsync(new("later", "release", key), RecordChecksum.Seal(new("later", "release", key), [1]));
+        Task PutAsync(string key) => data.Records.PutAsync(new("later", "throttle-later", key), RecordChecksum.Seal(new("later", "throttle-later", key), [1]));
     }
 
-    private static async Task<MemoryStream> ExportAsync(OfflineStore store)
+    internal static async Task<MemoryStream> ExportAsync(OfflineStore store)
     {
         var file = new MemoryStream();
-        await store.ReadAsync(records => new StoreExport(records, OfflineStore.Codec, name => Assert.Fail($"{name} is unreadable.")).WriteAsync(file, _ => { }, default), default);
+        await store.ReadAsync(records => new StoreExport(new Throttle.Silo.Backups.JsonRecords(records, OfflineStore.Codec), OfflineStore.Codec, name => Assert.Fail($"{name} is unreadable.")).WriteAsync(file, _ => { }, default), default);
         return file;
     }
 
-    private static async Task<bool> ImportAsync(Stream file, OfflineStore store, bool replaces = false, Action<long>? report = null)
+    internal static async Task<bool> ImportAsync(Stream file, OfflineStore store, bool replaces = false, Action<long>? report = null)
     {
-        var import = await StoreImport.CheckAsync(file, _ => { }, default);
-        return await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces, report ?? (_ => { }), default), default);
+        var import = await StoreImport.CheckAsync(new(file, LineLimit.OfProcess), _ => { }, default);
+        return await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces, report ?? (_ => { }), default), mayCreate: true, default);
     }
 
     private static Task<string[]> ValuesAsync(OfflineStore store) => store.ReadAsync(

@@ -120,7 +120,7 @@ internal sealed class DataServer : IAsyncDisposable
         await StopAsync();
         var mark = RecordChecksum.Seal(RecordNames.Clock, new ClockMark((_stoppedAt + later).UtcTicks).ToBytes());
         await Offline.ChangeAsync(
-            async records => await records.WriteAsync(RecordNames.Clock, (await records.ReadAsync(RecordNames.Clock))?.Tag, mark), default);
+            async records => await records.WriteAsync(RecordNames.Clock, (await records.ReadAsync(RecordNames.Clock))?.Tag, mark), mayCreate: false, default);
         await StartAsync(later);
     }
 
@@ -129,7 +129,9 @@ internal sealed class DataServer : IAsyncDisposable
     {
         await StopAsync();
         await Offline.ChangeAsync(
-            records => Task.WhenAll(names.Select(async name => await records.ReadAsync(name) is var raw ? await records.WriteAsync(name, raw!.Tag, raw.Value[..9]) : null)), default);
+            records => Task.WhenAll(names.Select(async name => await records.ReadAsync(name) is var raw ? await records.WriteAsync(name, raw!.Tag, raw.Value[..9]) : null)),
+            mayCreate: false,
+            default);
     }
 
     public async ValueTask DisposeAsync()

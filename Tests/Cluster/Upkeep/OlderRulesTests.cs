@@ -22,7 +22,7 @@ public sealed class OlderRulesTests
             "DELETE /v1/rules/daily", "DELETE /v1/rules/pairs", "DELETE /v1/rules/mail", "POST /v1/buckets/prepaid/late/credit {'permits':9}");
         await server.StopAsync();
         var store = new OfflineStore(server.Folder.Root);
-        await store.ChangeAsync(records => ReplaceRulesAsync(records, areLost ? null : first), default);
+        await store.ChangeAsync(records => ReplaceRulesAsync(records, areLost ? null : first), mayCreate: true, default);
         if (!areLost)
         {
             await ExportAndImportAsync(store);
@@ -54,8 +54,8 @@ public sealed class OlderRulesTests
         using var file = new MemoryStream();
         await store.ReadAsync(
             records => new StoreExport(records, OfflineStore.Codec, name => Assert.Fail($"{name}")).WriteAsync(file, _ => { }, default), default);
-        var import = await StoreImport.CheckAsync(file, _ => { }, default);
-        Assert.True(await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces: true, _ => { }, default), default));
-        Assert.False(await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces: false, _ => { }, default), default));
+        var import = await StoreImport.CheckAsync(new(file, LineLimit.OfProcess), _ => { }, default);
+        Assert.True(await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces: true, _ => { }, default), mayCreate: true, default));
+        Assert.False(await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces: false, _ => { }, default), mayCreate: true, default));
     }
 }

@@ -64,6 +64,7 @@ public sealed class SweepClockTests
                 var end = later + ClockMark.ProbationTicks;
                 return [await clock.AdvanceAsync(later, default), await clock.AdvanceAsync(end - 1, default), await clock.AdvanceAsync(end, default)];
             },
+            mayCreate: false,
             default);
 
         Assert.Equal([stoppedAt, stoppedAt + ClockMark.ProbationTicks - 1, later + ClockMark.ProbationTicks, 1], [.. trusted, doubts]);
