@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Throttle.Core.Rules;
+using Throttle.Server.Access;
 
 namespace Throttle.Server.Http;
 
@@ -84,6 +85,18 @@ internal sealed partial class RuleEndpoint
     private static void CheckBuckets(HttpContext context, RuleSet before, Rule rule)
     {
         if (rule.BucketsId != before.BucketsIdOf(rule.Id))
+        {
+            context.CheckAllRules();
+        }
+    }
+
+    /// <summary>The same for a new rule whose id names resting buckets. They belong to the rule that had them last.</summary>
+    private async Task CheckRestingAsync(HttpContext context, Rule rule)
+    {
+        if (context.User.Identity is CallerIdentity { Token: { IsLimited: true } token } && rules.Current.IndexOf(rule.Id) < 0
+            && await RemovedRules.ListAsync(history, context.RequestAborted)
+                .FirstOrDefaultAsync(former => former.BucketsId == rule.BucketsId, context.RequestAborted).ConfigureAwait(false) is { } last
+            && !token.Covers(last.Id))
         {
             context.CheckAllRules();
         }

@@ -140,6 +140,7 @@ internal sealed partial class RuleEndpoint(
     {
         var (expected, note) = (ExpectedVersion(ifMatch), context.NoteOf(comment));
         var rule = await RuleBody.ReadRuleAsync(context, id).ConfigureAwait(false);
+        await CheckRestingAsync(context, rule).ConfigureAwait(false);
         var isNew = false;
         var current = await EditAsync(
             expected,

@@ -68,5 +68,21 @@ public sealed class LimitedEditTests
         Assert.Equal((403, 200), ((await node.SendAsync(call, "all:a")).Status, (await node.SendAsync(call, "all:b")).Status));
     }
 
+    [Theory]
+    [InlineData("b-moved", 403)]
+    [InlineData("a-moved", 201)]
+    public async Task NewRule_OnRestingBuckets_NeedsATokenForTheRuleThatHadThemLast(string name, int status)
+    {
+        await using var node = await ProtocolNode.StartAsync();
+        await node.SendAsync("PUT /v1/rules/a-old {'match':{'team':'x'},'limit':{'algorithm':'credits','max':9}}");
+        await node.SendAsync("PUT /v1/rules/a-wide {'match':{'team':'x'},'limit':{'algorithm':'unlimited'}}");
+        await node.SendAsync($"POST /v1/rules/a-old/rename {{'to':'{name}'}}");
+        await node.SendAsync($"DELETE /v1/rules/{name}");
+
+        var answer = await node.SendAsync("PUT /v1/rules/a-old {'match':{'team':'x'},'limit':{'algorithm':'credits','max':9}}", "edit:a");
+
+        Assert.Equal(status, answer.Status);
+    }
+
     private static Rule RuleOf(string id, string fields) => RuleFileReader.ReadRule($"{{ {fields}, limit: {{ algorithm: credits, max: 1 }} }}", id);
 }
