@@ -21,9 +21,16 @@ internal static class EraseCommand
             using var node = server.Connect(result).ForScans();
             var answer = NodeAnswer.Read<Answer>(await node.EraseAsync(
                 result.GetRequiredValue(value), result.GetValue(attribute), !result.GetValue(yes), result.GetValue(reason), cancellationToken).ConfigureAwait(false));
-            foreach (var line in answer.Buckets.Select(one => $"bucket {one.Rule} {one.Key}").Concat(answer.Overrides.Select(one => $"override {one.Rule} {one.Key}")))
+            var lines = answer.Buckets.Select(one => $"bucket {one.Rule} {one.Key}").Concat(answer.Overrides.Select(one => $"override {one.Rule} {one.Key}"));
+            foreach (var line in lines.Concat((answer.Kept ?? []).Select(one => $"kept {one.Rule} {one.Key}")))
             {
                 terminal.Output.WriteLine(Tables.Printable(line));
+            }
+
+            var doubt = answer.Kept is null ? null : "The kept buckets may be another customer's. To erase one, name its whole key.";
+            foreach (var warning in new[] { doubt, answer.Warning }.OfType<string>())
+            {
+                terminal.Error.WriteLine(Tables.Printable(warning));
             }
 
             var found = $"{Tables.Count(answer.Buckets.Count, "bucket")} and {Tables.Count(answer.Overrides.Count, "override")}";
@@ -33,7 +40,7 @@ internal static class EraseCommand
         return command;
     }
 
-    private sealed record Answer(bool Erased, IReadOnlyList<Found> Buckets, IReadOnlyList<Found> Overrides);
+    private sealed record Answer(bool Erased, IReadOnlyList<Found> Buckets, IReadOnlyList<Found> Overrides, IReadOnlyList<Found>? Kept = null, string? Warning = null);
 
     private sealed record Found(string Rule, string Key);
 }

@@ -13,7 +13,5 @@ internal interface IErasure
     /// <param name="overrides">The customer's overrides.</param>
     /// <param name="isDryRun">Whether to only find the buckets.</param>
     /// <param name="cancellationToken">Ends the search.</param>
-    /// <returns>The buckets and queues, each with the id of its rule's buckets, or with the name under which inline limits are counted.</returns>
-    Task<IReadOnlyCollection<(string Owner, string Key)>> EraseAsync(
-        CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, bool isDryRun, CancellationToken cancellationToken);
+    Task<ErasureResult> EraseAsync(CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, bool isDryRun, CancellationToken cancellationToken);
 }

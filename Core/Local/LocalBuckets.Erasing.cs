@@ -11,7 +11,7 @@ internal sealed partial class LocalBuckets
 {
     private delegate long? Lister(long start, int limit, int places, long now, List<(string Key, LimiterDecision Level)> found);
 
-    /// <summary>Finds the customer's buckets under all rules, also removed ones, and erases them unless this is a dry run.</summary>
+    /// <summary>Finds the buckets that may be the customer's, also under removed rules, and erases those that are, unless this is a dry run.</summary>
     public List<(string Owner, string Key)> Erase(CustomerKeys customer, bool isDryRun)
     {
         var found = new List<(string Owner, string Key)>();
@@ -20,10 +20,10 @@ internal sealed partial class LocalBuckets
             Apply();
             foreach (var (index, map) in _map.Maps.Concat(_resting).Index())
             {
-                foreach (var key in KeysOf(map.List).Where(key => customer.Has(map.Rule.BucketsId, key)).ToArray())
+                foreach (var key in KeysOf(map.List).Where(key => customer.MayHave(map.Rule.BucketsId, key)).ToArray())
                 {
                     found.Add((map.Rule.BucketsId, key));
-                    if (!isDryRun)
+                    if (!isDryRun && customer.Has(map.Rule.BucketsId, key))
                     {
                         var call = index < _map.Maps.Length ? new BucketCall(_map.Set, index, key, 0).By(null) : BucketCall.ToResting(_map.Set, map.Rule, key);
                         map.Run(call, new EraseOp(), Clock.Now);
@@ -35,13 +35,13 @@ internal sealed partial class LocalBuckets
         return found;
     }
 
-    /// <summary>Returns the calls that erase the customer's buckets with inline limits.</summary>
+    /// <summary>Returns the calls that erase the buckets with inline limits that may be the customer's.</summary>
     public List<InlineCall> FindInline(CustomerKeys customer) =>
     [
         .. from counted in Inline.Counts()
            let space = counted.Name[InlineCall.CountedAs("").Length..]
            from key in KeysOf(Inline.Of(InlineCall.Look(space, "")).List)
-           where customer.Has(counted.Name, key)
+           where customer.MayHave(counted.Name, key)
            select InlineCall.Forget(space, key),
     ];
 

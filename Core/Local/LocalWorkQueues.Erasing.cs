@@ -8,8 +8,8 @@ public sealed partial class LocalWorkQueues
     /// <summary>Finds the customer's queues, and erases them unless this is a dry run. A delivery that has begun is not tried again.</summary>
     internal List<(string Owner, string Key)> Erase(CustomerKeys customer, bool isDryRun)
     {
-        var found = _queues.Values.Where(queue => customer.Has(queue.Name.RuleId, queue.Name.Key)).ToList();
-        foreach (var queue in isDryRun ? [] : found)
+        var found = _queues.Values.Where(queue => customer.MayHave(queue.Name.RuleId, queue.Name.Key)).ToList();
+        foreach (var queue in found.Where(queue => !isDryRun && customer.Has(queue.Name.RuleId, queue.Name.Key)))
         {
             lock (queue.Lock)
             {

@@ -170,6 +170,26 @@ public sealed class OwnCounts
         }
     }
 
+    /// <summary>Drops the counts of some buckets, even if no peer has them yet. A peer that starts anew would otherwise get their keys again.</summary>
+    /// <param name="isErased">Whether to drop the counts of a rule and a key.</param>
+    internal void Erase(Func<string, string, bool> isErased)
+    {
+        lock (_reading)
+        {
+            foreach (var (place, count) in _counts.Where(pair => isErased(pair.Key.Rule, pair.Key.Key)))
+            {
+                lock (count)
+                {
+                    count.IsGone = true;
+                    _counts.TryRemove(new(place, count));
+                }
+            }
+
+            TakeChanges();
+            Compact();
+        }
+    }
+
     private static RegionEntry EntryOf(OwnCount count)
     {
         lock (count)

@@ -126,6 +126,13 @@ public class RegionCounts : IRegionLog, IRegionInbox
         }
     }
 
+    /// <inheritdoc cref="OwnCounts.Erase"/>
+    internal void Erase(Func<string, string, bool> isErased)
+    {
+        _own.Erase(isErased);
+        Sweep();
+    }
+
     internal void Count(string rule, string key, long consumed, long returned) => _own.Add(rule, key, consumed, returned);
 
     private bool IsFresh(string rule, string key) => (_buckets?.MissingOf(rule, key) ?? 0) == 0;

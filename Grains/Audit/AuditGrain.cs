@@ -69,9 +69,9 @@ internal sealed class AuditGrain : IGrainBase, IAuditGrain, IIdempotentAuditGrai
         return new([.. entries], next);
     }
 
-    public async Task EraseAsync(string value, string? attribute)
+    public async Task EraseAsync(string value, string? attribute, string[][]? formerKeys)
     {
-        var customer = new CustomerKeys(_context.Rules.Current, value, attribute);
+        var customer = new CustomerKeys(_context.Rules.Current, value, attribute, new(formerKeys));
         try
         {
             await _log.RewriteAsync(entry => AuditEntryWire.From(entry.ToEntry().Without(customer)));

@@ -5,7 +5,7 @@ namespace Throttle.Grains.Buckets;
 /// <content>Erases the bucket, whether it has a rule or not.</content>
 internal abstract partial class BucketGrain : IErasableGrain
 {
-    public async Task EraseAsync(string value, string? attribute)
+    public async Task EraseAsync(string value, string? attribute, string[][]? formerKeys)
     {
         // The erasure takes the place of a preparation, so that no other call reads the record before it is gone.
         for (var hasRun = false; !hasRun;)

@@ -4,6 +4,7 @@ using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Regions;
 using Throttle.Grains.Reports;
 using Throttle.Grains.Routing;
 
@@ -11,7 +12,8 @@ namespace Throttle.Grains.Hosting;
 
 /// <summary>Answers the calls of other silos.</summary>
 internal sealed class SiloAgent(
-    GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, IRules rules, OwnedBuckets buckets, BatchAnswers answers, Rebalancer rebalancer, SiloReports reports)
+    GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, IRules rules, OwnedBuckets buckets,
+    BatchAnswers answers, Rebalancer rebalancer, SiloReports reports, RegionReporter region)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -44,11 +46,13 @@ internal sealed class SiloAgent(
 
     public Task<DecisionWire[]?> WatchAsync(string ruleId, string key) => Task.FromResult(reports.Watch(ruleId, key));
 
-    public Task<string[]> FindCustomerAsync(string value, string? attribute) => SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute));
+    public Task<string[]> FindCustomerAsync(string value, string? attribute, string[][]? formerKeys) =>
+        SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute, new(formerKeys)));
 
-    public Task ForgetCustomerAsync(string value, string? attribute)
+    public Task ForgetCustomerAsync(string value, string? attribute, string[][]? formerKeys)
     {
-        reports.Monitor?.Erase(new CustomerKeys(rules.Current, value, attribute).Has);
-        return Task.CompletedTask;
+        var customer = new CustomerKeys(rules.Current, value, attribute, new(formerKeys));
+        reports.Monitor?.Erase(customer.Has);
+        return region.EraseAsync(customer.Has);
     }
 }

@@ -47,9 +47,9 @@ internal sealed class AnswerGrain : IGrainBase, IAnswerGrain, IErasableGrain, ID
         }
     }
 
-    public Task EraseAsync(string value, string? attribute)
+    public Task EraseAsync(string value, string? attribute, string[][]? formerKeys)
     {
-        var customer = new CustomerKeys(_context.Rules.Current, value, attribute);
+        var customer = new CustomerKeys(_context.Rules.Current, value, attribute, new(formerKeys));
         _table.Erase(customer);
         return _log is null ? Task.CompletedTask : UseStorageAsync(_log.RewriteAsync(call => StoredAnswerWire.From(call.ToAnswer().Without(customer))));
     }

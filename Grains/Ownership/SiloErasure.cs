@@ -1,3 +1,4 @@
+using Throttle.Core.Inline;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 
@@ -6,9 +7,18 @@ namespace Throttle.Grains.Ownership;
 /// <summary>Finds the buckets of a customer by the keys of their grains.</summary>
 internal static class SiloErasure
 {
-    public static bool Has(CustomerKeys customer, string grainKey) => BucketGrainKey.Parse(grainKey) is var (owner, key) && customer.Has(owner, key);
+    /// <summary>Returns the owner and the key as <see cref="CustomerKeys"/> takes them.</summary>
+    public static (string Owner, string Key) NameOf(string grainKey)
+    {
+        var (owner, key) = BucketGrainKey.Parse(grainKey);
+        return (BucketGrainKey.IsInline(owner) ? InlineCall.CountedAs(owner[1..]) : owner, key);
+    }
+
+    public static bool Has(CustomerKeys customer, string grainKey) => NameOf(grainKey) is var (owner, key) && customer.Has(owner, key);
+
+    public static bool MayHave(CustomerKeys customer, string grainKey) => NameOf(grainKey) is var (owner, key) && customer.MayHave(owner, key);
 
     /// <summary>Searches a silo's buckets on another thread, because there can be millions.</summary>
     public static Task<string[]> FindAsync(OwnedBuckets buckets, CustomerKeys customer) =>
-        Task.Run(() => buckets.GrainKeys.Where(key => Has(customer, key)).ToArray());
+        Task.Run(() => buckets.GrainKeys.Where(key => MayHave(customer, key)).ToArray());
 }

@@ -46,6 +46,15 @@ internal sealed partial class ChargeQueue(SiloContext context, RegionLog own, Ti
         Pump();
     }
 
+    /// <summary>Drops the waiting charges of some buckets, which would bring these back.</summary>
+    public void Erase(Func<string, string, bool> isErased)
+    {
+        foreach (var (_, charges) in _due.Where(due => isErased(due.Key.Rule, due.Key.Key)))
+        {
+            charges.Clear();
+        }
+    }
+
     /// <summary>Stops all charges. The peers repeat the remaining ones to the next activation.</summary>
     public void Stop() => _stopping.Cancel();
 

@@ -2,8 +2,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Throttle.Core.Regions;
+using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Regions;
 
@@ -16,7 +18,7 @@ namespace Throttle.Grains.Regions;
 [KeepAlive]
 [GrainType("throttle-region")]
 internal sealed partial class RegionGrain(IGrainContext grainContext, SiloContext context, ClusterLosses losses, IServiceProvider services, ILogger<RegionGrain> log)
-    : IGrainBase, IRegionGrain, IGrainMigrationParticipant
+    : IGrainBase, IRegionGrain, IErasableGrain, IGrainMigrationParticipant
 {
     private const string MigrationKey = "throttle.region";
     private const int MaxSilos = 1_000;
@@ -140,6 +142,14 @@ internal sealed partial class RegionGrain(IGrainContext grainContext, SiloContex
         {
             return new(new PeerReply(0, 0, 0, e.Message, e.IsPassing));
         }
+    }
+
+    public Task EraseAsync(string value, string? attribute, string[][]? formerKeys)
+    {
+        var customer = new CustomerKeys(context.Rules.Current, value, attribute, new(formerKeys));
+        _log.Erase(customer.Has);
+        _charges.Erase(customer.Has);
+        return Task.CompletedTask;
     }
 
     /// <summary>

@@ -55,6 +55,16 @@ internal sealed class RegionLog(string region, ClusterRules rules, MonotonicCloc
                 : 0);
     }
 
+    /// <inheritdoc cref="OwnCounts.Erase"/>
+    public void Erase(Func<string, string, bool> isErased)
+    {
+        _counts.Erase(isErased);
+        foreach (var place in _newAt.Where(place => isErased(place.Key.Rule, place.Key.Key)))
+        {
+            _newAt.TryRemove(place);
+        }
+    }
+
     public void Sweep()
     {
         var (set, now) = (rules.Current, clock.Now);

@@ -67,6 +67,14 @@ internal sealed partial class RegionReporter(
     /// <summary>Continues the count of a bucket that has arrived from another silo.</summary>
     public void Adopt(string rule, string key, (long Id, long Consumed, long Returned) begun, long newAt) => _counts.Adopt(rule, key, begun, newAt);
 
+    /// <summary>Drops the counts of some buckets, and completes when no report with them is on its way.</summary>
+    public async Task EraseAsync(Func<string, string, bool> isErased)
+    {
+        await _reporting.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        _counts.Erase(isErased);
+        _reporting.Release();
+    }
+
     /// <summary>Reports all changes to the region's grain. Never throws.</summary>
     /// <param name="isEvenIfNothing">Whether to send a report without changes, too, which activates the grain.</param>
     /// <param name="cancellationToken">Cancels the report.</param>

@@ -33,5 +33,6 @@ internal interface IRecords
     Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count);
 
     /// <summary>Removes the bytes of deleted records from the store's files, if the store lets a client do so. Only SQLite does.</summary>
-    Task ScrubAsync() => Task.CompletedTask;
+    /// <returns>False if another program's read keeps the bytes for now.</returns>
+    Task<bool> ScrubAsync() => Task.FromResult(true);
 }

@@ -1,7 +1,7 @@
 using Throttle.Client;
 using Throttle.Core.Audit;
 using Throttle.Core.Failures;
-using Throttle.Core.Inline;
+using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
@@ -13,12 +13,12 @@ namespace Throttle.Grains.Upkeep;
 
 /// <summary>Erases a customer from a cluster. It searches the silos and the store, and lets the owner of each record delete it.</summary>
 internal sealed class ClusterErasure(
-    SiloContext context, SiloAgents agents, Func<SiloAddress, ISiloAgent> agentOf, RecordCodec codec, IRecords? records = null) : IErasure
+    SiloContext context, SiloAgents agents, Func<SiloAddress, ISiloAgent> agentOf, RecordCodec codec, IRecords? records = null, IPeerExchange? region = null)
+    : IErasure
 {
     private const int AtOnce = 32;
 
-    public async Task<IReadOnlyCollection<(string Owner, string Key)>> EraseAsync(
-        CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, bool isDryRun, CancellationToken cancellationToken)
+    public async Task<ErasureResult> EraseAsync(CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, bool isDryRun, CancellationToken cancellationToken)
     {
         if (!context.Format.Has(ClusterFormat.Ledger))
         {
@@ -28,15 +28,12 @@ internal sealed class ClusterErasure(
         try
         {
             // The silos come first: a bucket that leaves memory during the search has a record by then.
-            var live = await Task.WhenAll(agents.ActiveSilos.Select(silo => agentOf(silo).FindCustomerAsync(customer.Value, customer.Attribute))).ConfigureAwait(false);
-            var (keys, pages) = (live.SelectMany(some => some).ToHashSet(StringComparer.Ordinal), new List<RawRecord>());
+            var live = await Task.WhenAll(
+                agents.ActiveSilos.Select(silo => agentOf(silo).FindCustomerAsync(customer.Value, customer.Attribute, customer.Former?.Rows))).ConfigureAwait(false);
+            var (keys, pages) = (live.SelectMany(some => some).Where(key => SiloErasure.MayHave(customer, key)).ToHashSet(StringComparer.Ordinal), new List<RawRecord>());
             await (records is null ? GuessAsync(customer, keys) : SearchAsync(records, customer, keys, pages, cancellationToken)).ConfigureAwait(false);
-            if (!isDryRun)
-            {
-                await EraseAsync(customer, overrides, keys, pages).ConfigureAwait(false);
-            }
-
-            return [.. keys.Select(BucketGrainKey.Parse).Select(name => (BucketGrainKey.IsInline(name.RuleId) ? InlineCall.CountedAs(name.RuleId[1..]) : name.RuleId, name.Key))];
+            var warning = isDryRun ? null : await EraseAsync(customer, overrides, keys.Where(key => SiloErasure.Has(customer, key)), pages).ConfigureAwait(false);
+            return new([.. keys.Select(SiloErasure.NameOf)], warning);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -49,10 +46,10 @@ internal sealed class ClusterErasure(
     {
         await foreach (var page in store.PagesAsync(null, cancellationToken).ConfigureAwait(false))
         {
-            var own = page.Where(raw => raw.Name.IsOfBucket() && SiloErasure.Has(customer, raw.Name.Key)).ToList();
+            var own = page.Where(raw => raw.Name.IsOfBucket() && SiloErasure.MayHave(customer, raw.Name.Key)).ToList();
             var indexed = page.Where(raw => raw.Name.State == RecordNames.WorkIndex).SelectMany(raw => (codec.Read(raw) as WorkIndexRecord)?.Queues ?? []);
-            keys.UnionWith(own.Select(raw => raw.Name.Key).Concat(indexed.Where(queue => SiloErasure.Has(customer, queue))));
-            pages.AddRange(own.Where(raw => raw.Name.Kind() == RecordNames.Ids).Select(raw => raw with { Value = [] }));
+            keys.UnionWith(own.Select(raw => raw.Name.Key).Concat(indexed.Where(queue => SiloErasure.MayHave(customer, queue))));
+            pages.AddRange(own.Where(raw => raw.Name.Kind() == RecordNames.Ids && SiloErasure.Has(customer, raw.Name.Key)).Select(raw => raw with { Value = [] }));
         }
     }
 
@@ -72,28 +69,36 @@ internal sealed class ClusterErasure(
         where T : class, new() =>
         await new RecordStore<T>(context.Storage, name.State, name.GrainId, static (_, _) => false).ReadAsync().ConfigureAwait(false) is not null;
 
-    private async Task EraseAsync(CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, HashSet<string> keys, List<RawRecord> pages)
+    /// <returns>A warning, or null.</returns>
+    private async Task<string?> EraseAsync(CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, IEnumerable<string> keys, List<RawRecord> pages)
     {
         foreach (var stored in overrides)
         {
             await context.Rules.RemoveOverrideAsync(stored.Rule, stored.Key, cancellationToken: CancellationToken.None).ConfigureAwait(false);
         }
 
+        // The counts for regions go first, from the silos and then from the grain to which these report. A late charge would bring a bucket back.
+        var (grains, value, attribute, former) = (context.Grains, customer.Value, customer.Attribute, customer.Former?.Rows);
+        await Task.WhenAll(agents.ActiveSilos.Select(silo => agentOf(silo).ForgetCustomerAsync(value, attribute, former))).ConfigureAwait(false);
+        var isUpgrading = !context.Format.Has(ClusterFormat.RequestLife);
+        if (region is not null && !isUpgrading)
+        {
+            await grains.GetGrain<IRegionGrain>(IRegionGrain.Key).AsReference<IErasableGrain>().EraseAsync(value, attribute, former).ConfigureAwait(false);
+        }
+
         // A rule may have been a queue at one time and not at another.
-        var grains = context.Grains;
         var owners = keys.SelectMany(key => new IAddressable[] { grains.GetGrain<ITokenBucketGrain>(key), grains.GetGrain<ILeakyBucketGrain>(key) })
             .Concat([grains.GetGrain<IAuditGrain>(IAuditGrain.Key), grains.GetGrain<IAnswerGrain>(IAnswerGrain.Edits)]);
         foreach (var some in owners.Chunk(AtOnce))
         {
-            await Task.WhenAll(some.Select(owner => owner.AsReference<IErasableGrain>().EraseAsync(customer.Value, customer.Attribute))).ConfigureAwait(false);
+            await Task.WhenAll(some.Select(owner => owner.AsReference<IErasableGrain>().EraseAsync(value, attribute, former))).ConfigureAwait(false);
         }
 
-        await Task.WhenAll(agents.ActiveSilos.Select(silo => agentOf(silo).ForgetCustomerAsync(customer.Value, customer.Attribute))).ConfigureAwait(false);
-        if (records is not null)
-        {
-            // Only the pages that a crash has orphaned are left.
-            await records.DeleteAllAsync(pages).ConfigureAwait(false);
-            await records.ScrubAsync().ConfigureAwait(false);
-        }
+        // Only the pages that a crash has orphaned are left.
+        await (records?.DeleteAllAsync(pages) ?? Task.CompletedTask).ConfigureAwait(false);
+        return records is not null && !await records.ScrubAsync().ConfigureAwait(false)
+            ? "Another program reads the database, so its log file still has the erased bytes. The server removes them within about a minute after that read."
+            : isUpgrading ? "Silos of an earlier release may have missed keys of removed rules, and counts for other regions. Repeat the erasure after the upgrade."
+            : null;
     }
 }

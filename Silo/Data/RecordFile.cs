@@ -110,13 +110,7 @@ internal sealed class RecordFile : IRecords, IDisposable
         return new RecordPage(records.FindAll(RecordNames.IsThrottles), records.Count < count ? null : KeyRange.CursorAfter(key));
     }));
 
-    public Task ScrubAsync() => Task.Run(() =>
-    {
-        if (Use(_writingGate, () => Use(_readingGate, () => Ask(_writing, "PRAGMA wal_checkpoint(TRUNCATE)"))) is not 0L)
-        {
-            throw new IOException("The log of SQLite cannot be emptied while another program reads the database.");
-        }
-    });
+    public Task<bool> ScrubAsync() => Task.Run(() => Use(_writingGate, () => Use(_readingGate, () => Ask(_writing, "PRAGMA wal_checkpoint(TRUNCATE)"))) is 0L);
 
     /// <summary>Finishes the changes that wait, and closes the file.</summary>
     public void Dispose()

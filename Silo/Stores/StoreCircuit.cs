@@ -37,7 +37,7 @@ internal sealed class StoreCircuit(IRecords inner, string storeName, int patienc
 
     public Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count) => PassAsync(() => inner.ScanAsync(prefix, cursor, count));
 
-    public Task ScrubAsync() => inner.ScrubAsync();
+    public Task<bool> ScrubAsync() => inner.ScrubAsync();
 
     /// <summary>Opens or closes the circuit, and probes the store. Calls must not overlap.</summary>
     public void Tick()

@@ -62,11 +62,11 @@ internal interface ISiloAgent : IGrainService
     [Alias("Watch")]
     Task<DecisionWire[]?> WatchAsync(string ruleId, string key);
 
-    /// <summary>Returns the grain keys of a customer's buckets on this silo; see <see cref="Core.Rules.CustomerKeys"/>.</summary>
+    /// <summary>Returns the grain keys on this silo that may be a customer's; see <see cref="Storage.IErasableGrain.EraseAsync"/>.</summary>
     [Alias("FindCustomer")]
-    Task<string[]> FindCustomerAsync(string value, string? attribute);
+    Task<string[]> FindCustomerAsync(string value, string? attribute, string[][]? formerKeys);
 
-    /// <summary>Removes a customer's keys from this silo's recent decisions.</summary>
+    /// <summary>Removes a customer's keys from this silo's recent decisions, and from its counts for other regions.</summary>
     [Alias("ForgetCustomer")]
-    Task ForgetCustomerAsync(string value, string? attribute);
+    Task ForgetCustomerAsync(string value, string? attribute, string[][]? formerKeys);
 }

@@ -11,7 +11,7 @@ using Throttle.Server.Hosting;
 namespace Throttle.Server.Http;
 
 /// <summary><c>/v1/erase</c>: erases the data of a customer. The value is in the body, so that no access log has it.</summary>
-internal sealed class EraseEndpoint(IErasure erasure, IRules rules, AuditTrail trail, AnswerReplay answers)
+internal sealed class EraseEndpoint(IErasure erasure, IRules rules, AuditTrail trail, AnswerReplay answers, IRuleHistory? history = null)
 {
     /// <summary>Adds the endpoint to the server's routes, if the engine can erase.</summary>
     public static void Map(IEndpointRouteBuilder routes)
@@ -34,22 +34,29 @@ internal sealed class EraseEndpoint(IErasure erasure, IRules rules, AuditTrail t
     public async Task<Ok<Bodies.EraseAnswer>> EraseAsync(HttpContext context, Body<Bodies.EraseRequest> body)
     {
         var (asked, set, note) = (body.Value, rules.Current, context.NoteOf(body.Value.Reason, "reason"));
-        if (asked.Attribute is { } attribute && !set.Rules.Any(rule => rule.Key.Any(part => part.Attribute == attribute)))
+        await SocketThreads.LeaveAsync();
+        var former = FormerKeys.Of(await RemovedRules.ListAsync(history, context.RequestAborted)
+            .DistinctBy(rule => (rule.Id, rule.BucketsId, rule.Key)).ToListAsync(context.RequestAborted).ConfigureAwait(false));
+        if (asked.Attribute is { } attribute && !set.Rules.SelectMany(rule => rule.Key).Concat(former.Parts).Any(part => part.Attribute == attribute))
         {
             throw new ApiProblemException(ApiProblem.InvalidField("attribute", $"'{attribute}'", "an attribute in the key of a rule"));
         }
 
-        await SocketThreads.LeaveAsync();
-        var customer = new CustomerKeys(set, asked.Value, asked.Attribute);
+        var customer = new CustomerKeys(set, asked.Value, asked.Attribute, former);
         var overrides = rules.Overrides.All().Where(one => customer.HasPattern(one.Rule, one.Key)).ToArray();
-        var buckets = await erasure.EraseAsync(customer, overrides, asked.DryRun, context.RequestAborted).ConfigureAwait(false);
+        var (found, warning) = await erasure.EraseAsync(customer, overrides, asked.DryRun, context.RequestAborted).ConfigureAwait(false);
+        var buckets = found.Where(one => customer.Has(one.Owner, one.Key)).ToList();
         if (!asked.DryRun)
         {
             answers.Erase(customer);
             await trail.RecordAsync(note, AuditActions.Erase, null, null, $"{buckets.Count + overrides.Length}", "0").ConfigureAwait(false);
         }
 
-        return TypedResults.Ok(new Bodies.EraseAnswer(!asked.DryRun, Sorted(set, buckets), Sorted(set, overrides.Select(one => (one.Rule, one.Key)))));
+        return TypedResults.Ok(new Bodies.EraseAnswer(!asked.DryRun, Sorted(set, buckets), Sorted(set, overrides.Select(one => (one.Rule, one.Key))))
+        {
+            Kept = found.Count > buckets.Count ? Sorted(set, found.Except(buckets)) : null,
+            Warning = warning,
+        });
     }
 
     private static Bodies.ErasedKey[] Sorted(RuleSet set, IEnumerable<(string Owner, string Key)> keys) =>

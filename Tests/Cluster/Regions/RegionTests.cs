@@ -1,7 +1,9 @@
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Core.Internal;
 using Orleans.Runtime.Placement;
 using Orleans.TestingHost;
 using Throttle.Core;
+using Throttle.Core.Audit;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Tests.Cluster.Harness;
@@ -56,6 +58,25 @@ public sealed class RegionTests
         // 4 at once, 16 in the partition, 1 after it: 21 in 4.25 s, of 4 + 4 × 4.25 = 21.
         await AdvanceAsync(all, Second);
         await HaveAsync(all, 4);
+    }
+
+    [Fact]
+    public async Task Erasure_OfAKey_IsNotUndoneForARegionThatStartsAnew()
+    {
+        var network = new RegionNetwork();
+        await using var eu = await TestRegion.StartAsync(network, "eu", Both, Kept, silos: 2);
+        await using (var first = TestRegion.StartNode(network, "us", Both, Kept))
+        {
+            await eu.BurstAsync(5, "erased");
+            await first.HasLevelAsync(995, "erased");
+        }
+
+        await eu.Cluster.Silos[0].ServiceProvider.GetRequiredService<IErasure>().EraseAsync(new(eu.Cluster.Rules.Current, "erased", null), [], isDryRun: false, default);
+        await eu.BurstAsync(1, "other");
+        await using var us = await TestRegion.StartAsync(network, "us", Both, Kept, silos: 1);
+
+        await us.HasLevelAsync(999, "other");
+        Assert.Equal(1000, await us.LevelAsync("erased"));
     }
 
     [Fact]

@@ -9,6 +9,7 @@ using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Upkeep;
 using Throttle.Server.Regions;
 using Throttle.Tests.Cluster.Harness;
 
@@ -48,7 +49,7 @@ internal sealed class TestRegion : IAsyncDisposable
             Silos = silos,
             Rules = [rule],
             Buckets = buckets ?? (_ => { }),
-            Services = services => services.AddRegions(options).AddThrottleRegion(),
+            Services = services => services.AddRegions(options).AddThrottleRegion().AddUpkeep(),
         });
 
         // Whichever silo is there: all of them take pages.

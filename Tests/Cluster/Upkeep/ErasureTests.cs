@@ -5,6 +5,7 @@ using Throttle.Core.Audit;
 using Throttle.Core.Inline;
 using Throttle.Core.Rules;
 using Throttle.Grains.Upkeep;
+using Throttle.Silo.Data;
 using Throttle.Tests.Cluster.Harness;
 using Throttle.Tests.Cluster.Silo;
 
@@ -60,7 +61,7 @@ public sealed class ErasureTests
         await cluster.EndBucketsAsync();
         await Task.WhenAll(Enumerable.Range(0, 20).Select(i => cluster.Throttle.AcquireAsync([("user", i < 19 ? "ann" : "bob"), ("path", $"{i}")]).AsTask()));
 
-        var erased = await cluster.Silos[0].ServiceProvider.GetRequiredService<IErasure>().EraseAsync(new(cluster.Rules.Current, "ann", null), [], isDryRun: false, default);
+        var (erased, _) = await cluster.Silos[0].ServiceProvider.GetRequiredService<IErasure>().EraseAsync(new(cluster.Rules.Current, "ann", null), [], isDryRun: false, default);
 
         Assert.Equal(20, erased.Count);
         await Assert.AllAsync(erased, async one => Assert.Equal(TimeSpan.Zero, (await cluster.Throttle.InspectAsync(one.Owner, one.Key))!.Value.ResetAfter));
@@ -80,11 +81,62 @@ public sealed class ErasureTests
     [InlineData("three", "42|*", "user", true)]
     [InlineData("three", "*|42", "path", true)]
     [InlineData("three", "*42", null, false)]
-    [InlineData("removed", "7|42", null, true)]
-    [InlineData("removed", "42", "user", false)]
-    public void Customer_IsNamedOnlyByAWholeValue(string rule, string key, string? attribute, bool expected) => Assert.Equal(
-        expected,
-        new CustomerKeys(new([LimitBy.TokenBucket("one", 1, "1/s", "user"), LimitBy.TokenBucket("three", 1, "1/s", "user", "team", "path")]), "42", attribute).IsNamedBy(rule, key));
+    [InlineData("removed", "7|42", "team", true)]
+    [InlineData("removed", "7|42", "user", false)]
+    [InlineData("removed", "*|42", null, true)]
+    [InlineData("unknown", "42", null, true)]
+    [InlineData("unknown", "42", "user", false)]
+    [InlineData("unknown", "auth0|42", null, false)]
+    [InlineData("inline/redis", "auth0|42", null, false)]
+    [InlineData($"inline/{InlineChange.GubernatorSpace}", "name|42", null, true)]
+    [InlineData($"inline/{InlineChange.GubernatorSpace}", "42|key", null, false)]
+    [InlineData($"inline/{Throttle.Server.Envoy.EnvoyService.Space}", "domain|day|user|42", null, true)]
+    [InlineData($"inline/{Throttle.Server.Envoy.EnvoyService.Space}", "42|42|42|value", null, false)]
+    public void Customer_IsNamedOnlyByAWholeValue(string rule, string key, string? attribute, bool expected)
+    {
+        var rules = new RuleSet([LimitBy.TokenBucket("one", 1, "1/s", "user"), LimitBy.TokenBucket("three", 1, "1/s", "user", "team", "path")]);
+        var former = FormerKeys.Of([LimitBy.TokenBucket("removed", 1, "1/s", "user", "team"), LimitBy.TokenBucket("one", 1, "1/s", "team", "user")]);
+
+        Assert.Equal(expected, new CustomerKeys(rules, "42", attribute, former).IsNamedBy(rule, key));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Erase_UnderRemovedOrChangedRules_TakesTheKeysThatTheRulesMade(bool isStored)
+    {
+        await using var server = new DataServer();
+        await server.StartAsync(hasRuleFile: false);
+        await server.SendAllAsync(
+            Put("plain", "'user'"), Put("lower", "'user|lower'"), Put("changed", "'team','user'"), Credit("plain/Ann"), Credit("plain/auth0|Ann"),
+            Credit("lower/ann"), Credit("changed/acme|Ann"), "DELETE /v1/rules/plain", "DELETE /v1/rules/lower", Put("changed", "'user'"));
+        await (isStored ? server.StartAsync(hasRuleFile: false) : Task.CompletedTask);
+
+        var answer = await server.SendAsync("POST /v1/erase {'value':'Ann'}");
+
+        Assert.Equal("""[{"rule":"lower","key":"ann"},{"rule":"plain","key":"Ann"}]""", $"{answer.GetProperty("buckets")}");
+        Assert.Equal("""[{"rule":"changed","key":"acme|Ann"}]""", $"{answer.GetProperty("kept")}");
+        Assert.Equal(["bucket changed/acme|Ann", "bucket plain/auth0|Ann"], await server.StoredAsync());
+        var audited = (await server.SendAsync("GET /v1/audit")).GetProperty("entries").EnumerateArray().Select(entry => entry.TryGetProperty("key", out var key) ? $"{key}" : "");
+        Assert.Equal(["acme|Ann", "auth0|Ann"], audited.Where(key => key.Contains("ann", StringComparison.OrdinalIgnoreCase)));
+
+        static string Put(string id, string key) => $"PUT /v1/rules/{id} {{'key':[{key}],'limit':{{'algorithm':'credits','max':9}}}}";
+        static string Credit(string bucket) => $"POST /v1/buckets/{bucket}/credit {{'permits':5}}";
+    }
+
+    [Fact]
+    public async Task Erase_WhileAnotherProgramReadsTheDatabase_SucceedsAndSaysWhatRemains()
+    {
+        await using var server = new DataServer();
+        await server.StartAsync();
+        await server.SendAsync("POST /v1/buckets/prepaid/ann/credit {'permits':7}");
+        using var reader = RecordFile.OpenSnapshot(server.Folder.PathOf("throttle.db"));
+
+        var answer = await server.SendAsync("POST /v1/erase {'value':'ann'}");
+
+        Assert.Empty(await server.StoredAsync());
+        ApprovedMessages.Expect("erasure beside a reader", answer.GetProperty("warning").GetString());
+    }
 
     private static string ReadShared(string file)
     {

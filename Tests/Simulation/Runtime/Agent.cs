@@ -6,6 +6,7 @@ using Throttle.Grains.Hosting;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Regions;
 using Throttle.Grains.Reports;
 using Throttle.Grains.Routing;
 
@@ -14,7 +15,9 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// <summary>
 /// Answers the calls of other silos as <see cref="SiloAgent"/> does. That class can only be created by Orleans, and passes each call on like this.
 /// </summary>
-internal sealed class Agent(ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, Rebalancer rebalancer, SiloReports reports) : ISiloAgent
+internal sealed class Agent(
+    ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, Rebalancer rebalancer, SiloReports reports,
+    RegionReporter region) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
@@ -46,11 +49,13 @@ internal sealed class Agent(ClusterLosses losses, ClockWatch clock, ClusterRules
 
     public Task<DecisionWire[]?> WatchAsync(string ruleId, string key) => Task.FromResult(reports.Watch(ruleId, key));
 
-    public Task<string[]> FindCustomerAsync(string value, string? attribute) => SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute));
+    public Task<string[]> FindCustomerAsync(string value, string? attribute, string[][]? formerKeys) =>
+        SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute, new(formerKeys)));
 
-    public Task ForgetCustomerAsync(string value, string? attribute)
+    public Task ForgetCustomerAsync(string value, string? attribute, string[][]? formerKeys)
     {
-        reports.Monitor?.Erase(new CustomerKeys(rules.Current, value, attribute).Has);
-        return Task.CompletedTask;
+        var customer = new CustomerKeys(rules.Current, value, attribute, new(formerKeys));
+        reports.Monitor?.Erase(customer.Has);
+        return region.EraseAsync(customer.Has);
     }
 }
