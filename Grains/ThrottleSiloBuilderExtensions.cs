@@ -134,6 +134,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<JoinCheck>();
         AddToLifecycle<ClockWatch>(services);
         services.TryAddSingleton<IMachineClock>(provider => provider.GetRequiredService<ClockWatch>());
+        AddToLifecycle<HandOver>(services);
         AddToLifecycle<LossWatch>(services);
         AddToLifecycle<ClusterContact>(services);
         services.TryAddSingleton<IClusterContact>(provider => provider.GetRequiredService<ClusterContact>());

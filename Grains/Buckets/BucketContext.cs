@@ -16,7 +16,7 @@ namespace Throttle.Grains.Buckets;
 
 /// <summary>The services that all buckets of a silo share. Each bucket holds only one reference to them.</summary>
 internal sealed class BucketContext(
-    IServiceProvider services, SiloContext silo, ClusterLosses losses, ThrottleInstruments instruments, OwnedBuckets owned)
+    IServiceProvider services, SiloContext silo, ClusterLosses losses, HandOver handOver, ThrottleInstruments instruments, OwnedBuckets owned)
 {
     private readonly ConcurrentDictionary<BucketGrain, bool> _waitedFor = new();
 
@@ -30,6 +30,8 @@ internal sealed class BucketContext(
     public bool IsStoreSwept { get; } = silo.Options.IsStoreSwept || services.GetService<Storage.IRecords>() is not null;
 
     public ClusterLosses Losses { get; } = losses;
+
+    public HandOver HandOver { get; } = handOver;
 
     /// <summary>Counts permits for other regions; null if the cluster has no region.</summary>
     public RegionReporter? Region { get; } = services.GetService<IPeerExchange>() is null ? null : services.GetRequiredService<RegionReporter>();

@@ -7,12 +7,20 @@ namespace Throttle.Grains.Buckets;
 internal abstract partial class BucketGrain
 {
     private const string MigrationKey = "throttle.bucket";
-    private bool _isCountedAsLeaving;
+    private const string StoppingKey = "throttle.stopping";
+
+    // The stopping silo whose handover counts this bucket: another one until the activation has started, and this one at its end.
+    private SiloAddress? _countedBy;
 
     /// <summary>Lists a bucket that has come from another silo, so that it is counted and can move again before anybody asks it.</summary>
     public virtual Task OnActivateAsync(CancellationToken token)
     {
         _ = Persistence.HasArrived ? Context.Owned.Add(GrainKey, Persistence, isMoved: true) : null;
+        if (Interlocked.Exchange(ref _countedBy, null) is { } stopping)
+        {
+            Context.HandOver.CountArrival(stopping);
+        }
+
         return Task.CompletedTask;
     }
 
@@ -75,9 +83,10 @@ internal abstract partial class BucketGrain
         if (Persistence.Pack() is { } moved)
         {
             dehydrationContext.TryAddValue(MigrationKey, moved);
-            if (_isCountedAsLeaving)
+            if (_countedBy is not null)
             {
-                Context.Losses.PackHandOver();
+                dehydrationContext.TryAddValue(StoppingKey, _countedBy);
+                Context.HandOver.CountPacked();
             }
         }
     }
@@ -87,6 +96,7 @@ internal abstract partial class BucketGrain
         if (rehydrationContext.TryGetValue<MovedBucket>(MigrationKey, out var moved))
         {
             Persistence.Arrive(moved!);
+            rehydrationContext.TryGetValue(StoppingKey, out _countedBy);
         }
     }
 
@@ -94,8 +104,8 @@ internal abstract partial class BucketGrain
     {
         if (Persistence.Storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown)
         {
-            _isCountedAsLeaving = true;
-            Context.Losses.BeginHandOver();
+            _countedBy = Context.HandOver.Self;
+            Context.HandOver.CountLeaving();
         }
 
         if (Context.Silo.HasOtherSilos)

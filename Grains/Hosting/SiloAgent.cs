@@ -13,7 +13,7 @@ namespace Throttle.Grains.Hosting;
 /// <summary>Answers the calls of other silos.</summary>
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, IRules rules, OwnedBuckets buckets,
-    BatchAnswers answers, Rebalancer rebalancer, SiloReports reports, RegionReporter region)
+    BatchAnswers answers, Rebalancer rebalancer, SiloReports reports, RegionReporter region, HandOver handOver)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -21,6 +21,10 @@ internal sealed class SiloAgent(
         losses.HearGoodbye(silo);
         return Task.CompletedTask;
     }
+
+    public Task<bool> AnnounceStopAsync(SiloAddress silo) => Task.FromResult(handOver.HearStop(silo));
+
+    public Task<int> CountArrivalsAsync(SiloAddress silo) => Task.FromResult(handOver.ArrivalsFrom(silo));
 
     public Task<bool> ExcludeAsync(SiloAddress silo) => rebalancer.ExcludeAsync(silo);
 

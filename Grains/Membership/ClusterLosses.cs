@@ -16,7 +16,6 @@ internal sealed partial class ClusterLosses(
     private readonly Queue<SiloAddress> _goodbyesByAge = new();
     private ClusterMembershipSnapshot? _seen;
     private long _latest;
-    private int _handOvers;
 
     /// <summary>The instant of the latest known loss in ticks; 0 if none is known.</summary>
     public long LatestLoss
@@ -36,15 +35,6 @@ internal sealed partial class ClusterLosses(
     /// <param name="version">The version of the members at the registration.</param>
     public ValueTask CatchUpAsync(MembershipVersion version) =>
         membership.CurrentSnapshot.Version >= version ? default : membership.Refresh(version);
-
-    /// <summary>The number of buckets that this silo wants to hand over but has not serialized for their new silo yet.</summary>
-    public int UnpackedHandOvers => Volatile.Read(ref _handOvers);
-
-    /// <summary>Records that the handover of a bucket in memory begins.</summary>
-    public void BeginHandOver() => Interlocked.Increment(ref _handOvers);
-
-    /// <summary>Records that the bucket has a new silo and is serialized for it.</summary>
-    public void PackHandOver() => Interlocked.Decrement(ref _handOvers);
 
     /// <summary>Looks for silos lost since the last call. The first call only remembers which silos are lost already.</summary>
     public void Observe(ClusterMembershipSnapshot snapshot)

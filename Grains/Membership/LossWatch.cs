@@ -12,6 +12,7 @@ namespace Throttle.Grains.Membership;
 /// </summary>
 internal sealed partial class LossWatch(
     ClusterLosses losses,
+    HandOver handOver,
     OwnedBuckets owned,
     SiloAgents agents,
     FirstHost first,
@@ -142,8 +143,8 @@ internal sealed partial class LossWatch(
             return;
         }
 
-        var others = Others();
-        if (losses.UnpackedHandOvers is > 0 and var stranded)
+        var (stranded, others) = (await handOver.EndAsync(cancellationToken).ConfigureAwait(false), Others());
+        if (stranded > 0)
         {
             if (others.Length > 0)
             {

@@ -12,6 +12,14 @@ internal interface ISiloAgent : IGrainService
     [Alias("Goodbye")]
     Task GoodbyeAsync(SiloAddress silo);
 
+    /// <inheritdoc cref="HandOver.HearStop"/>
+    [Alias("AnnounceStop")]
+    Task<bool> AnnounceStopAsync(SiloAddress silo);
+
+    /// <summary>Returns the number of buckets in memory that a stopping silo has handed over to this one.</summary>
+    [Alias("CountArrivals")]
+    Task<int> CountArrivalsAsync(SiloAddress silo);
+
     /// <inheritdoc cref="Routing.Rebalancer.ExcludeAsync"/>
     [Alias("Exclude")]
     Task<bool> ExcludeAsync(SiloAddress silo);

@@ -1,5 +1,7 @@
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Grains.Membership;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Membership;
@@ -40,6 +42,40 @@ public sealed class StopTests
         Assert.Equal(EachKind.Length, after.Rules.Count());
         Assert.Equal(before.Rules.Select(Show), after.Rules.Select(Show));
         Assert.NotEqual(stopping.SiloAddress, await cluster.SiloOfAsync("token", "1"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Stops_ThatOverlap_KeepEveryBucket(bool isTheFirstUnderWay)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 3, Rules = [EachKind[0]] });
+        var (stays, first, second) = (cluster.Silos[0], cluster.Silos[1], cluster.Silos[2]);
+        var users = Enumerable.Range(0, 2_000).Select(user => $"{user}").ToArray();
+        await Task.WhenAll(users.Select(user => cluster.ThrottleOf(stays).AcquireAsync([("user", user)], 20).AsTask()));
+
+        var stopping = cluster.Host.StopSiloAsync(first);
+        var members = first.ServiceProvider.GetRequiredService<IClusterMembershipService>();
+        await Eventually.IsTrueAsync(() => !isTheFirstUnderWay || members.CurrentSnapshot.GetSiloStatus(first.SiloAddress) != SiloStatus.Active, "the first silo stops");
+        await Task.WhenAll(stopping, cluster.Host.StopSiloAsync(second));
+
+        var left = await Task.WhenAll(users.Append("new").Select(user => cluster.ThrottleOf(stays).PeekAsync(new([("user", user)], 0)).AsTask()));
+        Assert.Equal([(30, 2_000), (50, 1)], left.CountBy(decision => decision.Rules.Single().Limiter.Remaining).Select(pair => ((int)pair.Key, pair.Value)));
+    }
+
+    [Fact]
+    public async Task Stop_WhoseBucketNobodyConfirms_CountsAsALoss()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 2, Rules = [EachKind[0]] });
+        var (stays, stopping) = (cluster.Silos[0], cluster.Silos[1]);
+        var handOver = stopping.ServiceProvider.GetRequiredService<HandOver>();
+        handOver.CountLeaving();
+        handOver.CountPacked();
+
+        await cluster.Host.StopSiloAsync(stopping);
+
+        await Eventually.IsTrueAsync(() => stays.ServiceProvider.GetRequiredService<ClusterLosses>().LatestLoss > 0, "the loss is known");
+        Assert.False((await cluster.ThrottleOf(stays).AcquireAsync([("user", "dropped")])).IsAllowed);
     }
 
     [Fact]

@@ -17,13 +17,17 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// </summary>
 internal sealed class Agent(
     ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, Rebalancer rebalancer, SiloReports reports,
-    RegionReporter region) : ISiloAgent
+    RegionReporter region, HandOver handOver) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
         losses.HearGoodbye(silo);
         return Task.CompletedTask;
     }
+
+    public Task<bool> AnnounceStopAsync(SiloAddress silo) => Task.FromResult(handOver.HearStop(silo));
+
+    public Task<int> CountArrivalsAsync(SiloAddress silo) => Task.FromResult(handOver.ArrivalsFrom(silo));
 
     public Task<bool> ExcludeAsync(SiloAddress silo) => rebalancer.ExcludeAsync(silo);
 

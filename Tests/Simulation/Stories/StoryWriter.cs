@@ -62,7 +62,7 @@ internal sealed class StoryWriter
         writer.Add((int)fate.Between("edits", 0, 3), writer.Edit);
         writer.Add(writer._regions.Length == 0 ? 0 : requests / 3, _ => writer.SharedRequest());
         writer.Add(writer._regions.Length == 0 ? 0 : (int)fate.Between("region faults", 0, 2), _ => writer.RegionFault());
-        writer.AddSecondOwner(seed);
+        writer.AddScene(seed);
         return new(
             seed,
             writer._rules,
@@ -85,10 +85,11 @@ internal sealed class StoryWriter
         }
     }
 
-    /// <summary>Every fifth story has a second owner. The number of the seed decides that, so that any range of seeds has both scenes.</summary>
-    private void AddSecondOwner(ulong seed) => _steps.AddRange((seed % 10) switch
+    /// <summary>Some stories have a second owner, or overlapping stops. The number of the seed decides that, so that any range of seeds has all scenes.</summary>
+    private void AddScene(ulong seed) => _steps.AddRange((seed % 10) switch
     {
         0 => new SecondOwner(_fate).AfterAPause(_rules.Rules.Take(RuleChoice.Varied)),
+        3 => OverlappingStops.Write(_fate, _rules.Rules.Take(RuleChoice.Varied)),
         5 => new SecondOwner(_fate).DuringACut(),
         _ => [],
     });
