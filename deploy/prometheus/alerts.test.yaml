@@ -54,7 +54,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 60m
 
-  - name: just beyond every limit, every alert fires
+  - name: just beyond every limit, every alert of a known server fires
     interval: 1m
     input_series:
       - series: up{job="throttle", instance="a"}
@@ -137,3 +137,17 @@ tests:
             exp_annotations:
               summary: The rule per-user cannot be asked, so its on-error decides more than 1 % of its requests.
               runbook: docs/operations.md#throttleerrors
+
+  - name: a missing target draws an alert, and releases in two namespaces are not compared
+    interval: 1m
+    input_series:
+      - series: throttle_rules_version{job="throttle", namespace="one", instance="a"}
+        values: 1x10
+      - series: throttle_rules_version{job="throttle", namespace="two", instance="b"}
+        values: 2x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - labels: '{alertname="ThrottleAbsent"}'
+            value: 1

@@ -12,6 +12,15 @@ groups:
           summary: Prometheus cannot reach the server {{ $labels.instance }}.
           runbook: docs/operations.md#throttledown
 
+      - alert: ThrottleAbsent
+        expr: absent(up{job="throttle"})
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Prometheus knows no server of {{ $labels.job }}.
+          runbook: docs/operations.md#throttleabsent
+
       - alert: ThrottleErrors
         expr: |
           sum by (rule) (rate(throttle_decisions_total{outcome="error"}[5m]))
@@ -65,7 +74,7 @@ groups:
           runbook: docs/operations.md#throttlenoroom
 
       - alert: ThrottleRulesDiffer
-        expr: max by (job) (throttle_rules_version) != min by (job) (throttle_rules_version)
+        expr: max by (namespace, job) (throttle_rules_version) != min by (namespace, job) (throttle_rules_version)
         for: 2m
         labels:
           severity: warning

@@ -1,5 +1,5 @@
 {{- if .Values.prometheusRule.enabled }}
-{{- $alerts := .Files.Get "files/alerts.yaml" | replace `job="throttle"` (printf "job=%q" (include "throttle.name" .)) }}
+{{- $alerts := .Files.Get "files/alerts.yaml" | replace `job="throttle"` (printf "job=%q, namespace=%q" (include "throttle.name" .) .Release.Namespace) }}
 {{- if not (contains "- alert:" $alerts) }}
 {{- fail "files/alerts.yaml has no alerts, because this checkout has lost its symbolic links. Copy deploy/prometheus/alerts.yaml there, or use the packaged chart." }}
 {{- end }}
