@@ -38,8 +38,7 @@ internal sealed class DirectorySetup : IGrainPropertiesProvider
         var added = new Draft(new ServiceCollection(), silo.Configuration).AddDistributedGrainDirectory().Services;
         (_services, _directory, _ring) = (silo.Services, Find("DistributedGrainDirectory"), Find("DirectoryMembershipService"));
 
-        ServiceDescriptor Find(string name) => added.FirstOrDefault(service => service.ServiceType.Name == name) ?? throw new OrleansConfigurationException(
-            $"This version of Orleans has no {name}, which Throttle needs; use the version of Orleans that Throttle.Grains depends on.");
+        ServiceDescriptor Find(string name) => added.FirstOrDefault(service => service.ServiceType.Name == name) ?? throw Unsupported($"has no {name}");
     }
 
     /// <summary>The directory of Throttle's grains. It is known once all services are registered.</summary>
@@ -86,8 +85,25 @@ internal sealed class DirectorySetup : IGrainPropertiesProvider
         }
     }
 
+    /// <summary>Creates one of Orleans' internal classes, whose constructors change between its versions.</summary>
+    /// <exception cref="OrleansConfigurationException">No constructor takes these arguments.</exception>
+    public static object Create(IServiceProvider provider, Type type, params object[] arguments)
+    {
+        try
+        {
+            return ActivatorUtilities.CreateInstance(provider, type, arguments);
+        }
+        catch (InvalidOperationException e)
+        {
+            throw Unsupported($"creates its {type.Name} in another way ({e.Message.TrimEnd('.')})");
+        }
+    }
+
+    private static OrleansConfigurationException Unsupported(string difference) => new(
+        $"This version of Orleans {difference}. Throttle needs that class, and is tested with Orleans 10.4; use that version, or a later release of Throttle.");
+
     // Buckets close by themselves on a silo that has lost its cluster. A lease would only keep them unreachable after the loss was found.
-    private object CreateDirectory(IServiceProvider provider) => ActivatorUtilities.CreateInstance(
+    private object CreateDirectory(IServiceProvider provider) => Create(
         provider, _directory.ServiceType, Options.Create(new GrainDirectoryOptions { RangeLeaseDuration = TimeSpan.Zero }), TimeProvider.System);
 
     private object CreateRing(IServiceProvider provider)
@@ -95,8 +111,7 @@ internal sealed class DirectorySetup : IGrainPropertiesProvider
         var options = provider.GetRequiredService<IOptions<GrainDirectoryOptions>>().Value;
         return IsAddedByApplication
             ? _ring.ImplementationFactory!(provider)
-            : ActivatorUtilities.CreateInstance(
-                provider, _ring.ServiceType, provider.GetRequiredService<DirectoryMembers>(), options.PartitionsPerSilo, options.GetPartitionBoundaries);
+            : Create(provider, _ring.ServiceType, provider.GetRequiredService<DirectoryMembers>(), options.PartitionsPerSilo, options.GetPartitionBoundaries);
     }
 
     private sealed record Draft(IServiceCollection Services, IConfiguration Configuration) : ISiloBuilder;

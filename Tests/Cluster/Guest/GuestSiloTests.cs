@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -35,6 +36,17 @@ public sealed class GuestSiloTests
         Assert.Contains($"SiloMessagingOptions.MaxEnqueuedRequestsHardLimit = {(hasOwn ? 50_000 : 0)}", with);
         Assert.Contains($"default directory = {(hasOwn ? "DistributedGrainDirectory" : "")}", with);
         Assert.Empty(without.Except(with).Concat(with.Except(without)));
+    }
+
+    [Fact]
+    public void Directory_WithAnotherConstructor_NamesTheTestedVersionOfOrleans()
+    {
+        using var services = new ServiceCollection().BuildServiceProvider();
+        var tested = FileVersionInfo.GetVersionInfo(typeof(ISiloBuilder).Assembly.Location).ProductVersion!.Split('.');
+
+        var fault = Assert.Throws<OrleansConfigurationException>(() => DirectorySetup.Create(services, typeof(SkippingClock), TimeProvider.System));
+
+        Assert.Contains($"is tested with Orleans {tested[0]}.{tested[1]};", fault.Message, StringComparison.Ordinal);
     }
 
     [Fact]
