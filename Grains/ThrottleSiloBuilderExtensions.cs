@@ -132,6 +132,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton(SiloRelease.Own);
         services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<SiloRelease>());
         services.TryAddSingleton<JoinCheck>();
+        services.TryAddSingleton<StorageCheck>();
         AddToLifecycle<ClockWatch>(services);
         services.TryAddSingleton<IMachineClock>(provider => provider.GetRequiredService<ClockWatch>());
         AddToLifecycle<HandOver>(services);

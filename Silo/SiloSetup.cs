@@ -4,11 +4,13 @@ using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry.Trace;
 using Orleans.Configuration;
 using Orleans.Dashboard;
+using Orleans.Metadata;
 using Orleans.Storage;
 using Throttle.Client.Connections;
 using Throttle.Core.Certificates;
 using Throttle.Core.Time;
 using Throttle.Grains;
+using Throttle.Grains.Membership;
 using Throttle.Grains.Storage;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Data;
@@ -148,6 +150,8 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
         silo.Services.AddKeyedSingleton<IGrainStorage, RecordStorage>(StorageName);
         if (store is not null)
         {
+            var kind = new ServerStore(store.Address is RedisAddress ? ServerStore.Redis : ServerStore.Postgres);
+            silo.Services.AddSingleton(kind).AddSingleton<IGrainPropertiesProvider>(kind);
             silo.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<StoreRisks>(provider, store))
                 .AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<StoreRisks>())
                 .AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreRisks>());

@@ -2,8 +2,8 @@ using Throttle.Grains.Membership;
 
 namespace Throttle.Grains.Hosting;
 
-/// <summary>Keeps a silo from joining hosts whose release is too far from its own, or that use another grain directory.</summary>
-internal sealed class JoinCheck(HostMembership hosts, SiloAgents agents, SiloRelease release, DirectorySetup directory)
+/// <summary>Keeps a silo from joining hosts whose release is too far from its own, or that use another grain directory or storage.</summary>
+internal sealed class JoinCheck(HostMembership hosts, SiloAgents agents, SiloRelease release, DirectorySetup directory, StorageCheck storage)
 {
     /// <summary>Compares this silo with the active hosts.</summary>
     /// <param name="patience">The longest wait for the manifest of a silo that does not answer.</param>
@@ -26,6 +26,8 @@ internal sealed class JoinCheck(HostMembership hosts, SiloAgents agents, SiloRel
             release.CheckBeside(silo, properties);
             directory.CheckBeside(silo, properties);
         }
+
+        await storage.RunAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Whether a host answers although its manifest has not arrived. It is then only slow, and must not go unchecked.</summary>

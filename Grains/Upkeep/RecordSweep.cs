@@ -8,11 +8,11 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Upkeep;
 
 /// <summary>
-/// Reads the whole store again and again, to delete expired records and to find unreadable ones. The first silo in the order of addresses does
-/// this. Two sweeps at once do no harm.
+/// Reads the whole store again and again, to delete expired records and to find unreadable ones. The first server in the order of addresses does
+/// this, because own silos cannot. Two sweeps at once do no harm.
 /// </summary>
 internal sealed partial class RecordSweep(
-    IRecords records, RecordCodec codec, UnreadableRecords unreadable, SiloContext context, SiloAgents agents, ILocalSiloDetails self,
+    IRecords records, RecordCodec codec, UnreadableRecords unreadable, SiloContext context, SiloAgents agents, HostMembership hosts, ILocalSiloDetails self,
     ThrottleInstruments instruments, ILogger<RecordSweep> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     // A page that frees nothing is followed by a pause of this many times its duration. Deletions shorten the pause, to keep up with new keys.
@@ -32,11 +32,14 @@ internal sealed partial class RecordSweep(
     private string? _cursor;
 
     // An owner of version 0.1.0 fails a call if its record is gone.
-    private bool IsOurs => agents.ActiveSilos is [var first, ..] && first.Equals(self.SiloAddress) && context.Format.Has(ClusterFormat.Ledger);
+    private bool IsOurs => self.SiloAddress.Equals(Array.Find(agents.ActiveSilos, CanSweep)) && context.Format.Has(ClusterFormat.Ledger);
 
     public void Participate(ISiloLifecycle observer) => observer.Subscribe(nameof(RecordSweep), ServiceLifecycleStage.Active + 1, Start, StopAsync);
 
     public void Dispose() => _stopping.Dispose();
+
+    private bool CanSweep(SiloAddress silo) =>
+        silo.Equals(self.SiloAddress) || hosts.ActiveHosts.Any(host => host.Silo.Equals(silo) && host.Properties.ContainsKey(ServerStore.Property));
 
     private Task Start(CancellationToken cancellationToken)
     {
