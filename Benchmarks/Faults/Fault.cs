@@ -28,6 +28,12 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
     /// <summary>Whether the store is PostgreSQL, not Redis.</summary>
     public bool IsPostgres => Name.StartsWith("postgres", StringComparison.Ordinal);
 
+    /// <summary>The way in which the silos reach the store.</summary>
+    public StoreLayout Layout { get; init; }
+
+    /// <summary>The acknowledged writes that the documents allow the store to lose.</summary>
+    public string MayLose { get; init; } = "none";
+
     /// <summary>Whether the load comes from a .NET client of the cluster. Otherwise it comes by HTTP, through a load balancer.</summary>
     public bool AsksAsClient { get; init; }
 
@@ -42,6 +48,11 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
         {
             IsShort = true,
             HealAsync = cluster => cluster.Silos[2].StartAsync(),
+        },
+        new("overlap", "two silos stop 0.15 s apart, and start again", StopTwoAsync)
+        {
+            IsShort = true,
+            HealAsync = cluster => Task.WhenAll(cluster.Silos.Skip(1).Select(silo => silo.StartAsync())),
         },
         new("crash", "a silo crashes (`kill -9`)", cluster => cluster.Silos[2].CrashAsync()),
         new("restart", "all silos crash, and start again", cluster => Task.WhenAll(cluster.Silos.Select(silo => silo.CrashAsync())))
@@ -61,15 +72,20 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
         new("callers", "a silo is cut off from the callers", cluster => CutAsync(cluster, PrivateNetwork.OwnAddress)),
         new("redis-crash", "Redis crashes, and starts again later", cluster => cluster.Storage.CrashAsync()) { HealAsync = cluster => cluster.Storage.StartAsync() },
         new("redis-pause", "Redis is paused, and goes on", cluster => Do(cluster.Storage.Freeze)) { HealAsync = cluster => Do(cluster.Storage.Thaw) },
-        new("redis-full", "Redis has no memory left for a while", cluster => cluster.TellStorageAsync("config", "set", "maxmemory", "1"))
+        new("redis-full", "Redis has no memory left for a while", cluster => cluster.Store.TellAsync("config set maxmemory 1"))
         {
-            HealAsync = cluster => cluster.TellStorageAsync("config", "set", "maxmemory", "0"),
+            HealAsync = cluster => cluster.Store.TellAsync("config set maxmemory 0"),
         },
         new("redis-empty", "Redis crashes and starts empty, while a silo restarts", cluster => cluster.Storage.CrashAsync())
         {
             HealAsync = StartEmptyAsync,
             PersistedBeyond = LoadKey.Capacity,
+            MayLose = "all",
         },
+        OfFailover("sentinel", "Sentinel: a planned failover", StoreLayout.Sentinel, cluster => cluster.Failover!.AskSentinelAsync()),
+        OfFailover("sentinel-pause", "Sentinel: the primary is paused for good", StoreLayout.Sentinel, cluster => Do(cluster.Storage.Freeze)),
+        OfFailover("redis-moved", "Redis becomes a replica, and its name moves", StoreLayout.Named, cluster => cluster.Failover!.MoveAsync(isPlanned: true)),
+        OfFailover("redis-power", "Redis loses power, and its name moves", StoreLayout.Named, cluster => cluster.Failover!.MoveAsync(isPlanned: false)),
         new("postgres-silo", "PostgreSQL: a silo crashes (`kill -9`)", cluster => cluster.Silos[2].CrashAsync()),
         new("postgres-crash", "PostgreSQL crashes, and starts again later", cluster => cluster.Storage.AbortAsync()) { HealAsync = cluster => cluster.Storage.StartAsync() },
         new("postgres-cut", "PostgreSQL is cut off for a while", cluster => cluster.Storage.Machine.CutAsync()) { HealAsync = cluster => cluster.Storage.Machine.HealAsync() },
@@ -77,7 +93,10 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
         {
             HealAsync = StartEmptyAsync,
             PersistedBeyond = LoadKey.Capacity,
+            MayLose = "all",
         },
+        OfFailover("postgres-moved", "PostgreSQL becomes read-only, and its name moves", StoreLayout.Named, cluster => cluster.Failover!.MoveAsync(isPlanned: true)),
+        OfFailover("postgres-power", "PostgreSQL loses power, and its name moves", StoreLayout.Named, cluster => cluster.Failover!.MoveAsync(isPlanned: false)),
         new("clock", "the clock of a silo goes an hour ahead, and back later", cluster => Do(() => cluster.SetClock(TimeSpan.FromHours(1))))
         {
             MovesClocks = true,
@@ -93,13 +112,14 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
     /// <returns>The figures of each durability.</returns>
     public async Task<FaultFigures[]> RunAsync(TimeSpan time)
     {
-        using var cluster = await FaultCluster.StartAsync(LoadKey.Rules, MovesClocks, IsPostgres);
+        using var cluster = await FaultCluster.StartAsync(LoadKey.Rules + LostWrites.Rule, MovesClocks, IsPostgres, Layout);
         using var balancer = new LoadBalancer(cluster.Silos.Select(silo => silo.Endpoint));
         await balancer.WaitUntilAllAreReadyAsync();
         using var stopping = new CancellationTokenSource();
         await using ICaller caller = AsksAsClient ? await ClientCaller.ConnectAsync(cluster) : new HttpCaller(balancer);
         var load = new SteadyLoad(caller, LoadKey.All);
         var asking = load.RunAsync(LoadKey.Rate, stopping.Token);
+        var writing = new SteadyLoad(caller, LostWrites.Keys).RunAsync(LostWrites.Rate, stopping.Token);
         await load.WaitUntilSteadyAsync(Steady, Patience);
 
         var hurtAt = Stopwatch.GetTimestamp();
@@ -115,8 +135,19 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
 
         await load.WaitUntilSteadyAsync(Steady, Patience);
         await stopping.CancelAsync();
-        var asks = await asking;
-        return [.. LoadKey.Durabilities.Select(durability => FaultFigures.Of(this, durability, asks, hurtAt, turnedAt))];
+        var (asks, lost) = (await asking, await LostWrites.CountAsync(cluster, await writing));
+        return [.. LoadKey.Durabilities.Select(durability => FaultFigures.Of(this, durability, asks, hurtAt, turnedAt) with { MayLose = MayLose, Lost = lost })];
+    }
+
+    /// <summary>The replica is asynchronous, so the documents allow the loss of its lag.</summary>
+    private static Fault OfFailover(string name, string what, StoreLayout layout, Func<FaultCluster, Task> hurt) =>
+        new(name, what, hurt) { Layout = layout, MayLose = "the lag", PersistedBeyond = LoadKey.Capacity };
+
+    private static async Task StopTwoAsync(FaultCluster cluster)
+    {
+        var first = cluster.Silos[1].StopAsync();
+        await Task.Delay(TimeSpan.FromSeconds(0.15), TimeProvider.System);
+        await Task.WhenAll(first, cluster.Silos[2].StopAsync());
     }
 
     /// <summary>The restarted silo waits for the store, so it finds the empty membership table as early as the others.</summary>

@@ -18,6 +18,12 @@ internal sealed class FaultCluster : IDisposable
     /// <summary>The store of the list of members, the rules and the persisted buckets.</summary>
     public FaultStore Store { get; private set; } = null!;
 
+    /// <summary>The replica of the store; null for a single server.</summary>
+    public Failover? Failover { get; private set; }
+
+    /// <summary>The option with which a silo uses the store.</summary>
+    public string[] StoreOption => Failover?.Option ?? Store.OptionAt($"{Storage.Machine.Address}");
+
     /// <summary>The process of the store.</summary>
     public Node Storage => Store.Node;
 
@@ -25,12 +31,15 @@ internal sealed class FaultCluster : IDisposable
     /// <param name="rules">The rules, as YAML.</param>
     /// <param name="movesClocks">Whether <see cref="SetClock"/> will be used.</param>
     /// <param name="isPostgres">Whether the store is PostgreSQL, not Redis.</param>
-    public static async Task<FaultCluster> StartAsync(string rules, bool movesClocks, bool isPostgres = false)
+    /// <param name="layout">The way in which the silos reach the store.</param>
+    public static async Task<FaultCluster> StartAsync(string rules, bool movesClocks, bool isPostgres = false, StoreLayout layout = StoreLayout.Single)
     {
         var cluster = new FaultCluster();
         try
         {
-            await cluster.StartAllAsync(await PrivateNetwork.CreateAsync(), rules, movesClocks, isPostgres);
+            var network = await PrivateNetwork.CreateAsync();
+            await cluster.StartStoreAsync(network, isPostgres, layout);
+            await cluster.StartSilosAsync(network, rules, movesClocks);
             return cluster;
         }
         catch
@@ -44,10 +53,6 @@ internal sealed class FaultCluster : IDisposable
     /// <param name="offset">The difference to the true time.</param>
     public void SetClock(TimeSpan offset) => File.WriteAllText(ClockFile, string.Create(CultureInfo.InvariantCulture, $"+{offset.TotalSeconds:0}\n"));
 
-    /// <summary>Sends a command to Redis.</summary>
-    public Task TellStorageAsync(params string[] command) =>
-        InstalledPrograms.RunAsync("redis-cli", ["-h", $"{Storage.Machine.Address}", .. command]);
-
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -56,16 +61,26 @@ internal sealed class FaultCluster : IDisposable
             node.Dispose();
         }
 
+        Failover?.Dispose();
         Store?.Node.Dispose();
         _folder.Delete(recursive: true);
     }
 
-    private async Task StartAllAsync(PrivateNetwork network, string rules, bool movesClocks, bool isPostgres)
+    private async Task StartStoreAsync(PrivateNetwork network, bool isPostgres, StoreLayout layout)
+    {
+        Store = new(await network.AddMachineAsync(), Path.Combine(_folder.FullName, "store"), isPostgres);
+        await Store.StartEmptyAsync();
+        if (layout != StoreLayout.Single)
+        {
+            Failover = new(Store, new(await network.AddMachineAsync(), Path.Combine(_folder.FullName, "replica"), isPostgres), _folder.FullName);
+            await Failover.StartAsync(network, layout);
+        }
+    }
+
+    private async Task StartSilosAsync(PrivateNetwork network, string rules, bool movesClocks)
     {
         var ruleFile = Path.Combine(_folder.FullName, "rules.yaml");
         File.WriteAllText(ruleFile, rules);
-        Store = new(await network.AddMachineAsync(), Path.Combine(_folder.FullName, "store"), isPostgres);
-        await Store.StartEmptyAsync();
         var silos = new List<Node>();
         for (var i = 0; i < SiloCount; i++)
         {
@@ -79,7 +94,7 @@ internal sealed class FaultCluster : IDisposable
 
                 // The load balancer looks twice a second whether a silo is ready.
                 "--drain-delay", "2s",
-                .. Store.Option,
+                .. StoreOption,
                 "--advertised-address", $"{machine.Address}",
                 "--rules", ruleFile]));
         }

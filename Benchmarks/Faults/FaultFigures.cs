@@ -29,6 +29,12 @@ internal sealed record FaultFigures(
     double BackAfterSeconds,
     double P99Milliseconds)
 {
+    /// <inheritdoc cref="Fault.MayLose"/>
+    public string MayLose { get; init; } = "";
+
+    /// <summary>The acknowledged writes that the store lacks at the end.</summary>
+    public int Lost { get; init; }
+
     /// <summary>Counts the answers to a load.</summary>
     /// <param name="fault">The fault.</param>
     /// <param name="durability">The durability of the buckets to count.</param>

@@ -30,7 +30,8 @@ internal static class Reliability
         }
 
         var table = session.AddTable(
-            "Event", "Durability", "Asked", "Granted", "Allowed", "Stated beyond", "Beyond", "Refused wrongly", "`on-error`", "No answer", "Back after", "p99");
+            "Event", "Durability", "Asked", "Granted", "Allowed", "Stated beyond", "Beyond", "Refused wrongly", "`on-error`", "No answer", "Back after", "p99",
+            "May lose", "Lost writes");
         foreach (var fault in Fault.All)
         {
             session.Progress(fault.Event);
@@ -71,6 +72,7 @@ internal static class Reliability
         figures.Event, figures.Durability, Whole(figures.Offered), Whole(figures.Admitted), Whole(figures.Allowed),
         Short(figures.StatedBeyond), Short(figures.Beyond), Whole(figures.WronglyRefused), Whole(figures.OnError), Whole(figures.NoAnswer),
         $"{Short(figures.BackAfterSeconds)} s", $"{Whole(figures.P99Milliseconds)} ms",
+        .. figures.Durability == "memory" ? (string[])["", ""] : [figures.MayLose, Whole(figures.Lost)],
     ];
 
     private static string Whole(double figure) => figure.ToString("N0", CultureInfo.InvariantCulture);
