@@ -48,8 +48,7 @@ internal sealed partial class RestoringMembershipTable(
         await store.RollCall.AwaitMembersAsync(
             self.SiloAddress,
             self.ClusterId,
-            options.IAmAliveTablePublishTimeout * options.NumMissedTableIAmAliveLimit,
-            options.MaxJoinAttemptTime,
+            options,
             (silos, areDead) => LogSilent(log, silos, areDead ? "They have crashed, or the store is a copy. This silo starts without them" : "Waiting for them"),
             cancellationToken).ConfigureAwait(false);
     }

@@ -1,3 +1,4 @@
+using Orleans.Configuration;
 using Throttle.Core.Time;
 using Throttle.Server.Hosting;
 
@@ -20,50 +21,49 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
     // The times in the table are by other clocks, and silos need this long to follow a failover. So even an old row is watched for this time.
     private static readonly TimeSpan LeastWatch = TimeSpan.FromSeconds(15);
 
-    // A wrong verdict costs a restart at a join, but data at an import. The longest --alive-interval is ten minutes.
-    private static readonly TimeSpan ServerSilenceAtJoin = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ServerSilence = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan OtherSilence = TimeSpan.FromMinutes(11);
+    // Orleans' default interval between signs, which other silos are taken to have. The longest --alive-interval is ten minutes.
+    private static readonly TimeSpan UsualInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongestInterval = TimeSpan.FromMinutes(10);
 
     private DateTime Now => time.GetUtcNow().UtcDateTime;
 
     /// <summary>Returns once a listed silo has given a sign of life in this store, or all of them are marked dead. A silo calls this before it joins.</summary>
     /// <param name="self">The joining silo.</param>
     /// <param name="clusterId">Its cluster.</param>
-    /// <param name="silence">The silence after which Orleans stops waiting for a silo.</param>
-    /// <param name="longest">The longest wait.</param>
+    /// <param name="options">Its interval between signs, which the others should share, and the longest wait.</param>
     /// <param name="report">Receives the silent silos after some seconds, and with true once they are marked dead.</param>
     /// <param name="cancellationToken">Ends the start.</param>
     /// <exception cref="ServerStartException">The longest wait is over.</exception>
-    public async Task AwaitMembersAsync(SiloAddress self, string clusterId, TimeSpan silence, TimeSpan longest, Action<string, bool> report, CancellationToken cancellationToken)
+    public async Task AwaitMembersAsync(
+        SiloAddress self, string clusterId, ClusterMembershipOptions options, Action<string, bool> report, CancellationToken cancellationToken)
     {
-        var hasReported = false;
+        var (interval, hasReported) = (options.IAmAliveTablePublishTimeout, false);
         for (Watch? watch = null; ; await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false))
         {
             var (version, listed) = await ReadAsync(clusterId).ConfigureAwait(false);
             var others = listed.FindAll(row => !row.SiloAddress.Endpoint.Equals(self.Endpoint));
             watch ??= new(others, time);
-            if (others.Count == 0 || watch.HasSign(others))
+            var isLate = watch.Elapsed >= options.MaxJoinAttemptTime;
+
+            // A rolling upgrade must not fail because the next sign of an earlier release comes too late. Orleans then asks that silo itself.
+            if (others.Count == 0 || watch.HasSign(others)
+                || others.Exists(row => !IsServer(row) && (isLate || (interval > UsualInterval && watch.SilenceOf(row) < 3 * interval))))
             {
                 return;
             }
 
             // After a crash of the whole cluster, each silo that returns clears its own former row, so that the others need not wait for it.
-            var isOver = watch.Elapsed >= Min(LeastWatch, silence)
-                && others.TrueForAll(row => watch.SilenceOf(row) >= (IsServer(row) ? Min(ServerSilenceAtJoin, silence) : silence));
+            var (isOver, names) = (others.TrueForAll(row => IsGone(row, watch, interval)), string.Join(", ", others.Select(row => row.SiloAddress.Endpoint)));
             var gone = listed.FindAll(row => row.SiloAddress.Endpoint.Equals(self.Endpoint) ? row.SiloAddress.Generation < self.Generation : isOver);
-            var names = string.Join(", ", others.Select(row => row.SiloAddress.Endpoint));
             if (gone.Count > 0 && await MarkDeadAsync(clusterId, version, gone, self).ConfigureAwait(false) && isOver)
             {
                 report(names, true);
                 return;
             }
 
-            if (watch.Elapsed >= longest)
+            if (isLate)
             {
-                throw new ServerStartException([
-                    $"The silos at {names} have given no sign of life in {store.Address} for {Durations.Format(longest.Ticks)} (--join-timeout). "
-                    + "If they have crashed, or if the store is a copy, use another --cluster-id or a longer --join-timeout."]);
+                throw NoSign(names, options.MaxJoinAttemptTime);
             }
 
             if (!hasReported && watch.Elapsed > SignInterval * 2)
@@ -75,8 +75,9 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
     }
 
     /// <summary>Counts the silos of this service, in any cluster, that are not dead and may still run.</summary>
-    public async Task<int> CountRecentAsync() =>
-        (await ReadAllAsync().ConfigureAwait(false)).SelectMany(table => table.Rows).Count(row => Now - row.IAmAliveTime < (IsServer(row) ? ServerSilence : OtherSilence));
+    /// <remarks>A wrong verdict costs only a restart at a join, but data here. So the silence must be longer.</remarks>
+    public async Task<int> CountRecentAsync() => (await ReadAllAsync().ConfigureAwait(false)).SelectMany(table => table.Rows)
+        .Count(row => Now - row.IAmAliveTime < (IsServer(row) ? 3 * UsualInterval : LongestInterval + (2 * UsualInterval)));
 
     /// <summary>Makes sure that no silo uses the store. A silent server is marked dead, so that it ends if it was only paused.</summary>
     /// <exception cref="IOException">A silo may still run.</exception>
@@ -107,7 +108,14 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
 
     private static bool IsServer(MembershipEntry row) => row.SiloName?.StartsWith(ServerName, StringComparison.Ordinal) == true;
 
-    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    /// <summary>Whether a joining silo may mark a row dead. A short interval makes servers give their signs more often, but not other silos.</summary>
+    private static bool IsGone(MembershipEntry row, Watch watch, TimeSpan interval) => IsServer(row)
+        ? watch.Elapsed >= 3 * interval || (watch.Elapsed >= LeastWatch && watch.SilenceOf(row) >= 2 * LeastWatch)
+        : watch.Elapsed >= UsualInterval + LeastWatch && watch.SilenceOf(row) >= 3 * UsualInterval;
+
+    private ServerStartException NoSign(string silos, TimeSpan longest) => new([
+        $"The silos at {silos} have given no sign of life in {store.Address} for {Durations.Format(longest.Ticks)} (--join-timeout). "
+        + "If they have crashed, or if the store is a copy, use another --cluster-id or a longer --join-timeout."]);
 
     private async Task<(int Version, List<MembershipEntry> Rows)> ReadAsync(string clusterId) => await store.Members.ReadAsync(clusterId).ConfigureAwait(false) is { } table
         ? (table.Version.Version, [.. table.Members.Select(member => member.Item1).Where(row => row.Status != SiloStatus.Dead)])

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
 using Throttle.Core.Time;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Stores;
@@ -26,25 +27,28 @@ public sealed class RollCallTests
     {
         await using var redis = await RedisServer.StartAsync();
         await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString + StoreTests.Patient));
-        (string Name, int Port, int Age, bool IsAlive, int Seconds, SiloStatus Status)[] cases =
+        (string Name, int Port, int Age, int Interval, bool IsAlive, int Seconds, SiloStatus Status)[] cases =
         [
-            (Server, 1, 0, false, 30, SiloStatus.Dead), (Other, 1, 0, false, 90, SiloStatus.Dead), (Other, 1, 86_400, false, 15, SiloStatus.Dead),
-            (Server, 1, -86_400, false, 30, SiloStatus.Dead), (Server, 1, 86_400, true, 15, SiloStatus.Active), (Server, 9, 0, false, 0, SiloStatus.Active),
+            (Server, 1, 0, 30, false, 30, SiloStatus.Dead), (Server, 1, 0, 600, false, 30, SiloStatus.Dead), (Server, 1, 0, 1, false, 3, SiloStatus.Dead),
+            (Server, 1, 86_400, 30, false, 15, SiloStatus.Dead), (Server, 1, -86_400, 30, false, 30, SiloStatus.Dead),
+            (Server, 1, 86_400, 30, true, 15, SiloStatus.Active), (Server, 9, 0, 30, false, 0, SiloStatus.Active),
+            (Other, 1, 0, 30, false, 90, SiloStatus.Dead), (Other, 1, 0, 1, true, 15, SiloStatus.Active), (Other, 1, 86_400, 600, false, 45, SiloStatus.Dead),
+            (Other, 1, 599, 600, false, 0, SiloStatus.Active),
         ];
-        foreach (var (number, (name, port, age, isAlive, seconds, status)) in cases.Index())
+        foreach (var (number, (name, port, age, interval, isAlive, seconds, status)) in cases.Index())
         {
             var row = await ListAsync(store, $"{number}", MemberRowsTests.Row(port, Now.AddSeconds(-age), name));
 
             var waited = await RunAsync(
-                new RollCall(store, _time).AwaitMembersAsync(Self, $"{number}", TimeSpan.FromSeconds(90), TimeSpan.FromMinutes(5), (_, _) => { }, default),
+                new RollCall(store, _time).AwaitMembersAsync(Self, $"{number}", OptionsOf(interval, longest: 300), (_, _) => { }, default),
                 second => isAlive && second == 15 ? store.Members.ConfirmAsync($"{number}", row.SiloAddress, Now) : Task.CompletedTask);
 
             Assert.Equal((number, seconds, status), (number, waited, await StatusAsync(store, $"{number}")));
         }
 
-        await ListAsync(store, "slow", MemberRowsTests.Row(1, Now));
+        await ListAsync(store, "slow", MemberRowsTests.Row(1, Now, Server));
         var fault = await Assert.ThrowsAsync<ServerStartException>(() => RunAsync(
-            new RollCall(store, _time).AwaitMembersAsync(Self, "slow", TimeSpan.FromMinutes(30), TimeSpan.FromMinutes(1), (_, _) => { }, default)));
+            new RollCall(store, _time).AwaitMembersAsync(Self, "slow", OptionsOf(30, longest: 10), (_, _) => { }, default)));
         Assert.Contains("127.0.0.1:1 have given no sign", fault.Message, StringComparison.Ordinal);
     }
 
@@ -90,6 +94,9 @@ public sealed class RollCallTests
         await server.StopAsync();
         Assert.False(original.Pending());
     }
+
+    private static ClusterMembershipOptions OptionsOf(int interval, int longest) =>
+        new() { IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(interval), MaxJoinAttemptTime = TimeSpan.FromSeconds(longest) };
 
     private static async Task<MembershipEntry> ListAsync(SharedStore store, string clusterId, MembershipEntry row)
     {
