@@ -19,6 +19,21 @@ internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan 
     private static async Task<string?> FindImportAsync(IRecords store) =>
         await store.ReadAsync(StoreImport.Unfinished).ConfigureAwait(false) is null ? null : StoreImport.UnfinishedFault;
 
+    /// <summary>Whether a store without rules has buckets, and no running silo that brings the rules back.</summary>
+    private static async Task<bool> HasLostRulesAsync(IRecords store, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (store is not SharedStore shared || await shared.RollCall.CountRecentAsync().ConfigureAwait(false) == 0)
+                && await store.HasAnyAsync(new(RecordNames.Bucket, RecordNames.TokenGrain, ""), cancellationToken).ConfigureAwait(false);
+        }
+        catch (StoreRefusedException)
+        {
+            // A server can run without the right to scan, and warns of it.
+            return false;
+        }
+    }
+
     private async Task CheckAsync(Func<IRecords, CancellationToken, Task<string?>> findFault, CancellationToken cancellationToken)
     {
         for (var began = TimeProvider.System.GetTimestamp(); records is not null;)
@@ -61,9 +76,7 @@ internal sealed class StartCheck(IRecords? records, RecordCodec codec, TimeSpan 
                     + "Restore a backup with 'throttle import', or remove the record with 'throttle salvage'.";
         }
 
-        // Running silos bring lost rules back.
-        if (needed[0] is not null || (store is SharedStore shared && await shared.RollCall.CountRecentAsync().ConfigureAwait(false) > 0)
-            || !await store.HasAnyAsync(new(RecordNames.Bucket, RecordNames.TokenGrain, ""), cancellationToken).ConfigureAwait(false))
+        if (needed[0] is not null || !await HasLostRulesAsync(store, cancellationToken).ConfigureAwait(false))
         {
             return null;
         }

@@ -117,6 +117,8 @@ internal sealed class PostgresLink : IAsyncDisposable
     private IOException Explain(Exception e) => e switch
     {
         { InnerException: TimeoutException } => Address.Failure("it does not answer"),
+        { InnerException: AuthenticationException tls } when tls.Message.Contains("remote certificate", StringComparison.Ordinal) =>
+            Address.Failure("its certificate is not from a trusted authority, has expired, or is for another name; check sslrootcert and sslmode", isRefusal: true),
         _ => Address.Failure(
             Errors.FirstLine(e.GetBaseException()),
             isRefusal: e.InnerException is AuthenticationException or FileNotFoundException or CryptographicException

@@ -20,7 +20,8 @@ public sealed class RedisRightsTests
         await server.SendAllAsync("POST /v1/buckets/prepaid/a/credit {'permits':5}", "GET /v1/buckets/prepaid", "POST /v1/erase {'value':'a'}");
         Assert.Null(server.Server.Services.GetRequiredService<INodeState>().Warning);
 
-        await redis.TellAsync("ACL SETUSER throttle -scan\r\nCONFIG SET maxmemory-policy allkeys-lru");
+        await server.StopAsync();
+        await redis.TellAsync("FLUSHALL\r\nACL SETUSER throttle -scan\r\nCONFIG SET maxmemory-policy allkeys-lru");
         await server.StartAsync();
         await server.SendAsync("GET /v1/buckets/prepaid", 503);
         Assert.Null(server.Server.Services.GetRequiredService<IStoreHealth>().Problem);
