@@ -11,7 +11,9 @@ internal sealed class Failover(FaultStore primary, FaultStore replica, string fo
     private readonly List<Node> _sentinels = [];
 
     /// <summary>The option with which a silo uses the store.</summary>
-    public string[] Option => _sentinels.Count == 0 ? primary.OptionAt(HostName) : ["--redis", $"{string.Join(',', _sentinels.Select(one => one.Endpoint))},serviceName=main"];
+    public string[] Option => _sentinels.Count == 0
+        ? primary.OptionAt(HostName)
+        : ["--redis", $"{string.Join(',', _sentinels.Select(one => one.Endpoint))},serviceName=main"];
 
     private string HostsFile => Path.Combine(folder, "hosts");
 
@@ -25,8 +27,8 @@ internal sealed class Failover(FaultStore primary, FaultStore replica, string fo
         for (var i = 0; layout == StoreLayout.Sentinel && i < 3; i++)
         {
             var settings = Path.Combine(folder, $"sentinel{i}.conf");
-            await File.WriteAllTextAsync(
-                settings, $"protected-mode no\nsentinel monitor main {primary.Node.Machine.Address} {primary.Node.Endpoint.Port} 2\nsentinel down-after-milliseconds main 3000\n");
+            await File.WriteAllLinesAsync(
+                settings, ["protected-mode no", $"sentinel monitor main {primary.Node.Machine.Address} 6379 2", "sentinel down-after-milliseconds main 3000"]);
             _sentinels.Add(new(await network.AddMachineAsync(), SentinelPort, [InstalledPrograms.Find("redis-server")!, settings, "--sentinel"]));
             await _sentinels[^1].StartAsync();
         }
@@ -50,5 +52,6 @@ internal sealed class Failover(FaultStore primary, FaultStore replica, string fo
         replica.Node.Dispose();
     }
 
-    private Task PointAtAsync(FaultStore store) => File.WriteAllTextAsync(HostsFile, $"127.0.0.1 localhost {Environment.MachineName}\n{store.Node.Machine.Address} {HostName}\n");
+    private Task PointAtAsync(FaultStore store) =>
+        File.WriteAllTextAsync(HostsFile, $"127.0.0.1 localhost {Environment.MachineName}\n{store.Node.Machine.Address} {HostName}\n");
 }

@@ -6,12 +6,15 @@ namespace Throttle.Cli.Data;
 /// <summary><c>throttle import</c></summary>
 internal static class ImportCommand
 {
+    private const string Help =
+        "Fill an empty store from an export, while no server uses it. Repeat the command if it was interrupted. Exits with 2 if the export may lack records.";
+
     /// <summary>The command with its options.</summary>
     public static Command Create(Terminal terminal)
     {
         var file = new Argument<string>("FILE") { Description = "A file of 'throttle export'; - for standard input." };
         var replace = new Option<bool>("--replace") { Description = "Delete the data in the store first." };
-        var command = new Command("import", "Fill an empty store from an export, while no server uses it. Repeat the command if it was interrupted. Exits with 2 if the export may lack records.") { file, replace };
+        var command = new Command("import", Help) { file, replace };
         var stores = new StoreArguments(terminal, command);
         command.SetAction(async (result, cancellationToken) =>
         {
@@ -39,7 +42,8 @@ internal static class ImportCommand
             import.Foreign == 0 ? null : $"Left out {Tables.Count(import.Foreign, "record")} of grains that are not Throttle's.",
             import.Unreadable == 0 ? null : $"The export is not whole: it has left out {Tables.Count(import.Unreadable, "unreadable record")}.",
             import.Repeated == 0 ? null
-                : $"The export repeats {Tables.Count(import.Repeated, "record")}, and has no checksum. Unless it is from Redis, which can repeat records, others are missing.",
+                : $"The export repeats {Tables.Count(import.Repeated, "record")}, and has no checksum. "
+                    + "Unless it is from Redis, which can repeat records, others are missing.",
         ];
         Array.ForEach([.. lines.OfType<string>()], terminal.Error.WriteLine);
         return import.Unreadable + import.Repeated > 0 ? ExitCodes.No : ExitCodes.Success;

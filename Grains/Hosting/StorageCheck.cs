@@ -31,7 +31,7 @@ internal sealed class StorageCheck(IServiceProvider services, HostMembership hos
             return;
         }
 
-        var fault = (store is null ? null : FaultOfProvider(store)) ?? await FaultOfRulesAsync(others.Select(host => host.Silo), cancellationToken).ConfigureAwait(false);
+        var fault = (store is null ? null : FaultOfProvider(store)) ?? await FaultOfRulesAsync(cancellationToken).ConfigureAwait(false);
         if (fault is not null)
         {
             throw new OrleansConfigurationException($"This silo cannot share the records of its cluster: {fault}. {Advice}");
@@ -42,7 +42,8 @@ internal sealed class StorageCheck(IServiceProvider services, HostMembership hos
     private string? FaultOfProvider(string store)
     {
         var provider = services.GetRequiredKeyedService<IGrainStorage>(ThrottleProviders.Storage);
-        var serializer = provider.GetType().GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Select(field => field.GetValue(provider)).OfType<IGrainStorageSerializer>();
+        var serializer = provider.GetType().GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
+            .Select(field => field.GetValue(provider)).OfType<IGrainStorageSerializer>();
         return store == ServerStore.Postgres ? "the servers keep them in PostgreSQL, in tables that no provider of Orleans reads"
             : provider.GetType().Name == "MemoryGrainStorage" ? "the servers keep them in Redis, and this silo in memory"
             : serializer.Any(one => one is JsonGrainStorageSerializer) ? "the servers store Orleans' binary format, and this silo stores JSON"
@@ -50,10 +51,11 @@ internal sealed class StorageCheck(IServiceProvider services, HostMembership hos
     }
 
     /// <summary>The rules are stored before any silo applies them, so the right store has at least their version.</summary>
-    private async Task<string?> FaultOfRulesAsync(IEnumerable<SiloAddress> others, CancellationToken cancellationToken)
+    private async Task<string?> FaultOfRulesAsync(CancellationToken cancellationToken)
     {
-        var version = (await agents.AskAsync<long?>(others, async agent => await agent.GetRulesVersionAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false)).Max();
-        var record = new RecordStore<RulesRecord>(services.GetRequiredService<SiloContext>().Storage, RuleGrain.StateName, RecordNames.Rules.GrainId, static (_, _) => false);
+        var version = (await agents.GetAsync(cancellationToken).ConfigureAwait(false)).Max(node => node.Version);
+        var storage = services.GetRequiredService<SiloContext>().Storage;
+        var record = new RecordStore<RulesRecord>(storage, RuleGrain.StateName, RecordNames.Rules.GrainId, static (_, _) => false);
         string? fault = null;
         for (var attempt = 0; version > 0 && attempt < MostAttempts; attempt++)
         {

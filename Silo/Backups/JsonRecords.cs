@@ -22,6 +22,9 @@ internal sealed class JsonRecords(IRecords inner, RecordCodec codec) : IRecords
     };
 #pragma warning restore CA2326, CA2327, CA2328
 
+    // Orleans encodes a record by its declared type.
+    private static readonly MethodInfo Write = typeof(RecordCodec).GetMethod(nameof(RecordCodec.Write))!;
+
     /// <summary>Whether a value starts like a JSON object. No binary record does.</summary>
     public static bool IsJson(RawRecord raw) => raw.Value is [(byte)'{', (byte)'"' or (byte)'\r' or (byte)'\n', ..];
 
@@ -43,7 +46,7 @@ internal sealed class JsonRecords(IRecords inner, RecordCodec codec) : IRecords
         try
         {
             return IsJson(raw) && JsonConvert.DeserializeObject(Encoding.UTF8.GetString(raw.Value), Settings) is { } record && OwnTypes.Has(record.GetType())
-                ? raw with { Value = (byte[])typeof(RecordCodec).GetMethod(nameof(RecordCodec.Write))!.MakeGenericMethod(record.GetType()).Invoke(codec, [raw.Name, record])! }
+                ? raw with { Value = (byte[])Write.MakeGenericMethod(record.GetType()).Invoke(codec, [raw.Name, record])! }
                 : raw;
         }
         catch (Exception e) when (e is JsonException or FormatException)
@@ -62,7 +65,8 @@ internal sealed class JsonRecords(IRecords inner, RecordCodec codec) : IRecords
                 || (type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false) && Array.IndexOf(Assemblies, type.Assembly) >= 0);
 
         public override Type BindToType(string? assemblyName, string typeName) =>
-            assemblyName is "Throttle.Grains" or "Throttle.Grains.Interfaces" or "System.Private.CoreLib" && base.BindToType(assemblyName, typeName) is var type && Has(type)
+            assemblyName is "Throttle.Grains" or "Throttle.Grains.Interfaces" or "System.Private.CoreLib"
+            && base.BindToType(assemblyName, typeName) is var type && Has(type)
                 ? type
                 : throw new JsonSerializationException("The record names a type that is not Throttle's.");
     }

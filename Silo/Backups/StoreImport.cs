@@ -50,7 +50,8 @@ internal sealed class StoreImport
         }
 
         var distinct = file.Last.Sha256 is not null ? count : await file.ReadAsync(cancellationToken)
-            .Select(raw => BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(raw.Name.ToString())))).Distinct().LongCountAsync(cancellationToken).ConfigureAwait(false);
+            .Select(raw => BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(raw.Name.ToString()))))
+            .Distinct().LongCountAsync(cancellationToken).ConfigureAwait(false);
         return count > foreign
             ? new(file) { Count = count - foreign, Foreign = foreign, Unreadable = file.Last.Unreadable ?? 0, Repeated = count - distinct }
             : throw new InvalidDataException("it has no records of Throttle.");

@@ -15,7 +15,8 @@ internal static class RemovedRules
         ListAsync(history, edit => edit.Removed + edit.Changed > 0, cancellationToken);
 
     /// <summary>Returns the rules as they were before each of the chosen edits.</summary>
-    private static async IAsyncEnumerable<Rule> ListAsync(IRuleHistory? history, Func<RuleVersion, bool> isChosen, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<Rule> ListAsync(
+        IRuleHistory? history, Func<RuleVersion, bool> isChosen, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var kept = history is null ? [] : await history.ListAsync(null, IRuleHistory.MaxVersions, cancellationToken).ConfigureAwait(false);
         foreach (var (_, older) in kept.Zip(kept.Skip(1)).Where(pair => isChosen(pair.First)))

@@ -18,7 +18,7 @@ internal sealed class PostgresAddress : StoreAddress
     private const string LeastProtocol = "ssl_min_protocol_version";
 
     private PostgresAddress(NpgsqlConnectionStringBuilder settings)
-        : base(settings.Host!.AsSpan().ContainsAny(':', ',') ? $"PostgreSQL at {settings.Host}" : FormattableString.Invariant($"PostgreSQL at {settings.Host}:{settings.Port}")) =>
+        : base($"PostgreSQL at {settings.Host}{(settings.Host.AsSpan().ContainsAny(':', ',') ? "" : FormattableString.Invariant($":{settings.Port}"))}") =>
         Settings = settings;
 
     public NpgsqlConnectionStringBuilder Settings { get; }

@@ -29,7 +29,8 @@ internal sealed class RedisAddress : StoreAddress
 
     private static RedisAddress OfOptions(string text)
     {
-        var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(part => part.Split('=', 2, StringSplitOptions.TrimEntries)).ToList();
+        var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .Select(part => part.Split('=', 2, StringSplitOptions.TrimEntries)).ToList();
         var password = parts.FindIndex(part => part.Length == 2 && ConnectionSetting.IsPassword(part[0]));
         foreach (var (index, part) in parts.Index())
         {

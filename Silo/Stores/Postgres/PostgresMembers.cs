@@ -41,7 +41,8 @@ internal sealed class PostgresMembers(PostgresLink link, string serviceId) : IMe
             row => row.GetString(0)).ConfigureAwait(false);
         if (services[0] != serviceId)
         {
-            throw link.Address.Failure($"its cluster '{clusterId}' belongs to the service '{services[0]}'; use that --service-id, or another --cluster-id", isRefusal: true);
+            throw link.Address.Failure(
+                $"its cluster '{clusterId}' belongs to the service '{services[0]}'; use that --service-id, or another --cluster-id", isRefusal: true);
         }
     }
 
@@ -70,7 +71,8 @@ internal sealed class PostgresMembers(PostgresLink link, string serviceId) : IMe
         return (await link.QueryAsync(WriteSql, [clusterId, expected, version, json], _ => 0).ConfigureAwait(false)).Count > 0;
     }
 
-    public Task ConfirmAsync(string clusterId, SiloAddress silo, DateTime aliveAt) => link.QueryAsync(ConfirmSql, [.. KeyOf(clusterId, silo), MemberRow.AsUtc(aliveAt)], _ => 0);
+    public Task ConfirmAsync(string clusterId, SiloAddress silo, DateTime aliveAt) =>
+        link.QueryAsync(ConfirmSql, [.. KeyOf(clusterId, silo), MemberRow.AsUtc(aliveAt)], _ => 0);
 
     public Task RemoveAsync(string clusterId, SiloAddress silo) => link.QueryAsync($"DELETE FROM throttle.members WHERE {IsSilo}", KeyOf(clusterId, silo), _ => 0);
 

@@ -40,7 +40,8 @@ internal sealed class RedisMembers(RedisLink link, string serviceId) : IMemberRo
 
     public async Task<MembershipTableData?> ReadAsync(string clusterId)
     {
-        var fields = await link.RunAsync(database => RedisErrors.OfHashAsync(database.HashGetAllAsync(TableOf(clusterId), CommandFlags.DemandMaster))).ConfigureAwait(false);
+        var fields = await link.RunAsync(
+            database => RedisErrors.OfHashAsync(database.HashGetAllAsync(TableOf(clusterId), CommandFlags.DemandMaster))).ConfigureAwait(false);
         try
         {
             return Array.Find(fields, field => field.Name == VersionField).Value is { HasValue: true } version

@@ -61,7 +61,8 @@ internal sealed class RedisScan(RedisLink link)
 
         // After eight fields, a line lists the slots. One that is moving stands in brackets.
         var slots = Array.ConvertAll(shards, shard => string.Join(' ', shard.Own.Raw.Split(' ').Skip(8)));
-        return shards.Sum(shard => shard.Own.Slots.Sum(range => range.To - range.From + 1)) != SlotCount || Array.Exists(slots, text => text.Contains('[', StringComparison.Ordinal))
+        var owned = shards.Sum(shard => shard.Own.Slots.Sum(range => range.To - range.From + 1));
+        return owned != SlotCount || Array.Exists(slots, text => text.Contains('[', StringComparison.Ordinal))
             ? null
             : [.. shards.Zip(slots, (shard, text) => ((IServer?)shard.Server, $"{NameOf(shard.Server)} {text}"))];
     }
