@@ -16,7 +16,9 @@ internal static class OverlappingStops
     {
         var place = (int)fate.Between("first to stop", 0, Story.Silos.Length - 1);
         var at = fate.Between("stops at", 6 * Second, Story.FaultsEnd - (25 * Second));
-        var between = fate.Between("between stops", 0, fate.Happens("close", 500) ? 5 * Millisecond : 300 * Millisecond);
+
+        // A simulated handover takes about two milliseconds.
+        var between = fate.Between("between stops", 0, fate.Happens("close", 750) ? 2 * Millisecond : 300 * Millisecond);
         var stays = Story.Silos[(place + 2) % Story.Silos.Length];
         yield return new StopSilo(at, Story.Silos[place], 5 * Second);
         yield return new StopSilo(at + between, Story.Silos[(place + 1) % Story.Silos.Length], 8 * Second);

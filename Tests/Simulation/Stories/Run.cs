@@ -1,4 +1,5 @@
 using System.Globalization;
+using Throttle.Grains.Membership;
 using Throttle.Tests.Simulation.Checks;
 using Throttle.Tests.Simulation.Runtime;
 
@@ -147,7 +148,15 @@ internal sealed class Run
 
     private string[] Judge() => Cluster.Timeline.Error is { } error
         ? [$"The simulation failed: {error}"]
-        : [.. Observer.Judge(), .. Ledger.Judge(), .. Slots.Judge(), .. Work.Judge()];
+        : [.. Observer.Judge(), .. Ledger.Judge(), .. Slots.Judge(), .. Work.Judge(), .. JudgeStops()];
+
+    /// <summary>A loss empties the new buckets of all clients. Stops must not cause one while a silo stays.</summary>
+    private IEnumerable<string> JudgeStops()
+    {
+        var faults = _story.Steps.OfType<Fault>().ToList();
+        var stays = faults.TrueForAll(fault => fault is StopSilo) ? Story.Silos.Except(faults.OfType<StopSilo>().Select(stop => stop.Silo)) : [];
+        return stays.Where(silo => Find(silo)!.Get<ClusterLosses>().LatestLoss > 0).Select(silo => $"{silo} counts a loss, although silos have only stopped");
+    }
 
     private void Do(Step step)
     {

@@ -53,7 +53,10 @@ internal sealed class StoryWriter
     {
         var writer = new StoryWriter(seed);
         var (requests, fate) = ((int)writer._fate.Between("requests", 500, 1500), writer._fate);
-        writer.Add(writer._regions.Length > 0 && fate.Happens("only regions fail", 500) ? 0 : (int)fate.Between("faults", 1, 6), _ => writer.Fault());
+
+        // Any other fault would excuse a loss in overlapping stops, so half of those stories have none.
+        var isCalm = seed % 20 == 7 || (writer._regions.Length > 0 && fate.Happens("only regions fail", 500));
+        writer.Add(isCalm ? 0 : (int)fate.Between("faults", 1, 6), _ => writer.Fault());
         writer.Add(requests, _ => writer.Request());
         writer.Add(requests / 40, _ => writer.Batch());
         writer.Add(requests / 20, writer.Purchase);
@@ -89,7 +92,7 @@ internal sealed class StoryWriter
     private void AddScene(ulong seed) => _steps.AddRange((seed % 10) switch
     {
         0 => new SecondOwner(_fate).AfterAPause(_rules.Rules.Take(RuleChoice.Varied)),
-        3 => OverlappingStops.Write(_fate, _rules.Rules.Take(RuleChoice.Varied)),
+        7 => OverlappingStops.Write(_fate, _rules.Rules.Take(RuleChoice.Varied)),
         5 => new SecondOwner(_fate).DuringACut(),
         _ => [],
     });
