@@ -118,7 +118,7 @@ internal static class ThrottleCommand
         var faults = command.Subcommands.Count > 0
             ? [$"'{parsed.UnmatchedTokens[0]}' is not a command; use {string.Join(", ", command.Subcommands.Select(c => c.Name))}."]
             : parsed.Errors.Select(error => error.Message.ReplaceLineEndings(" ")).Distinct(StringComparer.Ordinal);
-        var text = Passwords.Hide(string.Join(' ', faults)).Replace(" \t", " ", StringComparison.Ordinal);
+        var text = Passwords.Hide(string.Join(' ', faults), parsed).Replace(" \t", " ", StringComparison.Ordinal);
         terminal.Error.WriteLine($"throttle: {Tables.Printable(text)} See '{name} --help'.");
         return ExitCodes.Error;
     }

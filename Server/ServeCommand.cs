@@ -33,7 +33,7 @@ public static class ServeCommand
         if (parsed.Action is ParseErrorAction)
         {
             var faults = parsed.Errors.Select(fault => fault.Message.ReplaceLineEndings(" ")).Distinct(StringComparer.Ordinal);
-            error.WriteLine($"throttle: {Passwords.Hide(string.Join(' ', faults))} See --help.");
+            error.WriteLine($"throttle: {Passwords.Hide(string.Join(' ', faults), parsed)} See --help.");
             return 1;
         }
 

@@ -143,6 +143,11 @@ public sealed partial class MemberOptions : IValidatableObject
             yield return new($"{{Primary}} and {store} are both given, but a cluster with {(Redis is null ? "PostgreSQL" : "Redis")} has no primary; use one of them.");
         }
 
+        if (Data is not null && Passwords.IsConnection(Data))
+        {
+            yield return new("{Data} is a connection string, not a folder; use {Redis} or {Postgres}.");
+        }
+
         var other = store ?? (Primary is not null ? "{Primary}" : Enabled ? "{Enabled}" : null);
         if (Data is not null && other is not null)
         {

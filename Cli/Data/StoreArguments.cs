@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Throttle.Server.Hosting;
 using Throttle.Silo.Backups;
 using Throttle.Silo.Stores;
 
@@ -38,6 +39,8 @@ internal sealed class StoreArguments
         {
             return (given is (null, null, null) ? (Variable("Data"), SecretVariable("Redis"), SecretVariable("Postgres")) : given) switch
             {
+                ({ } folder, null, null) when Passwords.IsConnection(folder) =>
+                    throw new CliException("--data is a connection string, not a folder; use --redis or --postgres."),
                 ({ Length: > 0 } folder, null, null) => new(folder),
                 (null, { } redis, null) => new(null, RedisAddress.Parse(redis), service),
                 (null, null, { } postgres) => new(null, PostgresAddress.Parse(postgres), service),
@@ -51,6 +54,7 @@ internal sealed class StoreArguments
     }
 
     private string? Secret(string? value, string? file) => file is null ? value
+        : Passwords.IsConnection(file) ? throw new CliException("The name of the file is a connection string; use --redis or --postgres for it.")
         : value is null ? _terminal.ReadText(file).Trim()
         : throw new CliException("A connection string and its file are both given; use one of them.");
 

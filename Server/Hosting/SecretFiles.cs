@@ -49,7 +49,9 @@ internal static class SecretFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return $"{fileKey} is '{path}', which cannot be used: {Errors.FirstLine(e)}";
+            return Passwords.IsConnection(path)
+                ? $"{fileKey} is a connection string; name a file that contains it, or use {key}."
+                : $"{fileKey} is '{path}', which cannot be used: {Errors.FirstLine(e)}";
         }
     }
 }

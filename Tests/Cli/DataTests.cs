@@ -115,6 +115,25 @@ public sealed class DataTests : IDisposable
         Assert.False(Directory.Exists(_folder.PathOf("target")));
     }
 
+    [Theory]
+    [InlineData("salvage --redis 127.0.0.1:1 --password s3cr", "'--password'")]
+    [InlineData("export --redis 127.0.0.1:1 -a s3cr", "Unrecognized")]
+    [InlineData("salvage Host=127.0.0.1;PSW=s3cr", "Unrecognized")]
+    [InlineData("salvage app:s3cr@127.0.0.1:1/app", "Unrecognized")]
+    [InlineData("serve redis://:s3cr@127.0.0.1:1", "Unrecognized")]
+    [InlineData("export - --data redis://:s3cr@127.0.0.1:1", "not a folder")]
+    [InlineData("serve --data postgres://app:s3cr@127.0.0.1:1", "not a folder")]
+    [InlineData("salvage --postgres-file Host=127.0.0.1;Password=s3cr", "is a connection string")]
+    [InlineData("serve --redis-file redis://:s3cr@127.0.0.1:1", "is a connection string")]
+    public async Task Password_InTheWrongPlace_IsNotShown(string line, string fault)
+    {
+        var run = await CommandRun.RunAsync(line.Split(' '));
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains(fault, run.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cr", run.Output + run.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Import_OfAnExportThatMayLackRecords_SaysSo()
     {

@@ -47,7 +47,7 @@ internal sealed class PostgresAddress : StoreAddress
         settings.SslMode = ModeOf(settings, Path.Combine(home, OperatingSystem.IsWindows() ? "postgresql" : ".postgresql"));
         return settings.Host is { Length: > 0 } hosts && Array.TrueForAll(hosts.Split(',', StringSplitOptions.TrimEntries), IsServer)
             ? new(settings) { NeedsTls13 = AsksForTls13(all.FindLast(one => one.Name == LeastProtocol)) }
-            : throw new FormatException($"names no server, or one that is not HOST:PORT; use {Example}.");
+            : throw new FormatException($"names no server, or separates its keywords by spaces instead of semicolons; use {Example}.");
     }
 
     /// <summary>Creates a pool of connections.</summary>

@@ -52,7 +52,12 @@ internal sealed class RedisAddress : StoreAddress
 
     private static RedisAddress OfUrl(StoreUrl url)
     {
-        var settings = url.Parameters.Where(one => one is not { Name: "ssl_cert_reqs", Value: "required" or "CERT_REQUIRED" }).ToList();
+        var settings = url.Parameters.ToList();
+        if (Take("ssl_cert_reqs") is not (null or "required" or "CERT_REQUIRED"))
+        {
+            throw new FormatException("has a faulty value for 'ssl_cert_reqs': Throttle always verifies the server, whose authority SSL_CERT_FILE can name.");
+        }
+
         if (url.Path.Length > 0)
         {
             settings.Insert(0, int.TryParse(url.Path, NumberStyles.None, CultureInfo.InvariantCulture, out _)

@@ -48,15 +48,20 @@ internal sealed class RedisLink(RedisAddress address, RedisPrimary primary) : IA
 
     public ValueTask DisposeAsync() => primary.DisposeAsync();
 
-    private static IOException Explain(StoreAddress address, Exception e) => e switch
+    private static IOException Explain(RedisAddress address, Exception e) => e switch
     {
         RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure } =>
-            address.Failure("authentication failed; check the user, the password and the TLS certificate", isRefusal: true),
+            address.Failure($"authentication failed; check {LoginOf(address.Options)}", isRefusal: true),
         RedisConnectionException or ObjectDisposedException => address.Failure("there is no connection to a primary"),
         TimeoutException => address.Failure("it does not answer"),
         _ when RedisErrors.IsForbidden(e) => address.Failure($"its user lacks a right that Throttle needs ({TextOf(e)})", isRefusal: true),
         _ => address.Failure(TextOf(e)),
     };
+
+    // The client does not tell a wrong password from an untrusted certificate.
+    private static string LoginOf(ConfigurationOptions options) => "the user and the password"
+        + (string.IsNullOrEmpty(options.ServiceName) ? "" : ", also sentinelUser and sentinelPassword")
+        + (options.Ssl ? ", and the TLS certificate, whose authority SSL_CERT_FILE can name" : "");
 
     private static string TextOf(Exception e) => Errors.FirstLine(e).Split(" script: ")[0];
 }

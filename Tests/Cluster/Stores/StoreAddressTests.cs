@@ -71,6 +71,7 @@ public sealed class StoreAddressTests
     [InlineData("postgres://db?sslcrl=revoked.pem", "'sslcrl'")]
     [InlineData("Host=db;Password=x;Port=1;Colour=red", "unknown parameter 'colour'")]
     [InlineData("redis://db?family=6", "unknown parameter 'family'")]
+    [InlineData("rediss://db?ssl_cert_reqs=none", "faulty value for 'ssl_cert_reqs'")]
     [InlineData("db,colour=red,password=x", "unknown parameter 'colour'")]
     [InlineData("db,password=x,ssl=maybe", "faulty value for 'ssl'")]
     public void Address_WithAFaultyParameter_NamesIt(string text, string expected)
