@@ -38,19 +38,18 @@ internal sealed partial class RestoringMembershipTable(
         // After a failed start, the silo reads the table to mark itself dead while its services are disposed of. It can look up none by then.
         _ = members.Value;
 
-        // An empty table is a new cluster, or one whose silos have not noticed the loss yet.
-        if ((await ReadOrCreateAsync().ConfigureAwait(false)).Members.Count == 0)
+        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(RollCall.SignInterval, TimeProvider.System, cancellationToken).ConfigureAwait(false))
         {
-            await Task.Delay(FoundingDelay, TimeProvider.System, cancellationToken).ConfigureAwait(false);
-            return;
+            try
+            {
+                await AwaitMembersAsync(cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (IOException e) when (e is not StoreRefusedException && TimeProvider.System.GetElapsedTime(began) < options.MaxJoinAttemptTime)
+            {
+                // The others could give no sign during the outage either, so the watch begins again.
+            }
         }
-
-        await store.RollCall.AwaitMembersAsync(
-            self.SiloAddress,
-            self.ClusterId,
-            options,
-            (silos, areDead) => LogSilent(log, silos, areDead ? "They have crashed, or the store is a copy. This silo starts without them" : "Waiting for them"),
-            cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<MembershipTableData> ReadAll()
@@ -100,6 +99,23 @@ internal sealed partial class RestoringMembershipTable(
                 await store.Members.RemoveAsync(self.ClusterId, row.SiloAddress).ConfigureAwait(false);
             }
         }
+    }
+
+    private async Task AwaitMembersAsync(CancellationToken cancellationToken)
+    {
+        // An empty table is a new cluster, or one whose silos have not noticed the loss yet.
+        if ((await ReadOrCreateAsync().ConfigureAwait(false)).Members.Count == 0)
+        {
+            await Task.Delay(FoundingDelay, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        await store.RollCall.AwaitMembersAsync(
+            self.SiloAddress,
+            self.ClusterId,
+            options,
+            (silos, areDead) => LogSilent(log, silos, areDead ? "They have crashed, or the store is a copy. This silo starts without them" : "Waiting for them"),
+            cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<MembershipTableData> ReadOrCreateAsync()

@@ -85,7 +85,7 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
     {
         var tables = await ReadAllAsync().ConfigureAwait(false);
         var (watch, silos) = (new Watch(tables.SelectMany(table => table.Rows), time), await CountRecentAsync().ConfigureAwait(false));
-        while (silos == 0 && tables.Exists(table => table.Rows.Count > 0) && watch.Elapsed < LeastWatch)
+        while (silos == 0 && tables.Exists(table => table.Rows.Exists(row => watch.Elapsed < WatchFor(row))))
         {
             await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
             tables = await ReadAllAsync().ConfigureAwait(false);
@@ -108,10 +108,12 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
 
     private static bool IsServer(MembershipEntry row) => row.SiloName?.StartsWith(ServerName, StringComparison.Ordinal) == true;
 
+    private static TimeSpan WatchFor(MembershipEntry row) => IsServer(row) ? LeastWatch : LeastWatch + UsualInterval;
+
     /// <summary>Whether a joining silo may mark a row dead. A short interval makes servers give their signs more often, but not other silos.</summary>
     private static bool IsGone(MembershipEntry row, Watch watch, TimeSpan interval) => IsServer(row)
-        ? watch.Elapsed >= 3 * interval || (watch.Elapsed >= LeastWatch && watch.SilenceOf(row) >= 2 * LeastWatch)
-        : watch.Elapsed >= UsualInterval + LeastWatch && watch.SilenceOf(row) >= 3 * UsualInterval;
+        ? watch.Elapsed >= 3 * interval || (watch.Elapsed >= WatchFor(row) && watch.SilenceOf(row) >= 2 * LeastWatch)
+        : watch.Elapsed >= WatchFor(row) && watch.SilenceOf(row) >= 3 * UsualInterval;
 
     private ServerStartException NoSign(string silos, TimeSpan longest) => new([
         $"The silos at {silos} have given no sign of life in {store.Address} for {Durations.Format(longest.Ticks)} (--join-timeout). "
