@@ -83,16 +83,18 @@ internal sealed class ClusterErasure(
         var isUpgrading = !context.Format.Has(ClusterFormat.RequestLife);
         if (region is not null && !isUpgrading)
         {
-            await grains.GetGrain<IRegionGrain>(IRegionGrain.Key).AsReference<IErasableGrain>().EraseAsync(value, attribute, former).ConfigureAwait(false);
+            await EraseFromAsync(grains.GetGrain<IRegionGrain>(IRegionGrain.Key), former).ConfigureAwait(false);
         }
 
-        // A rule may have been a queue at one time and not at another.
-        var owners = keys.SelectMany(key => new IAddressable[] { grains.GetGrain<ITokenBucketGrain>(key), grains.GetGrain<ILeakyBucketGrain>(key) })
-            .Concat([grains.GetGrain<IAuditGrain>(IAuditGrain.Key), grains.GetGrain<IAnswerGrain>(IAnswerGrain.Edits)]);
-        foreach (var some in owners.Chunk(AtOnce))
+        // A rule may have been a queue at one time and not at another. A bucket is erased whole, so it needs no former keys.
+        var buckets = keys.SelectMany(key => new IAddressable[] { grains.GetGrain<ITokenBucketGrain>(key), grains.GetGrain<ILeakyBucketGrain>(key) });
+        foreach (var some in buckets.Chunk(AtOnce))
         {
-            await Task.WhenAll(some.Select(owner => owner.AsReference<IErasableGrain>().EraseAsync(value, attribute, former))).ConfigureAwait(false);
+            await Task.WhenAll(some.Select(bucket => EraseFromAsync(bucket, formerKeys: null))).ConfigureAwait(false);
         }
+
+        await EraseFromAsync(grains.GetGrain<IAuditGrain>(IAuditGrain.Key), former).ConfigureAwait(false);
+        await EraseFromAsync(grains.GetGrain<IAnswerGrain>(IAnswerGrain.Edits), former).ConfigureAwait(false);
 
         // Only the pages that a crash has orphaned are left.
         await (records?.DeleteAllAsync(pages) ?? Task.CompletedTask).ConfigureAwait(false);
@@ -100,5 +102,7 @@ internal sealed class ClusterErasure(
             ? "Another program reads the database, so its log file still has the erased bytes. The server removes them within about a minute after that read."
             : isUpgrading ? "Silos of an earlier release may have missed keys of removed rules, and counts for other regions. Repeat the erasure after the upgrade."
             : null;
+
+        Task EraseFromAsync(IAddressable grain, string[][]? formerKeys) => grain.AsReference<IErasableGrain>().EraseAsync(value, attribute, formerKeys);
     }
 }
