@@ -94,6 +94,21 @@ internal sealed class ReservationList<TState>
         return isReturned;
     }
 
+    /// <summary>Removes one reservation for each of these instants, whose holder waits elsewhere. The permits stay taken.</summary>
+    public void Forget(HashSet<long> instants)
+    {
+        var kept = default(Ring<Reservation<TState>>);
+        for (var i = 0; i < _items.Count; i++)
+        {
+            if (_items[i] is { Waiter: not null } or { IsReturned: true } || !instants.Remove(_items[i].Grant.ValidAt))
+            {
+                kept.Add(_items[i]);
+            }
+        }
+
+        _items = kept;
+    }
+
     /// <summary>Returns the reservation of a caller that waited here and has left.</summary>
     /// <returns>Whether there was one. A reset forgets reservations.</returns>
     public bool Leave(GrantWaiter waiter, ref TState state, ILimiter<TState> limiter, long now)

@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 
@@ -25,5 +26,7 @@ internal sealed class LocalQueue(QueueName name, QueueSpec spec, LocalWorkSlots 
 
     public LimiterDecision Peek(long now) => slots.Peek(Name);
 
-    public void GiveBack(in Grant slot, long now) => slots.GiveBack(Name, slot);
+    public void GiveBack(in Grant slot, long now) => slots.Run(Name, new ReturnOp(slot));
+
+    void IWorkSlots.Release(IReadOnlyCollection<long> released, long now) => slots.Run(Name, new ReleaseSlotsOp(released));
 }

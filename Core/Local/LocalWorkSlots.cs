@@ -16,11 +16,12 @@ internal sealed class LocalWorkSlots(LocalThrottle throttle)
 
     public LimiterDecision Peek(QueueName name) => Ask(name, (buckets, call) => buckets.Run(call, new PeekOp(1, Ticks.Never)));
 
-    public void GiveBack(QueueName name, in Grant slot)
+    /// <summary>Runs an operation on a bucket, unless its rule was removed.</summary>
+    public void Run<TResult>(QueueName name, IBucketOp<TResult> op)
     {
-        if (CallOf(name) is { } call)
+        while (CallOf(name) is { } call && throttle.Buckets.Run(call, op).IsStale)
         {
-            throttle.Buckets.Run(call, new ReturnOp(slot));
+            // The rules have just changed.
         }
     }
 

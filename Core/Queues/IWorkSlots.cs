@@ -17,4 +17,13 @@ public interface IWorkSlots
 
     /// <summary>Returns an unused slot. It may be lost if its instant has come, or if later slots were granted after it.</summary>
     void GiveBack(in Grant slot, long now);
+
+    /// <summary>Returns unused slots that were granted under another drain.</summary>
+    internal void Release(IReadOnlyCollection<long> slots, long now)
+    {
+        foreach (var slot in slots.Reverse())
+        {
+            GiveBack(new(1, slot), now);
+        }
+    }
 }

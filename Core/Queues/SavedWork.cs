@@ -17,4 +17,7 @@ public sealed record SavedWork
 
     /// <summary>The receipts of completed work that are still remembered, with the instant at which it ended, the oldest first.</summary>
     public IReadOnlyList<(WorkReceipt Receipt, long EndedAt)> Ended { get; init; } = [];
+
+    /// <summary>The interval of the drain under which the slots were granted; 0 if it is not known.</summary>
+    internal long IntervalTicks { get; init; }
 }

@@ -14,6 +14,7 @@ public sealed partial class WorkQueue
         ArgumentNullException.ThrowIfNull(slots);
         WakeAt = Ticks.Never;
         DropExpired(now);
+        FollowBucket(slots, now);
         if (_isDelivering)
         {
             return null;
@@ -107,20 +108,38 @@ public sealed partial class WorkQueue
         }
 
         var wait = RefreshSlots(slots, now);
-        if (_slots.Count > 0 && _slots[0].ValidAt <= now)
+        if (_slots.Count > 0 && _slots.First <= now)
         {
-            return _slots[0].ValidAt;
+            return _slots.First;
         }
 
-        WakeAt = _slots.Count > 0 ? _slots[0].ValidAt : Ticks.Add(now, wait);
+        WakeAt = _slots.Count > 0 ? _slots.First : Ticks.Add(now, wait);
         return null;
+    }
+
+    /// <summary>Replaces the slots if they were granted under another drain, or if the bucket has forgotten them, as after a reset.</summary>
+    private void FollowBucket(IWorkSlots slots, long now)
+    {
+        if (_slots.IntervalTicks == _spec.IntervalTicks && (_slots.Count == 0 || _slots.Last <= Ticks.Add(now, slots.Peek(now).ResetAfterTicks)))
+        {
+            return;
+        }
+
+        if (_slots.IntervalTicks != _spec.IntervalTicks && _slots.Count > 0)
+        {
+            slots.Release([.. _slots.All], now);
+        }
+
+        // At once, so that no later caller gets ahead of the queued work.
+        _slots = new(_spec.IntervalTicks);
+        RefreshSlots(slots, now);
     }
 
     /// <summary>Drops slots that are too old, and takes new ones until every waiting item has one.</summary>
     /// <returns>The time until the next slot is available, if one could not be taken.</returns>
     private long RefreshSlots(IWorkSlots slots, long now)
     {
-        while (_slots.Count > 0 && Ticks.Add(_slots[0].ValidAt, _spec.IntervalTicks) < now)
+        while (_slots.Count > 0 && Ticks.Add(_slots.First, _spec.IntervalTicks) < now)
         {
             _slots.RemoveFirst();
         }
@@ -133,7 +152,7 @@ public sealed partial class WorkQueue
                 return Math.Max(1, decision.RetryAfterTicks);
             }
 
-            AddSlot(decision.Grant);
+            _slots.Add(decision.Grant.ValidAt);
         }
 
         return 0;

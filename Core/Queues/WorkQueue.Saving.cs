@@ -33,9 +33,10 @@ public sealed partial class WorkQueue
             queue._known[receipt.Id] = receipt;
         }
 
+        queue._slots = new(saved.IntervalTicks > 0 ? saved.IntervalTicks : spec.IntervalTicks);
         foreach (var slot in keepsSlots ? saved.Slots : [])
         {
-            queue.AddSlot(new Grant(1, slot));
+            queue._slots.Add(slot);
         }
 
         return queue;
@@ -45,7 +46,8 @@ public sealed partial class WorkQueue
     public SavedWork Save() => new()
     {
         Items = List(_items, item => item),
-        Slots = List(_slots, slot => slot.ValidAt),
+        Slots = [.. _slots.All],
+        IntervalTicks = _slots.IntervalTicks,
         Failed = List(_failed, item => item),
         Ended = List(_ended, ended => (_known[ended.Id], ended.EndedAt)),
     };

@@ -22,7 +22,7 @@ public sealed partial class WorkQueue
 {
     private readonly Dictionary<string, WorkReceipt> _known = new(StringComparer.Ordinal);
     private Ring<WorkItem> _items;
-    private Ring<Grant> _slots;
+    private SlotLine _slots;
     private Ring<WorkItem> _failed;
     private Ring<EndedWork> _ended;
     private QueueSpec _spec;
@@ -33,7 +33,7 @@ public sealed partial class WorkQueue
     public WorkQueue(QueueSpec spec)
     {
         ArgumentNullException.ThrowIfNull(spec);
-        _spec = spec;
+        (_spec, _slots) = (spec, new(spec.IntervalTicks));
     }
 
     /// <summary>The number of queued items, including the one being delivered.</summary>
@@ -82,7 +82,10 @@ public sealed partial class WorkQueue
         return WorkAnswer.Queued(joined.Receipt);
     }
 
-    /// <summary>Changes the numbers of the queue. Granted slots stay valid, and items beyond the new capacity stay queued.</summary>
+    /// <summary>
+    /// Changes the numbers of the queue, as its bucket has done. Items beyond the new capacity stay queued. With another drain, the next call
+    /// that has the bucket gives the slots back, and takes new ones.
+    /// </summary>
     public void Change(QueueSpec spec)
     {
         ArgumentNullException.ThrowIfNull(spec);
@@ -103,6 +106,7 @@ public sealed partial class WorkQueue
             return WorkEdit.BeingDelivered;
         }
 
+        FollowBucket(slots, now);
         _known.Remove(id);
         Remove(place);
         _counts.Cancelled++;
@@ -146,6 +150,7 @@ public sealed partial class WorkQueue
     /// <summary>Adds an item to the end of the queue, if there is room.</summary>
     private WorkItem? Join(WorkItem item, IWorkSlots slots, long now, out WorkAnswer full)
     {
+        FollowBucket(slots, now);
         if (FullReason(item) is { } reason)
         {
             var first = _isDelivering ? _spec.IntervalTicks : HeadGoesAt(now) - now;
@@ -164,7 +169,7 @@ public sealed partial class WorkQueue
             return null;
         }
 
-        AddSlot(decision.Grant);
+        _slots.Add(decision.Grant.ValidAt);
         item = item with { DueAt = LastSlot(Waiting + 1, now) };
         _items.Add(item);
         Bytes += item.Bytes;
@@ -184,26 +189,14 @@ public sealed partial class WorkQueue
     /// <summary>Returns the slot of the last of this many waiting items. Missing slots are assumed to follow the existing ones.</summary>
     private long LastSlot(int waiting, long now)
     {
-        var last = Math.Max(_slots.Count > 0 ? _slots[_slots.Count - 1].ValidAt : now, HeadBlockedUntil(now));
+        var last = Math.Max(_slots.Count > 0 ? _slots.Last : now, HeadBlockedUntil(now));
         return Ticks.Saturate(last + ((Int128)Math.Max(0, waiting - _slots.Count) * _spec.IntervalTicks));
     }
 
     private long HeadBlockedUntil(long now) => _items.Count > 0 ? Math.Max(now, _items[0].NotBefore) : now;
 
     private long HeadGoesAt(long now) =>
-        Math.Max(_items.Count > 0 ? _items[0].NotBefore : now, _slots.Count > 0 ? _slots[0].ValidAt : now);
-
-    private void AddSlot(in Grant slot)
-    {
-        // A slot that somebody returned can be earlier than slots that were granted before.
-        var place = _slots.Count;
-        while (place > 0 && _slots[place - 1].ValidAt > slot.ValidAt)
-        {
-            place--;
-        }
-
-        _slots.Insert(place, slot);
-    }
+        Math.Max(_items.Count > 0 ? _items[0].NotBefore : now, _slots.Count > 0 ? _slots.First : now);
 
     private void Remove(int place)
     {
@@ -231,8 +224,8 @@ public sealed partial class WorkQueue
     {
         while (_slots.Count > Waiting)
         {
-            slots.GiveBack(_slots[_slots.Count - 1], now);
-            _slots.RemoveAt(_slots.Count - 1);
+            slots.GiveBack(new(1, _slots.Last), now);
+            _slots.RemoveLast();
         }
     }
 

@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
@@ -143,6 +144,12 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     void IWorkSlots.GiveBack(in Grant turn, long now)
     {
         Bucket!.Return(turn, now);
+        Touch();
+    }
+
+    void IWorkSlots.Release(IReadOnlyCollection<long> slots, long now)
+    {
+        Bucket!.Run(new ReleaseSlotsOp(slots), now);
         Touch();
     }
 

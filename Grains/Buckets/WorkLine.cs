@@ -47,9 +47,17 @@ internal sealed class WorkLine(BucketGrain grain, DurableBucket kept, DurableWor
         _ => WorkOutcome.Failed,
     };
 
-    /// <summary>The rule and its queue if work may be added and delivered; otherwise null.</summary>
-    public (Rule Rule, WorkQueue Queue)? Usable() =>
-        grain.Rule is { Limit: QueueSpec, Mode: not RuleMode.Off } rule && grain.Bucket is not null && work.Queue is { } queue ? (rule, queue) : null;
+    /// <summary>Returns the rule and its queue, with the rule's present numbers, if work may be added and delivered; otherwise null.</summary>
+    public (Rule Rule, WorkQueue Queue)? Usable()
+    {
+        if (grain.Rule is not { Limit: QueueSpec spec, Mode: not RuleMode.Off } rule || grain.Bucket is null || work.Queue is not { } queue)
+        {
+            return null;
+        }
+
+        queue.Change(spec);
+        return (rule, queue);
+    }
 
     /// <summary>Called at <see cref="WakeAt"/>.</summary>
     public void Wake()
@@ -81,7 +89,6 @@ internal sealed class WorkLine(BucketGrain grain, DurableBucket kept, DurableWor
             return;
         }
 
-        queue.Change((QueueSpec)rule.Limit);
         var item = queue.Next(turns, grain.Now);
         var hasChanged = work.Changed();
         if (item is not null)

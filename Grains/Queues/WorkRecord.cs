@@ -33,6 +33,10 @@ public sealed class WorkRecord : IKeyedRecord
     [Id(5)]
     public string? GrainKey { get; set; }
 
+    /// <summary>The interval of the drain under which the slots were granted, in ticks; 0 in records of version 0.2.0.</summary>
+    [Id(6)]
+    public long IntervalTicks { get; set; }
+
     /// <summary>Creates the record of a queue.</summary>
     public static WorkRecord From(SavedWork saved)
     {
@@ -41,6 +45,7 @@ public sealed class WorkRecord : IKeyedRecord
         {
             Items = [.. saved.Items.Select(WorkItemWire.From)],
             Slots = [.. saved.Slots],
+            IntervalTicks = saved.IntervalTicks,
             Failed = [.. saved.Failed.Select(WorkItemWire.From)],
             Ended = [.. saved.Ended.Select(e => new EndedWorkWire(e.Receipt.Id, e.Receipt.EnqueuedAt, e.Receipt.DueAt, e.EndedAt))],
             Stamp = Guid.NewGuid(),
@@ -52,6 +57,7 @@ public sealed class WorkRecord : IKeyedRecord
     {
         Items = [.. Items.Select(i => i.ToItem())],
         Slots = Slots,
+        IntervalTicks = IntervalTicks,
         Failed = [.. Failed.Select(i => i.ToItem())],
         Ended = [.. Ended.Select(e => (new WorkReceipt(e.Id, e.EnqueuedAtTicks, e.DueAtTicks), e.EndedAtTicks))],
     };

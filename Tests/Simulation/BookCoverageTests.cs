@@ -18,7 +18,7 @@ public sealed class BookCoverageTests
 
     /// <summary>Leases, spacing, prefetch, inline limits and regions have no account. The stories check their bounds.</summary>
     private static readonly string[] HaveNoAccount =
-        ["RenewOp", "IThrottle.EndLeaseAsync", "IThrottle.RenewLeaseAsync", "StartOp", "ReportStartedOp", "PrefetchOp", "InlineOp", "ChargeOp"];
+        ["RenewOp", "IThrottle.EndLeaseAsync", "IThrottle.RenewLeaseAsync", "StartOp", "ReportStartedOp", "PrefetchOp", "InlineOp", "ChargeOp", "ReleaseSlotsOp"];
 
     /// <summary>A new operation needs a step that names it in its attribute <c>Takes</c>, or a place in one of the lists above.</summary>
     [Fact]

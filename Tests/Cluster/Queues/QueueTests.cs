@@ -331,6 +331,28 @@ public sealed class QueueTests : IAsyncLifetime
         Assert.InRange(Volatile.Read(ref broken), which, int.MaxValue);
     }
 
+    [Theory]
+    [InlineData("10/s", "1/m", Durability.Auto)]
+    [InlineData("1/m", "10/s", Durability.Auto)]
+    [InlineData("1/m", "10/s", Durability.Memory)]
+    public async Task Rules_AnotherDrain_AppliesToTheBacklog(string before, string after, Durability durability)
+    {
+        await ReplaceAsync(LimitBy.Queue("mail", 20, before, "user") with { Durability = durability });
+        await FillAsync("mail", "1", 20);
+        await LengthAsync("mail", "1", 19);
+
+        await ReplaceAsync(LimitBy.Queue("mail", 20, after, "user") with { Durability = durability });
+
+        var interval = Core.Limiters.Rate.Parse(after).TicksFor(1);
+        for (var length = 18; length > 15; length--)
+        {
+            await Eventually.IsTrueAsync(
+                async () => (await _cluster.Queues.InspectAsync("mail", "1")).NextDeliveryTicks == interval, "the next item is due in one interval");
+            await _cluster.AdvanceAsync(TimeSpan.FromTicks(interval));
+            await LengthAsync("mail", "1", length);
+        }
+    }
+
     [Fact]
     public async Task Rules_GoneOffAndBack_KeepTheWork()
     {

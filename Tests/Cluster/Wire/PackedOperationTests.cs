@@ -114,7 +114,7 @@ public sealed class PackedOperationTests
     [Fact]
     public void Operations_AllThatTravel_HaveAPin()
     {
-        Type[] local = [typeof(ChargeOp), typeof(EraseOp), typeof(MissingOp), typeof(InlineOp)];
+        Type[] local = [typeof(ChargeOp), typeof(EraseOp), typeof(MissingOp), typeof(InlineOp), typeof(ReleaseSlotsOp)];
         var all = new[] { typeof(PeekOp), typeof(OpWire) }.SelectMany(type => type.Assembly.GetTypes())
             .Where(type => !type.IsAbstract && type.BaseType != typeof(UndoOp) && type.GetInterface(typeof(IBucketOp<>).Name) is not null);
 

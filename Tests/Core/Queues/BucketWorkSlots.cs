@@ -1,4 +1,5 @@
 using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 
@@ -30,4 +31,6 @@ internal sealed class BucketWorkSlots(QueueSpec spec, long start) : IWorkSlots
         Given.Remove(turn);
         Bucket.Return(turn, now);
     }
+
+    void IWorkSlots.Release(IReadOnlyCollection<long> slots, long now) => Bucket.Run(new ReleaseSlotsOp(slots), now);
 }

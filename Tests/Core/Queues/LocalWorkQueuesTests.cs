@@ -187,6 +187,24 @@ public sealed class LocalWorkQueuesTests : IDisposable
         Assert.Equal(["1", "2"], _collector.Ids);
     }
 
+    [Theory]
+    [InlineData("10/s", "1/m", 1)]
+    [InlineData("1/m", "10/s", 101)]
+    public async Task Rules_AnotherDrain_AppliesToTheBacklog(string before, string after, int delivered)
+    {
+        await _rules.ReplaceAsync([LimitBy.Queue("mail", 150, before, "user")]);
+        for (var i = 0; i < 150; i++)
+        {
+            await EnqueueAsync("42", $"{i}");
+        }
+
+        await GotAsync(1);
+        await _rules.ReplaceAsync([LimitBy.Queue("mail", 150, after, "user")]);
+        _time.Advance(10 * Second);
+
+        Assert.Equal(delivered, _collector.Got.Count);
+    }
+
     [Fact]
     public async Task Keys_AHundred_DrainIndependently()
     {
