@@ -24,9 +24,9 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
                 ruleId, key, (grain, version, token) => grain.EnqueueAsync(wire, version, token), cancellationToken).ConfigureAwait(false);
             return reply.ToAnswer(work.Id);
         }
-        catch (WorkQueueException e) when (e.Fault == WorkQueueFault.Unavailable)
+        catch (WorkQueueException e) when (e.Error is { } error)
         {
-            return WorkAnswer.Failed(Failure.Parse(e.Message));
+            return WorkAnswer.Failed(error);
         }
     }
 

@@ -37,4 +37,7 @@ public enum WorkOutcome
 
     /// <summary>No processor does the rule's work.</summary>
     NoProcessor = 10,
+
+    /// <summary>Work with this id has failed permanently or has expired. Nothing was added.</summary>
+    DeadLetter = 11,
 }

@@ -54,7 +54,7 @@ public sealed record WorkReply
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static WorkReply From(in WorkAnswer answer, long rulesVersion) => new()
     {
-        Outcome = (WorkOutcome)answer.Status,
+        Outcome = answer.Status == WorkAnswerStatus.DeadLetter ? WorkOutcome.DeadLetter : (WorkOutcome)answer.Status,
         EnqueuedAtTicks = answer.Receipt.EnqueuedAt,
         DueAtTicks = answer.Receipt.DueAt,
         RetryAfterTicks = answer.RetryAfterTicks,
@@ -82,6 +82,7 @@ public sealed record WorkReply
     {
         WorkOutcome.Queued => WorkAnswer.Queued(new(id, EnqueuedAtTicks, DueAtTicks)),
         WorkOutcome.Duplicate => WorkAnswer.Duplicate(new(id, EnqueuedAtTicks, DueAtTicks)),
+        WorkOutcome.DeadLetter => WorkAnswer.DeadLetter(new(id, EnqueuedAtTicks, DueAtTicks)),
         WorkOutcome.Full => WorkAnswer.Full(Reason ?? "The line is full.", RetryAfterTicks),
         _ => WorkAnswer.Failed(Failure.Parse(Reason)),
     };

@@ -14,4 +14,10 @@ public enum WorkAnswerStatus
 
     /// <summary>Storage or the cluster failed. The work may or may not have been added; it is safe to try again with the same id.</summary>
     Failed = 3,
+
+    /// <summary>
+    /// Work with this id was added earlier, and has failed permanently or has expired. Nothing was added, and repeating the call does not help.
+    /// Put the dead letter back, or remove it first.
+    /// </summary>
+    DeadLetter = 4,
 }

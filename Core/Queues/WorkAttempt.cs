@@ -67,9 +67,6 @@ public sealed class WorkAttempt(IEnumerable<IWorkProcessor> processors, TimeProv
     }
 
     /// <summary>Returns the time before the next attempt, in ticks.</summary>
-    private long PauseAfter(Rule rule, WorkItem item, in WorkResult result)
-    {
-        var asked = Math.Min(result.RetryAfter.Ticks, Delivery.MaxBackoffTicks);
-        return Math.Max(asked, _backoff.After(item.Attempts, (rule.Deliver ?? Delivery.Default).BackoffTicks, Delivery.MaxBackoffTicks));
-    }
+    private long PauseAfter(Rule rule, WorkItem item, in WorkResult result) =>
+        Math.Max(result.RetryAfter.Ticks, _backoff.After(item.Attempts, (rule.Deliver ?? Delivery.Default).BackoffTicks, Delivery.MaxBackoffTicks));
 }

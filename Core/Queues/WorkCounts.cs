@@ -18,7 +18,7 @@ public record struct WorkCounts
     /// <summary>Items that failed and will be tried again.</summary>
     public int Retried { get; set; }
 
-    /// <summary>Items that were dropped because of their age.</summary>
+    /// <summary>Items that became dead letters because of their age.</summary>
     public int Expired { get; set; }
 
     /// <summary>Items that failed permanently.</summary>
@@ -27,7 +27,7 @@ public record struct WorkCounts
     /// <summary>Items that somebody cancelled.</summary>
     public int Cancelled { get; set; }
 
-    /// <summary>Permanently failed items that were dropped to make room for newer ones.</summary>
+    /// <summary>Dead letters that were dropped to make room for newer ones.</summary>
     public int Dropped { get; set; }
 
     /// <summary>Whether all counts are zero.</summary>

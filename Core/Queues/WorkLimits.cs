@@ -25,7 +25,7 @@ public static class WorkLimits
     /// </summary>
     public const int MaxBytes = 1024 * 1024;
 
-    /// <summary>The number of permanently failed items of one key. When another item fails, the oldest is dropped and counted.</summary>
+    /// <summary>The number of dead letters of one key. When another item fails or expires, the oldest is dropped, counted and logged.</summary>
     public const int MaxFailed = 100;
 
     /// <summary>

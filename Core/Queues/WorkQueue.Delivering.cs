@@ -13,7 +13,7 @@ public sealed partial class WorkQueue
     {
         ArgumentNullException.ThrowIfNull(slots);
         WakeAt = Ticks.Never;
-        DropExpired(now);
+        ExpireOld(now);
         FollowBucket(slots, now);
         if (_isDelivering)
         {
@@ -69,9 +69,15 @@ public sealed partial class WorkQueue
         }
         else
         {
+            // The receiver's Retry-After also holds for the next item. Otherwise a whole backlog could fail against it.
+            var pauseEnd = result.RetryAfter > TimeSpan.Zero ? Ticks.Add(now, Math.Min(result.RetryAfter.Ticks, _spec.MaxAgeTicks ?? Ticks.Never)) : 0;
             Remove(0);
-            KeepFailed(head with { FailedAt = now, LastError = Cut(result.Reason), NotBefore = 0 }, now);
+            KeepFailed(head with { FailedAt = now, LastError = Cut(result.Reason), NotBefore = _items.Count == 0 ? pauseEnd : 0 });
             _counts.Failed++;
+            if (_items.Count > 0)
+            {
+                Replace(_items[0] with { NotBefore = pauseEnd });
+            }
         }
     }
 
@@ -85,7 +91,7 @@ public sealed partial class WorkQueue
         }
     }
 
-    private static string? Cut(string? reason) => reason is { Length: > 500 } ? string.Concat(reason.AsSpan(0, 500), "…") : reason;
+    private static string? Cut(string? reason) => reason is null ? null : ShownText.Cut(reason, 500);
 
     private WorkItem StartAttempt()
     {
@@ -158,8 +164,8 @@ public sealed partial class WorkQueue
         return 0;
     }
 
-    /// <summary>Drops items that are too old for every slot that can still come.</summary>
-    private void DropExpired(long now)
+    /// <summary>Moves the items that are too old for every slot that can still come to the dead letters.</summary>
+    private void ExpireOld(long now)
     {
         if (_spec.MaxAgeTicks is null)
         {
@@ -177,9 +183,10 @@ public sealed partial class WorkQueue
 
     private void Expire(int place, long now)
     {
-        var id = _items[place].Id;
+        var item = _items[place];
+        var reason = $"It was not delivered within the max-age of {Durations.Format(_spec.MaxAgeTicks!.Value)}.";
         Remove(place);
-        Remember(id, now);
+        KeepFailed(item with { FailedAt = now, LastError = item.LastError is null ? reason : Cut($"{reason} Last attempt: {item.LastError}"), NotBefore = 0 });
         _counts.Expired++;
     }
 

@@ -1,6 +1,6 @@
 namespace Throttle.Core.Queues;
 
-/// <content>Permanently failed items.</content>
+/// <content>Dead letters: items that have failed permanently, or have exceeded the maximum age.</content>
 public sealed partial class WorkQueue
 {
     /// <summary>Lists the permanently failed items, the oldest first.</summary>
@@ -25,17 +25,18 @@ public sealed partial class WorkQueue
             return WorkEdit.Unknown;
         }
 
-        var again = _failed[place] with { EnqueuedAt = now, Attempts = 0, FailedAt = 0, LastError = null };
+        var again = _failed[place] with { EnqueuedAt = now, Attempts = 0, FailedAt = 0, LastError = null, NotBefore = 0 };
         if (Join(again, slots, now, out _) is null)
         {
             return WorkEdit.Full;
         }
 
         RemoveFailedAt(place);
+        EndLeftPause();
         return WorkEdit.Done;
     }
 
-    /// <summary>Deletes a permanently failed item.</summary>
+    /// <summary>Deletes a permanently failed item. Its id then counts as new.</summary>
     public WorkEdit RemoveFailed(string id, long now)
     {
         var place = FailedPlace(id);
@@ -45,9 +46,20 @@ public sealed partial class WorkQueue
         }
 
         RemoveFailedAt(place);
-        Remember(id, now);
+        _known.Remove(id);
         _counts.Cancelled++;
         return WorkEdit.Done;
+    }
+
+    /// <summary>The end of the pause that the newest dead letter has left for the next item, because the queue was empty; 0 for none.</summary>
+    private long LeftPause => _failed.Count > 0 ? _failed[_failed.Count - 1].NotBefore : 0;
+
+    private void EndLeftPause()
+    {
+        if (LeftPause > 0)
+        {
+            _failed[_failed.Count - 1] = _failed[_failed.Count - 1] with { NotBefore = 0 };
+        }
     }
 
     private int FailedPlace(string id) => _failed.FindIndex(item => string.Equals(item.Id, id, StringComparison.Ordinal));
@@ -58,15 +70,14 @@ public sealed partial class WorkQueue
         _failed.RemoveAt(place);
     }
 
-    private void KeepFailed(WorkItem failed, long now)
+    private void KeepFailed(WorkItem failed)
     {
         _failed.Add(failed);
         FailedBytes += failed.Bytes;
         while (_failed.Count > WorkLimits.MaxFailed || FailedBytes > WorkLimits.MaxFailedBytes)
         {
-            var oldest = _failed[0].Id;
+            _known.Remove(_failed[0].Id);
             RemoveFailedAt(0);
-            Remember(oldest, now);
             _counts.Dropped++;
         }
     }

@@ -15,7 +15,9 @@ namespace Throttle.Core.Queues;
 /// <para><b>Slots</b> come from the bucket, one for each attempt. They are not assigned to items: the first item uses the first slot. A
 /// slot that is used more than a drain interval late could exceed the rate, so it is dropped and another one is taken. In any interval of
 /// length T there are at most drain × T + 2 deliveries, one more than there are slots.</para>
-/// <para><b>Ids</b> are remembered while their work is queued, and afterwards for as long as <see cref="WorkLimits"/> says.</para>
+/// <para><b>Ends.</b> An item is delivered, is cancelled, or becomes a dead letter: it has failed permanently, or has exceeded the maximum age.</para>
+/// <para><b>Ids</b> are known while their work is queued or a dead letter. After a delivery, they are remembered for as long as
+/// <see cref="WorkLimits"/> says. Any other id counts as new, so that no repeat is confirmed and then never delivered.</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class WorkQueue
@@ -69,15 +71,16 @@ public sealed partial class WorkQueue
         Forget(now);
         if (_known.TryGetValue(work.Id, out var receipt))
         {
-            return WorkAnswer.Duplicate(receipt);
+            return FailedPlace(work.Id) < 0 ? WorkAnswer.Duplicate(receipt) : WorkAnswer.DeadLetter(receipt);
         }
 
         var item = new WorkItem { Id = work.Id, Payload = work.Payload, ContentType = work.ContentType, TraceParent = work.TraceParent, EnqueuedAt = now };
-        if (Join(item, slots, now, out var full) is not { } joined)
+        if (Join(item with { NotBefore = LeftPause }, slots, now, out var full) is not { } joined)
         {
             return full;
         }
 
+        EndLeftPause();
         _known.Add(joined.Id, joined.Receipt);
         return WorkAnswer.Queued(joined.Receipt);
     }
@@ -147,35 +150,45 @@ public sealed partial class WorkQueue
         return _items.Count == 0 && _failed.Count == 0 && _ended.Count == 0;
     }
 
-    /// <summary>Adds an item to the end of the queue, if there is room.</summary>
+    /// <summary>Adds an item to the end of the queue, if there is room and if it can be delivered in time.</summary>
     private WorkItem? Join(WorkItem item, IWorkSlots slots, long now, out WorkAnswer full)
     {
         FollowBucket(slots, now);
         if (FullReason(item) is { } reason)
         {
             var first = _isDelivering ? _spec.IntervalTicks : HeadGoesAt(now) - now;
-            _counts.Refused++;
-            full = WorkAnswer.Full(reason, Math.Max(1, Math.Max(first, slots.Peek(now).RetryAfterTicks)));
-            return null;
+            return Refuse(reason, Math.Max(first, slots.Peek(now).RetryAfterTicks), out full);
         }
 
         var decision = slots.Take(now);
         if (!decision.IsAllowed)
         {
-            _counts.Refused++;
-            full = WorkAnswer.Full(
+            return Refuse(
                 _spec.MaxAgeTicks is null ? "The line is full." : "The line is full, or the slot would come after the oldest age.",
-                Math.Max(1, decision.RetryAfterTicks));
-            return null;
+                decision.RetryAfterTicks,
+                out full);
         }
 
         _slots.Add(decision.Grant.ValidAt);
-        item = item with { DueAt = LastSlot(Waiting + 1, now) };
+        item = item with { DueAt = LastSlot(Waiting + 1, Math.Max(now, (_items.Count > 0 ? _items[0] : item).NotBefore)) };
+        if (_items.Count > 0 && item.DueAt - item.LatestSlot(_spec.MaxAgeTicks) is > 0 and var lateTicks)
+        {
+            GiveBackSurplus(slots, now);
+            return Refuse("The work in front is delayed, so this item would wait longer than max-age.", Math.Min(lateTicks, ExpiresAt(0) - now), out full);
+        }
+
         _items.Add(item);
         Bytes += item.Bytes;
         _counts.Queued++;
         full = default;
         return item;
+    }
+
+    private WorkItem? Refuse(string reason, long retryAfterTicks, out WorkAnswer full)
+    {
+        _counts.Refused++;
+        full = WorkAnswer.Full(reason, Math.Max(1, retryAfterTicks));
+        return null;
     }
 
     private string? FullReason(WorkItem item)
@@ -186,14 +199,13 @@ public sealed partial class WorkQueue
             : null;
     }
 
-    /// <summary>Returns the slot of the last of this many waiting items. Missing slots are assumed to follow the existing ones.</summary>
-    private long LastSlot(int waiting, long now)
+    /// <summary>Returns when the last of this many waiting items goes. Missing slots, and those that lapse before the start, follow the others.</summary>
+    private long LastSlot(int waiting, long start)
     {
-        var last = Math.Max(_slots.Count > 0 ? _slots.Last : now, HeadBlockedUntil(now));
-        return Ticks.Saturate(last + ((Int128)Math.Max(0, waiting - _slots.Count) * _spec.IntervalTicks));
+        var usable = _slots.Count - _slots.CountBefore(start - _spec.IntervalTicks);
+        var (last, missing) = usable > 0 ? (_slots.Last, Math.Max(0, waiting - usable)) : (start, waiting - 1);
+        return Math.Max(start, Ticks.Saturate(last + ((Int128)missing * _spec.IntervalTicks)));
     }
-
-    private long HeadBlockedUntil(long now) => _items.Count > 0 ? Math.Max(now, _items[0].NotBefore) : now;
 
     private long HeadGoesAt(long now) =>
         Math.Max(_items.Count > 0 ? _items[0].NotBefore : now, _slots.Count > 0 ? _slots.First : now);

@@ -9,10 +9,16 @@ public sealed class WorkQueueException : Exception
 {
     /// <summary>Creates an exception with a reason and a message.</summary>
     public WorkQueueException(WorkQueueFault fault, string message)
-        : base(message) => Fault = fault;
+        : base(message) => (Fault, Error) = (fault, fault == WorkQueueFault.Unavailable ? Failure.Parse(message) : null);
+
+    private WorkQueueException(Failure error)
+        : base(error.ToString()) => (Fault, Error) = (WorkQueueFault.Unavailable, error);
 
     /// <summary>The reason why the queue cannot be used.</summary>
     public WorkQueueFault Fault { get; }
+
+    /// <summary>The failure of storage or of the cluster; null unless the fault is <see cref="WorkQueueFault.Unavailable"/>.</summary>
+    public Failure? Error { get; }
 
     /// <summary>Returns the rule of a work queue, after checking that the queue can be used.</summary>
     /// <param name="set">The current rules.</param>
@@ -33,7 +39,7 @@ public sealed class WorkQueueException : Exception
     public static WorkQueueException Unavailable(Failure failure)
     {
         ArgumentNullException.ThrowIfNull(failure);
-        return new(WorkQueueFault.Unavailable, failure.ToString());
+        return new(failure);
     }
 
     /// <summary>Creates the exception for a rule without a processor.</summary>

@@ -1,3 +1,5 @@
+using Throttle.Core.Limiters;
+
 namespace Throttle.Core.Queues;
 
 /// <summary>The result of one attempt to do queued work.</summary>
@@ -19,11 +21,14 @@ public readonly record struct WorkResult
 
     /// <summary>The work must be tried again, unless the rule's maximum number of attempts is reached.</summary>
     /// <param name="reason">The reason for the failure, for people.</param>
-    /// <param name="retryAfter">The minimum time before the next attempt, at most an hour; zero to use the rule's.</param>
+    /// <param name="retryAfter">
+    /// The minimum time before the next attempt for this key, at most 400 days; zero to use the rule's. The pause ends early if the item
+    /// exceeds the rule's <c>max-age</c>, or is cancelled.
+    /// </param>
     public static WorkResult Retry(string reason, TimeSpan retryAfter = default)
     {
         ArgumentNullException.ThrowIfNull(reason);
-        return new(WorkResultKind.Retry, reason, retryAfter < TimeSpan.Zero ? TimeSpan.Zero : retryAfter);
+        return new(WorkResultKind.Retry, reason, new(Math.Clamp(retryAfter.Ticks, 0, Limits.MaxPeriodTicks)));
     }
 
     /// <summary>The work has failed permanently, because another attempt would not help.</summary>

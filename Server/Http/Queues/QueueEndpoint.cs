@@ -30,7 +30,8 @@ internal sealed class QueueEndpoint(IWorkQueues queues)
     /// <summary>Adds work to a queue</summary>
     /// <remarks>
     /// The body can have any content of at most 64 KiB. It is delivered at least once, at its time and after all earlier work. If work with
-    /// the same id is added again, the answer is the same as the first time. Answers 429 if the queue is full.
+    /// the same id is added again, the answer is the same as the first time. Answers 429 if the queue is full or the work would wait
+    /// longer than max-age, and 409 if the id belongs to a dead letter.
     /// </remarks>
     /// <param name="context">The request, whose body is the work.</param>
     /// <param name="rule">The rule's id.</param>
@@ -51,9 +52,14 @@ internal sealed class QueueEndpoint(IWorkQueues queues)
         var answer = await WorkCall
             .CatchAsync(() => queues.EnqueueAsync(rule, key ?? "", new(name, payload, contentType), context.RequestAborted))
             .ConfigureAwait(false);
-        if (answer.Status == WorkAnswerStatus.Failed)
+        if (answer.Error is { } error)
         {
-            throw new FailureException(Failure.Parse(answer.Reason));
+            throw new FailureException(error);
+        }
+
+        if (answer.Status == WorkAnswerStatus.DeadLetter)
+        {
+            throw new ApiProblemException(new ApiProblem(409, "dead-letter", answer.Reason!) { Field = "id", Value = ApiProblem.Shorten(name) });
         }
 
         var body = new Bodies.WorkAnswer(answer.IsAccepted, rule, key ?? "", name);

@@ -24,7 +24,7 @@ internal static class WorkCall
         }
         catch (WorkQueueException e)
         {
-            throw ProblemOf(e) is { } problem ? new ApiProblemException(problem) : new FailureException(Failure.Parse(e.Message));
+            throw ProblemOf(e) is { } problem ? new ApiProblemException(problem) : new FailureException(e.Error ?? Failure.Of(FailureReason.Internal));
         }
     }
 

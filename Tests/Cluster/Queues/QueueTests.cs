@@ -131,6 +131,9 @@ public sealed class QueueTests : IAsyncLifetime
         Assert.Equal([("bad", "no", "payload of bad"), ("worse", "no", "payload of worse")],
             failed.Select(f => (f.Id, f.LastError!, Encoding.UTF8.GetString(f.Payload.Span))));
 
+        Assert.Equal(WorkAnswerStatus.DeadLetter, (await _cluster.Queues.EnqueueAsync("mail", "1", Work("bad"))).Status);
+        Assert.False((await _cluster.Client.GetLeakyBucket("mail", "1").EnqueueAsync("bad", "again")).IsAccepted);
+
         _worker.Answer = (_, _) => new(WorkResult.Done);
         Assert.Equal(WorkEdit.Done, await _cluster.Queues.PutBackAsync("mail", "1", "bad"));
         Assert.Equal(WorkEdit.Done, await _cluster.Queues.RemoveFailedAsync("mail", "1", "worse"));

@@ -119,7 +119,7 @@ public sealed class WorkQueueModelTests
             if (answer.IsAccepted)
             {
                 _line.Add(id);
-                Assert.True(answer.Receipt.DueAt >= _now, "Its turn is before it came.");
+                Assert.InRange(answer.Receipt.DueAt, _now, _now + spec.MaxAgeTicks ?? Ticks.Never);
                 Assert.Equal(answer.Receipt, _queue.Enqueue(new(id, default), _turns, _now).Receipt);
             }
 
@@ -204,6 +204,7 @@ public sealed class WorkQueueModelTests
             foreach (var id in gone)
             {
                 _line.Remove(id);
+                Assert.Contains(_queue.ListFailed(), dead => dead.Id == id);
             }
 
             var before = _counts.Expired;

@@ -180,7 +180,7 @@ public sealed class WorkQueueTests
 
         Assert.Equal([("1", 2, "still busy", Start + Second), ("2", 1, "no such thing", Start + (2 * Second))],
             _queue.ListFailed().Select(f => (f.Id, f.Attempts, f.LastError!, f.FailedAt)));
-        Assert.Equal(WorkAnswerStatus.Duplicate, Enqueue("1", Start + (2 * Second)).Status);
+        Assert.Equal(WorkAnswerStatus.DeadLetter, Enqueue("1", Start + (2 * Second)).Status);
 
         Assert.Equal(WorkEdit.Done, _queue.PutBack("2", _turns, Start + (3 * Second)));
         Assert.Equal(WorkEdit.Unknown, _queue.PutBack("2", _turns, Start + (3 * Second)));
@@ -232,7 +232,7 @@ public sealed class WorkQueueTests
     }
 
     [Fact]
-    public void Next_NoTurnUntilTheOldestAge_DropsAndCounts()
+    public void Next_NoTurnUntilTheOldestAge_MakesADeadLetterAndCountsIt()
     {
         var (queue, turns) = Of(new QueueSpec(10, new Rate(1, Second), Second));
         queue.Enqueue(new("1", default), turns, Start);
@@ -249,7 +249,7 @@ public sealed class WorkQueueTests
 
         Assert.Equal((1, 1, Start + (2 * Second) + 1), (queue.Length, queue.TakeCounts().Expired, wakeAt));
         queue.End(WorkResult.Done, 5, 1, wakeAt);
-        Assert.Equal(WorkAnswerStatus.Duplicate, queue.Enqueue(new("2", default), turns, wakeAt).Status);
+        Assert.Equal(WorkAnswerStatus.DeadLetter, queue.Enqueue(new("2", default), turns, wakeAt).Status);
     }
 
     [Fact]
@@ -301,7 +301,7 @@ public sealed class WorkQueueTests
 
         // What was being delivered when it was saved comes again.
         Assert.Equal((2, 1, _queue.Bytes, _queue.FailedBytes), (restored.Length, restored.FailedCount, restored.Bytes, restored.FailedBytes));
-        Assert.Equal(WorkAnswerStatus.Duplicate, restored.Enqueue(new("1", default), _turns, Start + Second).Status);
+        Assert.Equal(WorkAnswerStatus.DeadLetter, restored.Enqueue(new("1", default), _turns, Start + Second).Status);
         Assert.Equal("2", restored.Next(_turns, Start + (2 * Second))!.Id);
         restored.End(WorkResult.Done, 5, 1, Start + (2 * Second));
         Assert.Equal("3", restored.Next(_turns, Start + (3 * Second))!.Id);

@@ -107,6 +107,18 @@ public sealed class QueueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Enqueue_IdOfADeadLetter_SaysSo()
+    {
+        _hook.Answer = _ => 400;
+        await SendAsync(HttpMethod.Post, "/v1/queues/mail/42?id=a", "a");
+        await IdleAsync("mail/42", 0);
+
+        using var response = await _node.PostAsync("/v1/queues/mail/42?id=a", "a");
+
+        Assert.Equal("dead-letter", (await TestNode.ProblemAsync(response, 409)).GetProperty("code").GetString());
+    }
+
+    [Fact]
     public async Task Enqueue_AroundTheLargestPayload_IsTakenOrRefused()
     {
         Assert.Equal(202, (await SendAsync(HttpMethod.Post, "/v1/queues/mail/42?id=a", new string('x', 65_536))).Status);
