@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Throttle.AspNetCore;
 using Throttle.AspNetCore.Configuration;
 using Throttle.AspNetCore.Outgoing;
+using Throttle.AspNetCore.Queues;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Local;
@@ -16,7 +17,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <remarks>A method with a twin in one of Throttle's namespaces is generic, so that a call is not ambiguous if a program imports both.</remarks>
 public static class ThrottleServiceCollectionExtensions
 {
-    /// <summary>Adds an <see cref="IThrottle"/> in this process, and its <see cref="IRules"/>, unless there is a throttle already.</summary>
+    /// <summary>Adds an <see cref="IThrottle"/> in this process, and its <see cref="IRules"/> and <c>IWorkQueues</c>, unless there is a throttle already.</summary>
     /// <param name="services">The application's services. Its <see cref="TimeProvider"/> is used if there is one.</param>
     /// <param name="rules">One or more rules; see <see cref="LimitBy"/>.</param>
     /// <exception cref="ArgumentException">There is no rule, so nothing would be limited.</exception>
@@ -29,6 +30,7 @@ public static class ThrottleServiceCollectionExtensions
         services.TryAddSingleton<IRules>(_ => local);
         services.TryAddSingleton<IThrottle>(provider => new LocalThrottle(
             local, new() { TimeProvider = provider.GetService<TimeProvider>() ?? TimeProvider.System, RegionCounts = provider.GetService<RegionCounts>() }));
+        HostedWork.TryAddLocalQueues(services);
         return services;
     }
 

@@ -63,7 +63,9 @@ public static class BucketGrainOperations
         ArgumentNullException.ThrowIfNull(grain);
         work.Check();
         var reply = await grain.EnqueueAsync(WorkWire.From(work), cancellationToken: cancellationToken).ConfigureAwait(false);
-        return reply.Outcome == WorkOutcome.NoProcessor ? throw WorkQueueException.NoProcessor(BucketGrainKey.Parse(grain.GetPrimaryKeyString()).RuleId) : reply;
+        return reply.Outcome == WorkOutcome.NoProcessor
+            ? throw WorkReply.NoProcessor(reply.Reason, BucketGrainKey.Parse(grain.GetPrimaryKeyString()).RuleId)
+            : reply;
     }
 
     private static TResult ValueOf<TResult>(Answer<TResult> answer) =>

@@ -117,7 +117,7 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
 
     private static TReply Check<TReply>(Said said, string ruleId, TReply reply) => said.Outcome switch
     {
-        WorkOutcome.NoProcessor => throw WorkQueueException.NoProcessor(ruleId),
+        WorkOutcome.NoProcessor => throw WorkReply.NoProcessor(said.Reason, ruleId),
         WorkOutcome.Failed => throw WorkQueueException.Unavailable(Failure.Parse(said.Reason)),
         _ => reply,
     };

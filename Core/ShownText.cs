@@ -10,9 +10,12 @@ public static class ShownText
     private const int MaxLength = 60;
 
     /// <summary>Returns the text without control characters, cut after 60 characters.</summary>
-    public static string Of(string? text)
+    public static string Of(string? text) => Of(text, MaxLength);
+
+    /// <summary>Returns the text without control characters, cut after a number of UTF-16 units.</summary>
+    internal static string Of(string? text, int maxLength)
     {
-        var shown = Cut(text ?? "", MaxLength);
+        var shown = Cut(text ?? "", maxLength);
         return shown.Any(c => IsHidden(c)) ? string.Concat(shown.Select(c => IsHidden(c) ? '\uFFFD' : c)) : shown;
     }
 

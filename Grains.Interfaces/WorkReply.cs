@@ -87,6 +87,10 @@ public sealed record WorkReply
         _ => WorkAnswer.Failed(Failure.Parse(Reason)),
     };
 
+    /// <summary>Returns the exception for <see cref="WorkOutcome.NoProcessor"/>. A silo of version 0.2.0 gives no reason.</summary>
+    internal static WorkQueueException NoProcessor(string? reason, string ruleId) =>
+        reason is null ? WorkQueueException.NoProcessor(ruleId) : new(WorkQueueFault.NoProcessor, reason);
+
     /// <summary>Converts the reply to the outcome of a change.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public WorkEdit ToEdit() => Outcome switch

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Throttle.AspNetCore.Queues;
 using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Regions;
@@ -13,8 +14,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static partial class ThrottleRuleFileExtensions
 {
     /// <summary>
-    /// Adds <see cref="IThrottle"/> and <see cref="IRules"/>, unless they are there already. A valid edit of the file is in force within a
-    /// second. A faulty one changes nothing, and is logged as a warning. Edits through <see cref="IRules"/> are written to the file.
+    /// Adds <see cref="IThrottle"/>, <see cref="IRules"/> and <c>IWorkQueues</c>, unless they are there already. A valid edit of the file is in force
+    /// within a second. A faulty one changes nothing, and is logged as a warning. Edits through <see cref="IRules"/> are written to the file.
     /// </summary>
     /// <param name="services">The application's services. Its <see cref="TimeProvider"/> is used unless the options name another clock.</param>
     /// <param name="path">The file. A relative path starts at the current directory.</param>
@@ -30,6 +31,7 @@ public static partial class ThrottleRuleFileExtensions
         var first = Open(path, new() { IsWatched = false });
         services.TryAddSingleton<IRules>(provider => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
         services.TryAddSingleton<IThrottle>(provider => Create(provider, options ?? new(), LogOf(provider)));
+        HostedWork.TryAddLocalQueues(services);
         return services;
     }
 

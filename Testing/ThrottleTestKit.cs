@@ -50,7 +50,7 @@ public sealed class ThrottleTestKit
         var services = silo.AddThrottleGrains().AddThrottleCallFilter().Services;
         services.PostConfigure<BucketGrainOptions>(options => options.FirstRules = _rules.Rules.IsEmpty ? options.FirstRules : _rules);
         services.TryAddKeyedSingleton<IGrainStorage>(ThrottleProviders.Storage, (provider, _) => new SharedStorage(_records, provider.GetRequiredService<Serializer>()));
-        services.AddSingleton<IWorkProcessor>(provider => new WorkRecorder(_deliveries, provider));
+        services.AddScoped<IWorkProcessor>(provider => new WorkRecorder(_deliveries, provider));
         AddTo(services);
     }
 

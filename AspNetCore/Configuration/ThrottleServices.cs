@@ -2,8 +2,10 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Throttle.AspNetCore.Queues;
 using Throttle.Core;
 using Throttle.Core.Local;
+using Throttle.Core.Queues;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 
@@ -13,7 +15,7 @@ namespace Throttle.AspNetCore.Configuration;
 public static partial class ThrottleServices
 {
     /// <summary>
-    /// Adds <see cref="IThrottle"/> and <see cref="IRules"/> with the rules of a section: <c>Rules</c>, a list with the fields of rule
+    /// Adds <see cref="IThrottle"/>, <see cref="IRules"/> and <see cref="IWorkQueues"/> with the rules of a section: <c>Rules</c>, a list with the fields of rule
     /// files, and the options <c>MaxBuckets</c> and <c>Unmatched</c>. When the configuration is reloaded, its rules come into force;
     /// faulty ones change nothing and are logged. The options are read once.
     /// </summary>
@@ -36,8 +38,12 @@ public static partial class ThrottleServices
                 OnUnmatched = sentence => LogUnmatched(log, sentence),
             });
         });
+        HostedWork.TryAddLocalQueues(services);
         return services;
     }
+
+    /// <summary>Returns the log of queued work. The server cannot name its type, which two of its libraries compile.</summary>
+    internal static Action<WorkFailure> WorkLogOf(IServiceProvider services) => WorkLog.Of(services).Write;
 
     [LoggerMessage(1, LogLevel.Warning, "{Sentence}")]
     private static partial void LogUnmatched(ILogger log, string sentence);

@@ -6,8 +6,9 @@ namespace Throttle.Core.Engine;
 
 /// <summary>
 /// The traces of a throttle, on the activity source <c>Throttle</c>: a span <c>throttle.decide</c> for each request or batch,
-/// <c>throttle.call</c> for each call to a bucket of the cluster, and <c>throttle.store</c> for each operation of the cluster's storage.
-/// Spans name rules and outcomes, but never keys. Without a listener there are none, and they cost nothing.
+/// <c>throttle.call</c> for each call to a bucket of the cluster, <c>throttle.store</c> for each operation of the cluster's storage, and
+/// <c>throttle.deliver</c> for each attempt at queued work. Spans name rules and outcomes, but never keys. Without a listener, only a
+/// delivery has an activity.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ThrottleTraces

@@ -82,9 +82,17 @@ public sealed partial class LocalWorkQueues
         }
         else if (queue.Work.WakeAt < Ticks.Never)
         {
-            queue.Timer ??= _time.CreateTimer(
-                state => OnTimer((LocalQueue)state!), queue, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            queue.Timer ??= CreateTimer(queue);
             TimerDelay.Set(queue.Timer, _time, _clock, Math.Max(queue.Work.WakeAt, _clock.Now + 1));
+        }
+    }
+
+    private ITimer CreateTimer(LocalQueue queue)
+    {
+        // A processor must not see the ambient values of the request that happened to start the timer, such as its user.
+        using (ExecutionContext.SuppressFlow())
+        {
+            return _time.CreateTimer(state => OnTimer((LocalQueue)state!), queue, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
     }
 

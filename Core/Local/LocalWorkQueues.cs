@@ -39,15 +39,25 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
     /// <param name="throttle">The throttle. Dispose the queues before it.</param>
     /// <param name="processors">The processors that do the work. The first one that accepts a rule is used.</param>
     public LocalWorkQueues(LocalThrottle throttle, params IEnumerable<IWorkProcessor> processors)
+        : this(throttle, FixedProcessors.Of(processors))
+    {
+    }
+
+    internal LocalWorkQueues(LocalThrottle throttle, Func<IProcessorScope> processors)
     {
         ArgumentNullException.ThrowIfNull(throttle);
-        ArgumentNullException.ThrowIfNull(processors);
         (_throttle, _time, _clock) = (throttle, throttle.Time, throttle.Buckets.Clock);
         _turns = new(throttle);
         _attempt = new(processors, _time, RandomNumberGenerator.GetInt32(int.MaxValue));
         _sweepTimer = _time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         throttle.Rules.Changed += OnRulesChanged;
     }
+
+    /// <summary>
+    /// Called for each failed attempt, each new dead letter and each dropped one, for example to log them; null for no call. It is called under
+    /// a lock, so it must be quick and must not call the queues. Its exceptions are ignored.
+    /// </summary>
+    public Action<WorkFailure>? OnFailure { get; init; }
 
     /// <summary>The number of queues in memory.</summary>
     public int QueueCount => _queues.Count;
@@ -71,7 +81,7 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         var rule = CheckRule(ruleId, key, cancellationToken);
         if (!_attempt.CanProcess(rule))
         {
-            throw WorkQueueException.NoProcessor(ruleId);
+            throw WorkQueueException.NoProcessor(rule);
         }
 
         if (Volatile.Read(ref _bytes) + work.Payload.Length > MaxBytes)
@@ -176,7 +186,22 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         }
     }
 
-    private LocalQueue Make(QueueName name, QueueSpec spec) => new(name, spec, _turns);
+    private LocalQueue Make(QueueName name, QueueSpec spec) => new(name, spec, _turns)
+    {
+        Work = { OnFailure = (kind, item, exception) => Report(new(kind, _throttle.Rules.Current.RuleIdOf(name.RuleId), name.Key, item, exception)) },
+    };
+
+    private void Report(WorkFailure failure)
+    {
+        try
+        {
+            OnFailure?.Invoke(failure);
+        }
+        catch (Exception)
+        {
+            // The queue is in the middle of a change, which must complete.
+        }
+    }
 
     private void Count(LocalQueue queue)
     {

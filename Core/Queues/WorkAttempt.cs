@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Diagnostics;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -6,23 +7,50 @@ namespace Throttle.Core.Queues;
 
 /// <summary>Makes attempts to do queued work, with the processors of this process.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WorkAttempt(IEnumerable<IWorkProcessor> processors, TimeProvider time, int seed)
+public sealed class WorkAttempt
 {
-    private readonly IWorkProcessor[] _processors = [.. processors];
-    private readonly Backoff _backoff = new(seed);
+    private readonly Func<IProcessorScope> _openScope;
+    private readonly TimeProvider _time;
+    private readonly Backoff _backoff;
+
+    /// <summary>Uses the same processors for every attempt.</summary>
+    public WorkAttempt(IEnumerable<IWorkProcessor> processors, TimeProvider time, int seed)
+        : this(FixedProcessors.Of(processors), time, seed)
+    {
+    }
+
+    internal WorkAttempt(Func<IProcessorScope> openScope, TimeProvider time, int seed) => (_openScope, _time, _backoff) = (openScope, time, new(seed));
 
     /// <summary>Whether any processor does the work of a rule.</summary>
-    public bool CanProcess(Rule rule) => Array.Exists(_processors, processor => processor.CanProcess(rule));
+    public bool CanProcess(Rule rule)
+    {
+        var scope = _openScope();
+        try
+        {
+            return Find(scope, rule) is not null;
+        }
+        finally
+        {
+            // Some services can only be disposed asynchronously. These have done no work, so nothing waits for them.
+            _ = scope.DisposeAsync().AsTask();
+        }
+    }
 
-    /// <summary>Makes one attempt. It does not throw.</summary>
+    /// <summary>Makes one attempt, in an <see cref="Activity"/> that continues the trace of the work. It does not throw.</summary>
     /// <returns>The result, or null when the process is stopping, which does not count as a failure of the work.</returns>
     public async ValueTask<WorkResult?> MakeAsync(Rule rule, string key, WorkItem item, CancellationToken stopping)
     {
+        using var span = DeliverySpan.Start(rule.Id, item.Attempts, item.TraceParent);
+        WorkResult result;
         try
         {
-            var processor = Array.Find(_processors, processor => processor.CanProcess(rule)) ?? throw WorkQueueException.NoProcessor(rule.Id);
-            using var place = await processor.EnterAsync(rule, stopping).ConfigureAwait(false);
-            return await MakeAsync(processor, rule, key, item, stopping).ConfigureAwait(false);
+            var scope = _openScope();
+            await using (scope.ConfigureAwait(false))
+            {
+                var processor = Find(scope, rule) ?? throw WorkQueueException.NoProcessor(rule);
+                using var place = await processor.EnterAsync(rule, stopping).ConfigureAwait(false);
+                result = await MakeAsync(processor, rule, key, item, stopping).ConfigureAwait(false);
+            }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -30,14 +58,19 @@ public sealed class WorkAttempt(IEnumerable<IWorkProcessor> processors, TimeProv
         }
         catch (Exception e)
         {
-            return WorkResult.Retry($"{e.GetType().Name}: {e.Message}");
+            result = WorkResult.Retry($"{e.GetType().Name}: {e.Message}") with { Exception = e };
         }
+
+        span.SetStatus(result.Kind == WorkResultKind.Done ? span.Status : ActivityStatusCode.Error);
+        return result;
     }
+
+    private static IWorkProcessor? Find(IProcessorScope scope, Rule rule) => scope.Processors.FirstOrDefault(processor => processor.CanProcess(rule));
 
     private async ValueTask<WorkResult> MakeAsync(IWorkProcessor processor, Rule rule, string key, WorkItem item, CancellationToken stopping)
     {
         var timeout = (rule.Deliver ?? Delivery.Default).TimeoutTicks;
-        using var patience = new CancellationTokenSource(Ticks.ToTimeSpan(timeout), time);
+        using var patience = new CancellationTokenSource(Ticks.ToTimeSpan(timeout), _time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stopping);
         try
         {
@@ -46,9 +79,9 @@ public sealed class WorkAttempt(IEnumerable<IWorkProcessor> processors, TimeProv
                 .ProcessAsync(new(rule, key, work, item.Attempts, Ticks.ToInstant(item.EnqueuedAt)), ending.Token)
                 .ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (patience.IsCancellationRequested && !stopping.IsCancellationRequested)
+        catch (OperationCanceledException e) when (patience.IsCancellationRequested && !stopping.IsCancellationRequested)
         {
-            return WorkResult.Retry($"It took longer than {Durations.Format(timeout)}.");
+            return WorkResult.Retry($"It took longer than {Durations.Format(timeout)}.") with { Exception = e };
         }
     }
 

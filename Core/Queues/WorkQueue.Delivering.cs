@@ -66,13 +66,15 @@ public sealed partial class WorkQueue
         {
             Replace(head with { NotBefore = Ticks.Add(now, backoffTicks), LastError = Cut(result.Reason) });
             _counts.Retried++;
+            OnFailure?.Invoke(WorkFailureKind.Retried, _items[0], result.Exception);
         }
         else
         {
             // The receiver's Retry-After also holds for the next item. Otherwise a whole backlog could fail against it.
             var pauseEnd = result.RetryAfter > TimeSpan.Zero ? Ticks.Add(now, Math.Min(result.RetryAfter.Ticks, _spec.MaxAgeTicks ?? Ticks.Never)) : 0;
             Remove(0);
-            KeepFailed(head with { FailedAt = now, LastError = Cut(result.Reason), NotBefore = _items.Count == 0 ? pauseEnd : 0 });
+            head = head with { FailedAt = now, LastError = Cut(result.Reason), NotBefore = _items.Count == 0 ? pauseEnd : 0 };
+            KeepFailed(WorkFailureKind.Failed, head, result.Exception);
             _counts.Failed++;
             if (_items.Count > 0)
             {
@@ -186,7 +188,8 @@ public sealed partial class WorkQueue
         var item = _items[place];
         var reason = $"It was not delivered within the max-age of {Durations.Format(_spec.MaxAgeTicks!.Value)}.";
         Remove(place);
-        KeepFailed(item with { FailedAt = now, LastError = item.LastError is null ? reason : Cut($"{reason} Last attempt: {item.LastError}"), NotBefore = 0 });
+        item = item with { FailedAt = now, LastError = item.LastError is null ? reason : Cut($"{reason} Last attempt: {item.LastError}"), NotBefore = 0 };
+        KeepFailed(WorkFailureKind.Expired, item, null);
         _counts.Expired++;
     }
 

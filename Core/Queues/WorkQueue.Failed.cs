@@ -70,12 +70,14 @@ public sealed partial class WorkQueue
         _failed.RemoveAt(place);
     }
 
-    private void KeepFailed(WorkItem failed)
+    private void KeepFailed(WorkFailureKind kind, WorkItem failed, Exception? exception)
     {
+        OnFailure?.Invoke(kind, failed, exception);
         _failed.Add(failed);
         FailedBytes += failed.Bytes;
         while (_failed.Count > WorkLimits.MaxFailed || FailedBytes > WorkLimits.MaxFailedBytes)
         {
+            OnFailure?.Invoke(WorkFailureKind.Dropped, _failed[0], null);
             _known.Remove(_failed[0].Id);
             RemoveFailedAt(0);
             _counts.Dropped++;

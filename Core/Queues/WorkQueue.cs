@@ -59,6 +59,9 @@ public sealed partial class WorkQueue
     /// <summary>Whether an item is being delivered.</summary>
     public bool IsDelivering => _isDelivering;
 
+    /// <summary>Learns of each failure, in the middle of a call of the queue. It must not use the queue, and must not throw.</summary>
+    internal Action<WorkFailureKind, WorkItem, Exception?>? OnFailure { get; set; }
+
     private int Waiting => _items.Count - (_isDelivering ? 1 : 0);
 
     /// <summary>Adds work to the queue.</summary>

@@ -7,6 +7,8 @@ namespace Throttle.Core.Queues;
 /// <summary>A work queue cannot be used.</summary>
 public sealed class WorkQueueException : Exception
 {
+    private const string Registration = "services.AddScoped<IWorkProcessor, YourProcessor>(), on every silo that hosts Throttle";
+
     /// <summary>Creates an exception with a reason and a message.</summary>
     public WorkQueueException(WorkQueueFault fault, string message)
         : base(message) => (Fault, Error) = (fault, fault == WorkQueueFault.Unavailable ? Failure.Parse(message) : null);
@@ -45,7 +47,14 @@ public sealed class WorkQueueException : Exception
     /// <summary>Creates the exception for a rule without a processor.</summary>
     public static WorkQueueException NoProcessor(string ruleId) => new(
         WorkQueueFault.NoProcessor,
-        $"Rule '{ruleId}' has nobody to deliver work to; give it deliver: {{ url: … }}, or register an IWorkProcessor.");
+        $"Rule '{ruleId}' has nobody to deliver work to. On a Throttle server, give it deliver: {{ url: … }}. "
+        + $"In your own host, register an IWorkProcessor that accepts it: {Registration}.");
+
+    /// <summary>Creates the exception for a rule without a processor, whether it has a URL or not.</summary>
+    internal static WorkQueueException NoProcessor(Rule rule) => rule.Deliver?.Url is null ? NoProcessor(rule.Id) : new(
+        WorkQueueFault.NoProcessor,
+        $"Rule '{rule.Id}' has a deliver URL, but only a Throttle server posts to it. "
+        + $"In your own host, register an IWorkProcessor that posts to delivery.Rule.Deliver.Url: {Registration}.");
 
     private static Rule CheckRule(Rule rule) =>
         rule.Limit is not QueueSpec

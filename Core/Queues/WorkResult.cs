@@ -19,6 +19,9 @@ public readonly record struct WorkResult
     /// <summary>The minimum time before the next attempt; zero to use the rule's.</summary>
     public TimeSpan RetryAfter { get; }
 
+    /// <summary>The exception that ended the attempt, for the log; null if there was none.</summary>
+    internal Exception? Exception { get; init; }
+
     /// <summary>The work must be tried again, unless the rule's maximum number of attempts is reached.</summary>
     /// <param name="reason">The reason for the failure, for people.</param>
     /// <param name="retryAfter">

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.AspNetCore.Queues;
 using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Inline;
@@ -38,7 +39,10 @@ internal sealed class BucketContext(
 
     /// <summary>Processes the work of queues.</summary>
     public WorkAttempt Attempt { get; } =
-        new(services.GetServices<IWorkProcessor>(), silo.Time, silo.Options.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue));
+        new(HostedWork.ProcessorsOf(services), silo.Time, silo.Options.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue));
+
+    /// <summary>Logs the failures of this work.</summary>
+    public WorkLog WorkLog { get; } = WorkLog.Of(services);
 
     /// <summary>Counts the results of this work.</summary>
     public ThrottleInstruments Instruments { get; } = instruments;

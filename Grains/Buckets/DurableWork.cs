@@ -43,6 +43,8 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
 
     private string GrainKey => grain.GrainKey;
 
+    private string RuleId => grain.Rule?.Id ?? BucketGrainKey.Parse(GrainKey).RuleId;
+
     private IWorkIndexGrain Index => _silo.Grains.GetGrain<IWorkIndexGrain>(WorkIndex.KeyOf(GrainKey));
 
     /// <summary>Records that the queue may be in the index. It is removed at the end if it is empty.</summary>
@@ -97,6 +99,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         else if (Queue is { } work && grain.Rule?.Limit is QueueSpec spec)
         {
             Queue = WorkQueue.Restore(spec, work.Save(), keepsSlots: false);
+            Queue.OnFailure = Report;
         }
     }
 
@@ -112,7 +115,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         var counts = work.TakeCounts();
         if (!counts.IsEmpty)
         {
-            grain.Context.Instruments.Count(grain.Rule?.Id ?? BucketGrainKey.Parse(GrainKey).RuleId, counts);
+            grain.Context.Instruments.Count(RuleId, counts);
             if (!counts.ChangesNothing)
             {
                 _storage?.Touch();
@@ -185,8 +188,15 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         }
     }
 
-    private WorkQueue Restore(QueueSpec spec, WorkRecord? record) =>
-        record is null ? new(spec) : WorkQueue.Restore(spec, record.ToSaved(), kept.IsRestored);
+    private WorkQueue Restore(QueueSpec spec, WorkRecord? record)
+    {
+        var queue = record is null ? new(spec) : WorkQueue.Restore(spec, record.ToSaved(), kept.IsRestored);
+        queue.OnFailure = Report;
+        return queue;
+    }
+
+    private void Report(WorkFailureKind kind, WorkItem item, Exception? exception) =>
+        grain.Context.WorkLog.Write(new(kind, RuleId, BucketGrainKey.Parse(GrainKey).Key, item, exception));
 
     /// <summary>
     /// Keeps the activation while there is waiting work or state that exists only in memory. The ids of finished work are kept for a limited time.

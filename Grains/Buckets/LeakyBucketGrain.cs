@@ -157,7 +157,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     {
         if (!Context.Attempt.CanProcess(rule))
         {
-            return new() { Outcome = WorkOutcome.NoProcessor, RulesVersion = RulesVersion };
+            return new() { Outcome = WorkOutcome.NoProcessor, Reason = WorkQueueException.NoProcessor(rule).Message, RulesVersion = RulesVersion };
         }
 
         var answer = queue.Enqueue(work, this, Now);

@@ -127,8 +127,7 @@ internal sealed class WorkLine(BucketGrain grain, DurableBucket kept, DurableWor
 
         // Slots that replace others must be stored before they are used.
         var attempt = grain.Context.Attempt;
-        var key = BucketGrainKey.Parse(grain.GrainKey).Key;
-        var result = await kept.EnsureDurableAsync() is null ? await attempt.MakeAsync(rule, key, item, _stopping.Token) : null;
+        var result = await kept.EnsureDurableAsync() is null ? await AttemptAsync(rule, item) : null;
         if (!ReferenceEquals(queue, work.Queue))
         {
             return;
@@ -142,6 +141,16 @@ internal sealed class WorkLine(BucketGrain grain, DurableBucket kept, DurableWor
         else
         {
             Hold();
+        }
+    }
+
+    /// <summary>Runs the processor on the thread pool, without the ambient values of any caller. Blocking code there delays no call of the grain.</summary>
+    private Task<WorkResult?> AttemptAsync(Rule rule, WorkItem item)
+    {
+        var (attempt, key, stopping) = (grain.Context.Attempt, BucketGrainKey.Parse(grain.GrainKey).Key, _stopping.Token);
+        using (ExecutionContext.SuppressFlow())
+        {
+            return Task.Run(() => attempt.MakeAsync(rule, key, item, stopping).AsTask(), CancellationToken.None);
         }
     }
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
+using Throttle.Core.Queues;
 
 namespace Throttle.Remote.Hosting;
 
@@ -18,6 +19,7 @@ internal static class EngineChoice
     /// <returns>Whether the engine was registered.</returns>
     public static bool TryAdd(IServiceCollection services, string method, Func<IServiceProvider, IThrottle> create)
     {
+        RemoveLocal<IWorkQueues>(services);
         if (RemoveLocal<IThrottle>(services))
         {
             Warn(services, $"{method} replaces AddThrottle, whose rules limit nothing; remove one of the two calls.");

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Throttle.AspNetCore.Configuration;
 using Throttle.Core;
 using Throttle.Core.Audit;
 using Throttle.Core.Failures;
@@ -56,7 +57,10 @@ public sealed partial class LocalEngine : IEngine
             // There is no such service if the server does not remember decisions.
             .AddSingleton(provider => provider.GetRequiredService<LocalThrottle>().Recent!)
             .AddSingleton(provider => provider.GetRequiredService<LocalThrottle>().InlineLimits)
-            .AddSingleton<IWorkQueues>(provider => new LocalWorkQueues(provider.GetRequiredService<LocalThrottle>(), provider.GetRequiredService<IWorkProcessor>()));
+            .AddSingleton<IWorkQueues>(provider => new LocalWorkQueues(provider.GetRequiredService<LocalThrottle>(), provider.GetRequiredService<IWorkProcessor>())
+            {
+                OnFailure = ThrottleServices.WorkLogOf(provider),
+            });
         return Task.CompletedTask;
     }
 

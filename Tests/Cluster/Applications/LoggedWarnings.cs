@@ -21,7 +21,7 @@ internal sealed class LoggedWarnings : ILoggerProvider, ILogger
     {
         if (IsEnabled(logLevel))
         {
-            _lines.Enqueue(formatter(state, exception));
+            _lines.Enqueue($"{formatter(state, exception)}{exception}");
         }
     }
 

@@ -17,7 +17,7 @@ public sealed class VisibleTypeTests
         PermitOutcome Plan Plans Prefetch QueueSpec Rate RegionCounts RequestId ResetOp Rule RuleDecision RuleMode RuleSet
         RuleVersionConflictException SlidingLogSpec SlidingWindowSpec SpacingSpec StartOutcome StreamExtensions ThrottleExtensions
         ThrottleRefusedException ThrottleRequest TokenBucketSpec UnknownRuleException UnlimitedSpec UnmatchedRequests VirtualTimeProvider
-        WindowAnchor Work WorkAnswerStatus WorkDelivery WorkQueueException WorkResult WorkStatus
+        WindowAnchor Work WorkAnswerStatus WorkDelivery WorkFailure WorkFailureKind WorkQueueException WorkResult WorkStatus
         """;
 
     private const string OfGrains = """
