@@ -17,20 +17,23 @@ namespace Throttle.Grains.Buckets;
 internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept) : IStoredWork
 {
     private readonly SiloContext _silo = grain.Context.Silo;
+    private readonly IndexEntry _index = new(grain.Context.Silo, WorkIndex.KeyOf(grain.GrainKey), grain.GrainKey);
     private WorkStorage? _storage;
 
     // The storage that the queue had before its rule moved it to memory. The queue uses it again if the rule moves it back, because it may
     // still be clearing the record.
     private WorkStorage? _dropped;
     private WorkRecord? _arrived;
-    private bool _isInIndex;
-    private bool _mayBeInIndex;
     private bool _isKept;
     private bool _hasForgotten;
 
     GrainId IStoredWork.GrainId => grain.GrainId;
 
     WorkQueue? IStoredWork.Work => Queue;
+
+    bool IStoredWork.IsInCluster => grain.Context.Owned.IsOpen;
+
+    bool IStoredWork.IsListed => _index.IsCertain || Queue is not { Length: > 0 };
 
     /// <summary>The queue; null before it was loaded.</summary>
     public WorkQueue? Queue { get; private set; }
@@ -45,10 +48,8 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
 
     private string RuleId => grain.Rule?.Id ?? BucketGrainKey.Parse(GrainKey).RuleId;
 
-    private IWorkIndexGrain Index => _silo.Grains.GetGrain<IWorkIndexGrain>(WorkIndex.KeyOf(GrainKey));
-
     /// <summary>Records that the queue may be in the index. It is removed at the end if it is empty.</summary>
-    public void MayBeInIndex() => _mayBeInIndex = true;
+    public void MayBeInIndex() => _index.Suspect();
 
     /// <summary>Returns the state to move to another silo; null if there is none. The new silo reads stored work from storage.</summary>
     public WorkRecord? Pack() =>
@@ -74,7 +75,11 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
             // A queue with waiting work was added to the index before it was stored. A queue with only failed or finished work may have
             // been removed from it.
             (_storage, _dropped) = (storage, null);
-            (_isInIndex, _mayBeInIndex) = (_isInIndex || record is { Items.Length: > 0 }, record is not null);
+            if (record is not null)
+            {
+                _index.Learn(isCertain: record.Items.Length > 0);
+            }
+
             _storage.Touch();
         }
 
@@ -137,9 +142,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
             return null;
         }
 
-        return await kept.EnsureDurableAsync()
-            ?? (_isInIndex || Queue is not { Length: > 0 } ? null : await EnterIndexAsync())
-            ?? await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
+        return await kept.EnsureDurableAsync() ?? await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
     }
 
     /// <summary>Updates storage and the index at the end of an activation whose state is valid.</summary>
@@ -156,9 +159,9 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
             LogUnsaved(_silo.Log, grain.GrainId, error);
         }
 
-        if ((_isInIndex || _mayBeInIndex) && !HasMore && reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
+        if (!MustBeWoken && reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
         {
-            await TryAsync(() => Index.RemoveAsync(GrainKey));
+            await TryAsync(_index.RemoveAsync);
         }
 
         if (HasMore && _storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && !_silo.HasOtherSilos)
@@ -171,13 +174,18 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
     public async Task EraseAsync()
     {
         var storage = _dropped = _storage ?? _dropped ?? new(_silo, this);
-        (Queue, _storage, _arrived, _isInIndex, _hasForgotten) = (null, null, null, false, false);
+        (Queue, _storage, _arrived, _hasForgotten) = (null, null, null, false);
+        _index.Learn(isCertain: false);
         await storage.ReadAsync();
-        if ((await storage.ClearAsync() ?? await TryAsync(() => Index.RemoveAsync(GrainKey))) is { } error)
+        if ((await storage.ClearAsync() ?? await TryAsync(_index.RemoveAsync)) is { } error)
         {
             throw new FailureException(error);
         }
     }
+
+    Task IStoredWork.ListAsync() => _index.AddAsync();
+
+    void IStoredWork.DoubtListing() => _index.Learn(isCertain: false);
 
     void IStoredWork.Forget(WorkStorage storage)
     {
@@ -218,18 +226,11 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         _isKept = mustStay;
     }
 
-    private async Task<Failure?> EnterIndexAsync()
-    {
-        var error = await TryAsync(() => Index.AddAsync(GrainKey));
-        _isInIndex |= error is null;
-        return error;
-    }
-
     private async Task<Failure?> TryAsync(Func<Task> call)
     {
         try
         {
-            await call().WaitAsync(WorkLine.Patience, _silo.RealTime, CancellationToken.None);
+            await call();
             return null;
         }
         catch (Exception e)

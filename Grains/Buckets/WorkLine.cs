@@ -12,8 +12,8 @@ namespace Throttle.Grains.Buckets;
 /// </summary>
 internal sealed class WorkLine(BucketGrain grain, DurableBucket kept, DurableWork work, IWorkSlots turns)
 {
-    /// <summary>The longest wait for a current delivery, in real time, because the delivery runs code of the user.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    // The longest wait for a current delivery, in real time, because the delivery runs code of the user.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     // The pause of all deliveries after a failure of storage, or while the silo has lost its cluster.
     private const long HoldTicks = Ticks.PerSecond;

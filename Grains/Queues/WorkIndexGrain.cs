@@ -24,12 +24,12 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
         context.Storage, "work-index", grainContext.GrainId, (record, attempted) => record?.Stamp == attempted?.Stamp);
 
     private readonly HashSet<string> _queues = new(StringComparer.Ordinal);
+
+    // The removed queues that the record may still list.
+    private readonly HashSet<string> _removed = new(StringComparer.Ordinal);
     private TaskCompletionSource? _next;
     private Task<bool>? _waking;
     private bool _isBusy;
-
-    // Also true after a failed write, until another one succeeds.
-    private bool _isUnsaved;
 
     public IGrainContext GrainContext => grainContext;
 
@@ -44,17 +44,26 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
                 $"This partition of the index already lists {_queues.Count} queues with work; the most is {WorkIndex.MostQueues}.");
         }
 
-        // A queue that is listed already may not be in storage yet.
-        return _queues.Add(queue) || _isUnsaved ? SaveAsync() : Task.CompletedTask;
+        // A queue that is listed already may not be in storage yet, or the store may have lost it.
+        _queues.Add(queue);
+        _removed.Remove(queue);
+        return SaveAsync();
     }
 
-    public Task RemoveAsync(string queue) => _queues.Remove(queue) || _isUnsaved ? SaveAsync() : Task.CompletedTask;
+    public Task RemoveAsync(string queue)
+    {
+        if (_queues.Remove(queue))
+        {
+            _removed.Add(queue);
+        }
+
+        return _removed.Contains(queue) ? SaveAsync() : Task.CompletedTask;
+    }
 
     public Task<bool> WakeAsync() => _waking is { IsCompleted: false } waking ? waking : _waking = WakeAllAsync();
 
     private Task SaveAsync()
     {
-        _isUnsaved = true;
         var next = _next ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
         if (!_isBusy)
         {
@@ -74,8 +83,7 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
                 _next = null;
                 try
                 {
-                    await WriteAsync();
-                    _isUnsaved = _next is not null;
+                    await StoreAsync();
                     next.SetResult();
                 }
                 catch (Exception e)
@@ -90,19 +98,26 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
         }
     }
 
-    private async Task WriteAsync()
+    private async Task StoreAsync()
     {
         try
         {
-            await _record.KnowAsync();
-            await (_queues.Count == 0 ? _record.ClearAsync() : _record.WriteAsync(new() { Queues = [.. _queues], Stamp = Guid.NewGuid() }));
+            await WriteAsync();
         }
         catch (InconsistentStateException)
         {
-            // Another activation has written the record. The next call activates a new grain, which reads it.
-            this.DeactivateOnIdle();
-            throw;
+            // The store has lost writes, or another activation has written the record. An entry too many does no harm, so both lists count.
+            _queues.UnionWith(((await _record.ReadAsync())?.Queues ?? []).Where(queue => !_removed.Contains(queue)));
+            await WriteAsync();
         }
+    }
+
+    private async Task WriteAsync()
+    {
+        await _record.KnowAsync();
+        var removed = _removed.ToArray();
+        await (_queues.Count == 0 ? _record.ClearAsync() : _record.WriteAsync(new() { Queues = [.. _queues], Stamp = Guid.NewGuid() }));
+        _removed.ExceptWith(removed);
     }
 
     private async Task<bool> WakeAllAsync()

@@ -37,6 +37,18 @@ public sealed class WorkRecord : IKeyedRecord
     [Id(6)]
     public long IntervalTicks { get; set; }
 
+    /// <summary>A number that identifies the activation that wrote the record; 0 in records of version 0.2.0.</summary>
+    [Id(7)]
+    public long Writer { get; set; }
+
+    /// <summary>A number that grows with each write of the record.</summary>
+    [Id(8)]
+    public long Sequence { get; set; }
+
+    /// <summary>The instant of the write in ticks, by the writer's time.</summary>
+    [Id(9)]
+    public long WrittenAt { get; set; }
+
     /// <summary>Creates the record of a queue.</summary>
     public static WorkRecord From(SavedWork saved)
     {

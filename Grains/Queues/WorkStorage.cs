@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
+using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Grains.Storage;
 
@@ -15,10 +16,15 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
     private readonly RecordStore<WorkRecord> _record = new(
         context.Storage, StateName, owner.GrainId, (record, attempted) => record?.Stamp == attempted?.Stamp);
 
+    private readonly long _writer = RequestNote.NextCall();
     private TaskCompletionSource<Failure?>? _next;
     private bool _isBusy;
     private bool _isDirty;
     private bool _isClearing;
+
+    // The record that this activation began with, and the instant at which it read it.
+    private (Guid? Stamp, long Sequence, long WrittenAt, long ReadAt) _inherited;
+    private long _sequence;
 
     // Whether the record holds only the ids of finished work, so that the sweep may delete it.
     private bool _mayExpire;
@@ -39,7 +45,8 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
 
         _isClearing = false;
         var record = await _record.ReadAsync();
-        _mayExpire = record is { Items: [], Failed: [] };
+        (_mayExpire, _sequence) = (record is { Items: [], Failed: [] }, record?.Sequence ?? 0);
+        _inherited = (record?.Stamp, _sequence, record?.WrittenAt ?? 0, context.Clock.Now);
         return record;
     }
 
@@ -88,62 +95,96 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
 
     private async Task<Failure?> TryAsync()
     {
-        var wasDirty = false;
         try
         {
-            await _record.KnowAsync();
-            (wasDirty, _isDirty) = (_isDirty, false);
-            if (_isClearing || owner.Work?.IsEmpty(context.Clock.Now) == true)
-            {
-                await _record.ClearAsync();
-                _isClearing = false;
-            }
-            else if (owner.Work is not { } work)
-            {
-                // This activation has dropped the queue after a conflict. The record belongs to another one.
-                _isDirty = true;
-                return Failure.Of(FailureReason.Storage);
-            }
-            else if (wasDirty)
-            {
-                await WriteAsync(WorkRecord.From(work.Save()));
-            }
-
-            return null;
+            // Without a queue, this activation has dropped it after a conflict. The record then belongs to another one.
+            return !_isClearing && owner.Work is null ? Failure.Of(FailureReason.Storage) : await StoreAsync();
         }
         catch (InconsistentStateException e)
         {
             LogConflict(context.Log, e, owner.GrainId);
-            _isDirty |= wasDirty;
+            _isDirty = true;
             _record.Unlearn();
             owner.Forget(this);
             return context.Failures.Tell(FailureReason.Storage, owner.GrainId.ToString(), e);
         }
         catch (Exception e)
         {
-            _isDirty |= wasDirty;
+            _isDirty = true;
             return context.Failures.Tell(FailureReason.Storage, owner.GrainId.ToString(), e);
         }
     }
 
-    private async Task WriteAsync(WorkRecord record)
+    /// <summary>Writes or clears the record. If the store has lost writes, the queue in memory replaces the older record.</summary>
+    private async Task<Failure?> StoreAsync()
     {
-        try
+        for (var isRestoring = false; ; isRestoring = true)
         {
-            await _record.WriteAsync(record);
-        }
-        catch (InconsistentStateException) when (_mayExpire)
-        {
-            if (await _record.ReadAsync() is not null)
+            try
             {
-                throw;
+                await _record.KnowAsync();
+                return await WriteAsync();
             }
+            catch (InconsistentStateException)
+            {
+                if (isRestoring || !await _record.AcceptOlderAsync(IsOlder, () => owner.IsInCluster))
+                {
+                    throw;
+                }
 
-            await _record.WriteAsync(record);
+                if (_record.HasRecord || !_mayExpire)
+                {
+                    LogOlder(context.Log, owner.GrainId);
+                }
+
+                _isDirty = true;
+                owner.DoubtListing();
+            }
+        }
+    }
+
+    private async Task<Failure?> WriteAsync()
+    {
+        while (!_isClearing && !owner.IsListed)
+        {
+            await owner.ListAsync();
         }
 
-        _mayExpire = record is { Items: [], Failed: [] };
+        var now = context.Clock.Now;
+        (var wasDirty, _isDirty) = (_isDirty, false);
+        if (_isClearing || owner.Work?.IsEmpty(now) == true)
+        {
+            await _record.ClearAsync();
+            _isClearing = false;
+        }
+        else if (owner.Work is not { } work)
+        {
+            _isDirty = true;
+            return Failure.Of(FailureReason.Storage);
+        }
+        else if (wasDirty)
+        {
+            var record = WorkRecord.From(work.Save());
+            (record.Writer, record.Sequence, record.WrittenAt) = (_writer, ++_sequence, now);
+            await _record.WriteAsync(record);
+            _mayExpire = record is { Items: [], Failed: [] };
+        }
+
+        return null;
     }
+
+    /// <summary>
+    /// Whether a record is this activation's, or was written before it began. That may be long before, if the store has lost the record's
+    /// deletion. A record of version 0.2.0 has no sequence, so only its stamp tells.
+    /// </summary>
+    private bool IsOlder(WorkRecord found) => found.Writer == 0
+        ? found.Stamp == _inherited.Stamp
+        : found.Writer == _writer
+            || (found.Sequence <= _inherited.Sequence && found.WrittenAt <= _inherited.WrittenAt)
+            || found.WrittenAt < _inherited.ReadAt - BucketRecords.ExpiryMarginTicks;
+
+    [LoggerMessage(23, LogLevel.Warning, "Storage has lost writes: its work of {Bucket} is older than the last that was written. The owner restores it")]
+    private static partial void LogOlder(ILogger log, GrainId bucket);
 
     [LoggerMessage(20, LogLevel.Warning, "Another activation has changed the stored work of {Bucket}, so this activation ends")]
     private static partial void LogConflict(ILogger log, Exception reason, GrainId bucket);

@@ -90,7 +90,7 @@ internal sealed partial class BucketRecords(SiloContext context, IStoredBucket o
     {
         for (var isRestoring = false; ; isRestoring = true)
         {
-            var (etag, writtenAt) = (Etag, WrittenAt);
+            var writtenAt = WrittenAt;
             try
             {
                 await _record.KnowAsync();
@@ -100,7 +100,7 @@ internal sealed partial class BucketRecords(SiloContext context, IStoredBucket o
             }
             catch (InconsistentStateException)
             {
-                if (isRestoring || !await IsOlderAsync(etag))
+                if (isRestoring || !await _record.AcceptOlderAsync(IsOlder, () => owner.IsInCluster))
                 {
                     _record.Unlearn();
                     throw;
@@ -119,17 +119,8 @@ internal sealed partial class BucketRecords(SiloContext context, IStoredBucket o
 
     private static bool IsSame(BucketRecord? record, BucketRecord? attempted) => (record?.Writer, record?.Sequence) == (attempted?.Writer, attempted?.Sequence);
 
-    /// <summary>
-    /// Whether a record with an unexpected tag holds nothing that this owner lacks, as after a failover of the store. A record that another
-    /// activation has written since this one began is never older, whatever it was based on.
-    /// </summary>
-    private async Task<bool> IsOlderAsync(string? expected)
-    {
-        var reading = _record.ReadAsync();
-        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        return reading.IsCompletedSuccessfully && Etag != expected && owner.IsInCluster
-            && (await reading is not { } found || found.Writer == _writer || (found.Sequence <= _inherited.Sequence && found.WrittenAt <= _inherited.At));
-    }
+    /// <summary>A record that another activation has written since this one began is never older, whatever it was based on.</summary>
+    private bool IsOlder(BucketRecord found) => found.Writer == _writer || (found.Sequence <= _inherited.Sequence && found.WrittenAt <= _inherited.At);
 
     private async Task WriteAsync(long ahead)
     {

@@ -60,12 +60,49 @@ internal sealed class RecordStore<TRecord>(
             return;
         }
 
-        var (wasKnown, etag, attempted) = (_isKnown, Etag, _attempted);
+        var (wasKnown, etag, hadRecord, attempted) = (_isKnown, Etag, HasRecord, _attempted);
         var record = await ReadAsync();
         if (wasKnown && Etag != etag && !isSame(record, attempted))
         {
-            throw new InconsistentStateException("another activation has written the record", Etag, etag);
+            // The conflict stays until the caller has read the other record. Otherwise its next write would replace that unseen.
+            var found = Etag;
+            (Etag, HasRecord, _isDoubtful, _attempted) = (etag, hadRecord, true, attempted);
+            throw new InconsistentStateException("another activation has written the record", found, etag);
         }
+    }
+
+    /// <summary>
+    /// After a conflict, continues with the stored record if it holds nothing that the owner lacks, as after a failover of the store. Otherwise,
+    /// and if this throws, the expected tag stays, so the next write meets the same conflict.
+    /// </summary>
+    /// <param name="isOlder">Judges the record that was found. A missing record is always older.</param>
+    /// <param name="isInCluster">Whether the owner's silo is certain that the cluster counts it as alive.</param>
+    /// <exception cref="IOException">The record is older, but the owner may not replace it yet.</exception>
+    public async Task<bool> AcceptOlderAsync(Func<TRecord, bool> isOlder, Func<bool> isInCluster)
+    {
+        var state = new GrainState<TRecord>(new());
+        try
+        {
+            await storage.ReadStateAsync(stateName, grainId, state, CancellationToken.None);
+        }
+        catch (DamagedRecordException)
+        {
+            return false;
+        }
+
+        if (state.ETag == Etag || (state.RecordExists && !isOlder(state.State!)))
+        {
+            return false;
+        }
+
+        if (!isInCluster())
+        {
+            throw new IOException("The store has an older record, and this silo has no contact with its cluster.");
+        }
+
+        Unlearn();
+        Learn(state.ETag, state.RecordExists);
+        return true;
     }
 
     /// <summary>Writes the record. Its tag must be known.</summary>

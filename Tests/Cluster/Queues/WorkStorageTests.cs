@@ -46,6 +46,14 @@ public sealed class WorkStorageTests
 
         public WorkQueue? Work { get; private set; }
 
+        public bool IsInCluster => true;
+
+        public bool IsListed => true;
+
+        public Task ListAsync() => throw new NotSupportedException();
+
+        public void DoubtListing() => throw new NotSupportedException();
+
         public void Forget(WorkStorage storage) => Work = null;
     }
 
