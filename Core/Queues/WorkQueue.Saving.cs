@@ -13,26 +13,7 @@ public sealed partial class WorkQueue
     {
         ArgumentNullException.ThrowIfNull(saved);
         var queue = new WorkQueue(spec);
-        foreach (var item in saved.Items)
-        {
-            queue._items.Add(item);
-            queue.Bytes += item.Bytes;
-            queue._known[item.Id] = item.Receipt;
-        }
-
-        foreach (var item in saved.Failed)
-        {
-            queue._failed.Add(item);
-            queue.FailedBytes += item.Bytes;
-            queue._known[item.Id] = item.Receipt;
-        }
-
-        foreach (var (receipt, endedAt) in saved.Ended)
-        {
-            queue._ended.Add(new(receipt.Id, endedAt));
-            queue._known[receipt.Id] = receipt;
-        }
-
+        queue.Adopt(saved);
         queue._slots = new(saved.IntervalTicks > 0 ? saved.IntervalTicks : spec.IntervalTicks);
         foreach (var slot in keepsSlots ? saved.Slots : [])
         {
@@ -51,6 +32,32 @@ public sealed partial class WorkQueue
         Failed = List(_failed, item => item),
         Ended = List(_ended, ended => (_known[ended.Id], ended.EndedAt)),
     };
+
+    /// <summary>Puts the work of an earlier queue of this key in front, behind an item that is being delivered. Known ids are left out.</summary>
+    internal void Adopt(SavedWork earlier)
+    {
+        var items = earlier.Items.Where(item => _known.TryAdd(item.Id, item.Receipt)).ToArray();
+        var failed = earlier.Failed.Where(item => _known.TryAdd(item.Id, item.Receipt)).ToArray();
+        var ended = earlier.Ended.Where(end => _known.TryAdd(end.Receipt.Id, end.Receipt)).Select(end => new EndedWork(end.Receipt.Id, end.EndedAt));
+        Bytes += items.Sum(item => (long)item.Bytes);
+        FailedBytes += failed.Sum(item => (long)item.Bytes);
+        Insert(ref _items, _isDelivering ? 1 : 0, items);
+        Insert(ref _failed, 0, failed);
+        Insert(ref _ended, 0, ended);
+    }
+
+    /// <summary>Drops the slots, because the bucket that has granted them is gone.</summary>
+    internal void ForgetSlots() => _slots = new(_spec.IntervalTicks);
+
+    private static void Insert<T>(ref Ring<T> ring, int place, IEnumerable<T> more)
+    {
+        var present = List(ring, item => item);
+        ring = default;
+        foreach (var item in present.Take(place).Concat(more).Concat(present.Skip(place)))
+        {
+            ring.Add(item);
+        }
+    }
 
     private static TResult[] List<T, TResult>(in Ring<T> ring, Func<T, TResult> select)
     {

@@ -15,7 +15,7 @@ internal abstract partial class BucketGrain
     /// <summary>Lists a bucket that has come from another silo, so that it is counted and can move again before anybody asks it.</summary>
     public virtual Task OnActivateAsync(CancellationToken token)
     {
-        _ = Persistence.HasArrived ? Context.Owned.Add(GrainKey, Persistence, isMoved: true) : null;
+        _ = Persistence.HasArrived || HasMore ? Context.Owned.Add(GrainKey, Persistence, isMoved: true) : null;
         if (Interlocked.Exchange(ref _countedBy, null) is { } stopping)
         {
             Context.HandOver.CountArrival(stopping);
@@ -72,7 +72,9 @@ internal abstract partial class BucketGrain
 
         await Persistence.SettleAsync();
         var mayStay = Persistence.Storage is not null && reason.ReasonCode == DeactivationReasonCode.ActivationIdle;
-        if (Bucket is { } bucket && (HasMore || !bucket.IsFresh(Now)) && !mayStay)
+
+        // Work in memory also moves while its rule is gone, and so is its bucket.
+        if ((HasMore || Bucket?.IsFresh(Now) == false) && !mayStay)
         {
             MoveAway(reason);
         }
@@ -102,7 +104,7 @@ internal abstract partial class BucketGrain
 
     private void MoveAway(DeactivationReason reason)
     {
-        if (Persistence.Storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown)
+        if (Bucket is not null && Persistence.Storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown)
         {
             _countedBy = Context.HandOver.Self;
             Context.HandOver.CountLeaving();

@@ -20,8 +20,8 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
     private readonly IndexEntry _index = new(grain.Context.Silo, WorkIndex.KeyOf(grain.GrainKey), grain.GrainKey);
     private WorkStorage? _storage;
 
-    // The storage that the queue had before its rule moved it to memory. The queue uses it again if the rule moves it back, because it may
-    // still be clearing the record.
+    // The storage whose work the queue has taken to memory. The queue uses it again if the rule moves it back, because it may still be
+    // clearing the record.
     private WorkStorage? _dropped;
     private WorkRecord? _arrived;
     private bool _isKept;
@@ -41,6 +41,9 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
     /// <summary>Whether there is work that must continue elsewhere when this activation ends.</summary>
     public bool HasMore => _arrived is not null || Queue is { Length: > 0 } || (_storage is null && Queue is { FailedCount: > 0 });
 
+    /// <summary>Whether the queue began in memory, and has not looked for work that was stored while its rule was persisted.</summary>
+    public bool MayHaveRecord => Queue is not null && _storage is null && _dropped is null;
+
     /// <summary>Whether the queue must be activated again, because it has work or this activation has dropped its state.</summary>
     public bool MustBeWoken => HasMore || _hasForgotten;
 
@@ -55,8 +58,13 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
     public WorkRecord? Pack() =>
         !HasMore ? null : _storage is null && Queue is not null ? WorkRecord.From(Queue.Save()) : _arrived ?? new();
 
-    /// <summary>Receives the state from another silo.</summary>
-    public void Arrive(WorkRecord work) => _arrived = work;
+    /// <summary>Receives the state from another silo, and keeps it even if its rule is gone.</summary>
+    public void Arrive(WorkRecord work)
+    {
+        _arrived = work;
+        DelayDeactivation();
+        grain.UpdateFollowing();
+    }
 
     /// <summary>Whether the queue is in memory or in storage, as the rule requires.</summary>
     public bool IsPrepared(Rule rule) => Queue is not null && _storage is not null == rule.IsPersisted();
@@ -70,7 +78,13 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         {
             var storage = _dropped ?? new WorkStorage(_silo, this);
             var record = await storage.ReadAsync();
-            Queue ??= Restore(spec, _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 } ? _arrived : record);
+            Queue ??= _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 } ? Restore(spec, _arrived) : null;
+            if (Queue is not null && _dropped is null && record is not null)
+            {
+                Queue.Adopt(record.ToSaved());
+            }
+
+            Queue ??= Restore(spec, record);
 
             // A queue with waiting work was added to the index before it was stored. A queue with only failed or finished work may have
             // been removed from it.
@@ -94,6 +108,24 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         Changed();
     }
 
+    /// <summary>Takes stored work to memory, where the rule now keeps its queues. Run it as a preparation of the bucket.</summary>
+    public async Task AdoptRecordAsync()
+    {
+        var storage = new WorkStorage(_silo, this);
+        var record = await storage.ReadAsync();
+        if (MayHaveRecord)
+        {
+            _dropped = storage;
+            if (record is not null)
+            {
+                Queue!.Adopt(record.ToSaved());
+                storage.ClearAsync().Ignore();
+                _index.Suspect();
+                Changed();
+            }
+        }
+    }
+
     /// <summary>Drops the state in memory. Without storage the work stays, but loses its start times.</summary>
     public void Forget()
     {
@@ -101,10 +133,9 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         {
             (Queue, _storage, _hasForgotten) = (null, null, true);
         }
-        else if (Queue is { } work && grain.Rule?.Limit is QueueSpec spec)
+        else
         {
-            Queue = WorkQueue.Restore(spec, work.Save(), keepsSlots: false);
-            Queue.OnFailure = Report;
+            Queue?.ForgetSlots();
         }
     }
 
@@ -154,7 +185,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
             _storage?.Touch();
         }
 
-        if (_storage is { } storage && await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None) is { } error)
+        if ((_storage ?? _dropped) is { } storage && await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None) is { } error)
         {
             LogUnsaved(_silo.Log, grain.GrainId, error);
         }
@@ -166,7 +197,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
 
         if (HasMore && _storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && !_silo.HasOtherSilos)
         {
-            LogLost(_silo.Log, Queue?.Length ?? 0, grain.GrainId);
+            LogLost(_silo.Log, Queue?.Length ?? _arrived?.Items.Length ?? 0, grain.GrainId);
         }
     }
 

@@ -6,6 +6,7 @@ using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Queues;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
 
@@ -43,31 +44,42 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     public ValueTask<WorkReply> CancelAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default) =>
         EditAsync(rulesVersion, queue => queue.Cancel(id, this, Now), cancellationToken);
 
-    public ValueTask<WorkReply> PutBackAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default) =>
-        EditAsync(rulesVersion, queue => queue.PutBack(id, this, Now), cancellationToken);
+    public async ValueTask<WorkReply> PutBackAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default)
+    {
+        await AdoptRecordAsync(rulesVersion, cancellationToken);
+        return await EditAsync(rulesVersion, queue => queue.PutBack(id, this, Now), cancellationToken);
+    }
 
-    public ValueTask<WorkReply> RemoveFailedAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default) =>
-        EditAsync(rulesVersion, queue => queue.RemoveFailed(id, Now), cancellationToken);
+    public async ValueTask<WorkReply> RemoveFailedAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default)
+    {
+        await AdoptRecordAsync(rulesVersion, cancellationToken);
+        return await EditAsync(rulesVersion, queue => queue.RemoveFailed(id, Now), cancellationToken);
+    }
 
     public ValueTask<QueueReply> InspectQueueAsync(long rulesVersion = 0, CancellationToken cancellationToken = default) =>
         LookAsync(rulesVersion, queue => QueueReply.From(queue.Inspect(Now), RulesVersion), cancellationToken);
 
-    public ValueTask<QueueReply> ListFailedAsync(long rulesVersion = 0, CancellationToken cancellationToken = default) =>
-        LookAsync(
+    public async ValueTask<QueueReply> ListFailedAsync(long rulesVersion = 0, CancellationToken cancellationToken = default)
+    {
+        await AdoptRecordAsync(rulesVersion, cancellationToken);
+        return await LookAsync(
             rulesVersion,
-            queue => QueueReply.From(queue.Inspect(Now), RulesVersion) with
-            {
-                FailedItems = [.. queue.ListFailed().Select(WorkItemWire.From)],
-            },
+            queue => QueueReply.From(queue.Inspect(Now), RulesVersion) with { FailedItems = [.. queue.ListFailed().Select(WorkItemWire.From)] },
             cancellationToken);
+    }
 
     public ValueTask<WorkReply> WakeAsync(long rulesVersion = 0, CancellationToken cancellationToken = default) => UseAsync(
         rulesVersion,
-        (_, _) =>
+        async (_, _) =>
         {
-            _work.MayBeInIndex();
             _line.Pump();
-            return new(new WorkReply { Outcome = WorkOutcome.Done, RulesVersion = RulesVersion });
+            if (await AdoptRecordAsync() is { } error)
+            {
+                return Failed(error);
+            }
+
+            _work.MayBeInIndex();
+            return Reply(WorkOutcome.Done);
         },
         cancellationToken);
 
@@ -157,14 +169,14 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     {
         if (!Context.Attempt.CanProcess(rule))
         {
-            return new() { Outcome = WorkOutcome.NoProcessor, Reason = WorkQueueException.NoProcessor(rule).Message, RulesVersion = RulesVersion };
+            return Reply(WorkOutcome.NoProcessor, WorkQueueException.NoProcessor(rule).Message);
         }
 
         var answer = queue.Enqueue(work, this, Now);
         _work.Changed();
         if (answer.IsAccepted && await StoreAsync(queue, work.Id, isNew: answer.Status == WorkAnswerStatus.Queued) is { } error)
         {
-            return new() { Outcome = WorkOutcome.Failed, Reason = error.ToString(), RulesVersion = RulesVersion };
+            return Failed(error);
         }
 
         _line.Pump();
@@ -207,7 +219,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
             {
                 // The edit is applied in memory, and the next write stores it.
                 _line.Hold();
-                return new() { Outcome = WorkOutcome.Failed, Reason = error.ToString(), RulesVersion = RulesVersion };
+                return Failed(error);
             }
 
             _line.Pump();
@@ -218,7 +230,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     private ValueTask<WorkReply> UseAsync(
         long rulesVersion, Func<Rule, WorkQueue, ValueTask<WorkReply>> use, CancellationToken cancellationToken) => IsFull ? throw Overload() : Track(Binding.WhenReadyAsync(
             rulesVersion,
-            () => _line.Usable() is var (rule, queue) ? use(rule, queue) : new(new WorkReply { Outcome = _line.WhyNot, RulesVersion = RulesVersion }),
+            () => _line.Usable() is var (rule, queue) ? use(rule, queue) : new(Reply(_line.WhyNot)),
             reply => new() { Outcome = OutcomeOf(reply), Reason = reply.Error, RulesVersion = reply.RulesVersion },
             cancellationToken));
 
@@ -228,6 +240,31 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
             () => new(_line.Usable() is var (_, queue) ? look(queue) : new QueueReply { Outcome = _line.WhyNot, RulesVersion = RulesVersion }),
             reply => new() { Outcome = OutcomeOf(reply), Reason = reply.Error, RulesVersion = reply.RulesVersion },
             cancellationToken));
+
+    /// <summary>Looks for stored dead letters before a call about them. A queue in memory answers even if storage fails.</summary>
+    private ValueTask<WorkReply> AdoptRecordAsync(long rulesVersion, CancellationToken cancellationToken) =>
+        UseAsync(rulesVersion, async (_, _) => await AdoptRecordAsync() is { } error ? Failed(error) : Reply(WorkOutcome.Done), cancellationToken);
+
+    /// <summary>Continues with work that was stored before the rule moved its queues to memory. Other calls do not wait for this.</summary>
+    /// <returns>The reason for a failure, or null.</returns>
+    private async Task<Failure?> AdoptRecordAsync()
+    {
+        while (_work.MayHaveRecord)
+        {
+            if (await Persistence.MakeAsync(_work.AdoptRecordAsync).InTimeAsync(Context.Silo, CancellationToken.None) is { } error)
+            {
+                return error;
+            }
+
+            _line.Pump();
+        }
+
+        return null;
+    }
+
+    private WorkReply Reply(WorkOutcome outcome, string? reason = null) => new() { Outcome = outcome, Reason = reason, RulesVersion = RulesVersion };
+
+    private WorkReply Failed(Failure error) => Reply(WorkOutcome.Failed, error.ToString());
 
     private static WorkOutcome OutcomeOf(in BucketReply reply) =>
         reply.Status == BucketStatus.Stale ? WorkOutcome.Stale : WorkOutcome.Failed;

@@ -382,6 +382,48 @@ public sealed class QueueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Stop_OfTheOwnerWhileTheRuleIsGone_KeepsWorkInMemory()
+    {
+        var leaving = _cluster.Silos[^1];
+        await _cluster.PlaceAsync(leaving, "fleeting", "1");
+        await FillAsync("fleeting", "1", 3);
+        await LengthAsync("fleeting", "1", 2);
+        await ReplaceAsync(Mail);
+
+        await _cluster.Host.StopSiloAsync(leaving);
+        await _cluster.Client.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
+        await ReplaceAsync(Mail, Fleeting);
+
+        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 3, "the rest is delivered without anybody asking");
+        Assert.Equal(["0", "1", "2"], _worker.Of("1"));
+    }
+
+    /// <summary>The rule goes away, so that the queue leaves memory, and comes back with another durability.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rule_ThatMovesToMemoryWhileItsQueueIsOnlyStored_KeepsTheWorkAndTheDeadLetters(bool isPersistedAgain)
+    {
+        _worker.Answer = (delivery, _) => new(delivery.Work.Id == "0" ? WorkResult.Failed("no") : WorkResult.Done);
+        await FillAsync("mail", "1", 3);
+        await FillAsync("mail", "2", 1);
+        await LengthAsync("mail", "1", 2);
+        await EmptyAsync("mail", "2");
+        await _cluster.SettleAsync();
+        await ReplaceAsync(Fleeting);
+        await _cluster.EndBucketsAsync();
+
+        await ReplaceAsync(Mail with { Durability = Durability.Memory });
+        await _cluster.Queues.EnqueueAsync("mail", "2", Work("new"));
+        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 3, "the rest is delivered without anybody asking");
+        await (isPersistedAgain ? ReplaceAsync(Mail) : Task.CompletedTask);
+
+        Assert.Equal(["0", "1", "2"], _worker.Of("1"));
+        Assert.Equal("0", Assert.Single(await _cluster.Queues.ListFailedAsync("mail", "1")).Id);
+        Assert.Equal("0", Assert.Single(await _cluster.Queues.ListFailedAsync("mail", "2")).Id);
+    }
+
+    [Fact]
     public async Task Timer_ThatOvertakesTheNotificationOfAnEdit_DeliversNothingUnderTheOldRule()
     {
         await FillAsync("fleeting", "1", 2);
