@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Runtime.InteropServices;
 using Throttle.Core.Queues;
 
 namespace Throttle.Grains.Interfaces;
@@ -50,14 +51,14 @@ public sealed record WorkItemWire
     [Id(9)]
     public string? TraceParent { get; init; }
 
-    /// <summary>Converts an item to its wire form.</summary>
+    /// <summary>Converts an item to its wire form. Both may share the payload.</summary>
     public static WorkItemWire From(WorkItem item)
     {
         ArgumentNullException.ThrowIfNull(item);
         return new()
         {
             Id = item.Id,
-            Payload = item.Payload.ToArray(),
+            Payload = MemoryMarshal.TryGetArray(item.Payload, out var bytes) && bytes.Array?.Length == bytes.Count ? bytes.Array : item.Payload.ToArray(),
             ContentType = item.ContentType,
             EnqueuedAtTicks = item.EnqueuedAt,
             DueAtTicks = item.DueAt,

@@ -12,6 +12,9 @@ internal sealed class ReservationList<TState>
     // Whether a returned reservation may be in the list. While it is false, newcomers need not search for one.
     private bool _mayHaveFree;
 
+    // No caller waits here for a later instant. A work queue has thousands of reservations and no caller, and must not search them at each call.
+    private long _lastWaiterAt = -1;
+
     public int Count => _items.Count;
 
     public int WaiterCount
@@ -29,7 +32,9 @@ internal sealed class ReservationList<TState>
     }
 
     /// <summary>The earliest instant for which a caller waits here; <see cref="Ticks.Never"/> when nobody waits.</summary>
-    public long NextDueAt => _items.FindIndex(r => r.Waiter is not null) is >= 0 and var place ? _items[place].Grant.ValidAt : Ticks.Never;
+    public long NextDueAt => _items.Count > 0 && _items[0].Grant.ValidAt <= _lastWaiterAt && _items.FindIndex(r => r.Waiter is not null) is >= 0 and var place
+        ? _items[place].Grant.ValidAt
+        : Ticks.Never;
 
     /// <summary>
     /// Takes permits for a caller that may wait, and remembers the reservation. The list is created when there is a reservation, and
@@ -56,6 +61,7 @@ internal sealed class ReservationList<TState>
             list.CompleteDue(now);
             if (permits > 0 && list.TakeFree(permits, Ticks.Add(now, maxWaitTicks)) is { } free)
             {
+                list.NoteWaiter(waiter, free.Grant.ValidAt);
                 return TakeOver(free, state, limiter, now, waiter);
             }
 
@@ -149,8 +155,11 @@ internal sealed class ReservationList<TState>
         return count;
     }
 
+    private void NoteWaiter(GrantWaiter? waiter, long at) => _lastWaiterAt = waiter is null ? _lastWaiterAt : Math.Max(_lastWaiterAt, at);
+
     private void Add(Reservation<TState> reservation)
     {
+        NoteWaiter(reservation.Waiter, reservation.Grant.ValidAt);
         var place = _items.Count;
         while (place > 0 && _items[place - 1].Grant.ValidAt > reservation.Grant.ValidAt)
         {

@@ -24,10 +24,17 @@ public sealed partial class WorkQueue
     }
 
     /// <summary>Returns a copy of the whole queue, including the item that is being delivered.</summary>
-    public SavedWork Save() => new()
+    public SavedWork Save() => SaveEnded() with { Items = List(_items, item => item), Slots = [.. _slots.All] };
+
+    /// <summary>The unused slots, in order.</summary>
+    internal IEnumerable<SlotRun> SlotRuns => _slots.Runs;
+
+    /// <summary>Returns the item at a place, from 0. It stays the same object until it becomes the first item, or leaves.</summary>
+    internal WorkItem ItemAt(int place) => _items[place];
+
+    /// <summary>Returns a copy without the waiting items and their slots, which a store can read one by one.</summary>
+    internal SavedWork SaveEnded() => new()
     {
-        Items = List(_items, item => item),
-        Slots = [.. _slots.All],
         IntervalTicks = _slots.IntervalTicks,
         Failed = List(_failed, item => item),
         Ended = List(_ended, ended => (_known[ended.Id], ended.EndedAt)),

@@ -78,10 +78,10 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         {
             var storage = _dropped ?? new WorkStorage(_silo, this);
             var record = await storage.ReadAsync();
-            Queue ??= _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 } ? Restore(spec, _arrived) : null;
+            Queue ??= _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 } ? Restore(spec, _arrived.ToSaved()) : null;
             if (Queue is not null && _dropped is null && record is not null)
             {
-                Queue.Adopt(record.ToSaved());
+                Queue.Adopt(record);
             }
 
             Queue ??= Restore(spec, record);
@@ -91,13 +91,13 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
             (_storage, _dropped) = (storage, null);
             if (record is not null)
             {
-                _index.Learn(isCertain: record.Items.Length > 0);
+                _index.Learn(isCertain: record.Items.Count > 0);
             }
 
             _storage.Touch();
         }
 
-        Queue ??= Restore(spec, _arrived);
+        Queue ??= Restore(spec, _arrived?.ToSaved());
         _arrived = null;
         if (!isPersisted && _storage is { } left)
         {
@@ -118,7 +118,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
             _dropped = storage;
             if (record is not null)
             {
-                Queue!.Adopt(record.ToSaved());
+                Queue!.Adopt(record);
                 storage.ClearAsync().Ignore();
                 _index.Suspect();
                 Changed();
@@ -189,6 +189,10 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         {
             LogUnsaved(_silo.Log, grain.GrainId, error);
         }
+        else if ((_storage ?? _dropped) is { } saved)
+        {
+            await saved.DeletedAsync().InTimeAsync(_silo, CancellationToken.None);
+        }
 
         if (!MustBeWoken && reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
         {
@@ -208,7 +212,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         (Queue, _storage, _arrived, _hasForgotten) = (null, null, null, false);
         _index.Learn(isCertain: false);
         await storage.ReadAsync();
-        if ((await storage.ClearAsync() ?? await TryAsync(_index.RemoveAsync)) is { } error)
+        if ((await storage.ClearAsync() ?? await storage.DeletedAsync() ?? await TryAsync(_index.RemoveAsync)) is { } error)
         {
             throw new FailureException(error);
         }
@@ -227,9 +231,9 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         }
     }
 
-    private WorkQueue Restore(QueueSpec spec, WorkRecord? record)
+    private WorkQueue Restore(QueueSpec spec, SavedWork? record)
     {
-        var queue = record is null ? new(spec) : WorkQueue.Restore(spec, record.ToSaved(), kept.IsRestored);
+        var queue = record is null ? new(spec) : WorkQueue.Restore(spec, record, kept.IsRestored);
         queue.OnFailure = Report;
         return queue;
     }

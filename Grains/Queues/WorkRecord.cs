@@ -9,7 +9,7 @@ namespace Throttle.Grains.Queues;
 [Alias("throttle.WorkRecord")]
 public sealed class WorkRecord : IKeyedRecord
 {
-    /// <summary>The waiting work, in order.</summary>
+    /// <summary>The waiting work, in order. If there are <see cref="Pages"/>, this is only its first item.</summary>
     [Id(0)]
     public WorkItemWire[] Items { get; set; } = [];
 
@@ -49,6 +49,22 @@ public sealed class WorkRecord : IKeyedRecord
     [Id(9)]
     public long WrittenAt { get; set; }
 
+    /// <summary>The work behind the first item, as triples of a page's number, a first place on that page and a count; null for none.</summary>
+    [Id(10)]
+    public long[]? Pages { get; set; }
+
+    /// <summary>The work behind the pages; null if there are no pages.</summary>
+    [Id(11)]
+    public WorkItemWire[]? Tail { get; set; }
+
+    /// <summary>The pages that are no longer needed and may still exist, as pairs of a first number and a count; null for none.</summary>
+    [Id(12)]
+    public long[]? DroppedPages { get; set; }
+
+    /// <summary>Further slots, as pairs of a first instant and a count of slots that are <see cref="IntervalTicks"/> apart; null for none.</summary>
+    [Id(13)]
+    public long[]? SlotRuns { get; set; }
+
     /// <summary>Creates the record of a queue.</summary>
     public static WorkRecord From(SavedWork saved)
     {
@@ -64,11 +80,14 @@ public sealed class WorkRecord : IKeyedRecord
         };
     }
 
-    /// <summary>Returns the queue of this record.</summary>
-    public SavedWork ToSaved() => new()
+    /// <summary>Returns the queue of this record, without the work on its <see cref="Pages"/>.</summary>
+    public SavedWork ToSaved() => ToSaved([]);
+
+    /// <summary>Returns the queue of this record and of its pages.</summary>
+    internal SavedWork ToSaved(IEnumerable<WorkItem> paged) => new()
     {
-        Items = [.. Items.Select(i => i.ToItem())],
-        Slots = Slots,
+        Items = [.. Items.Select(i => i.ToItem()), .. paged, .. (Tail ?? []).Select(i => i.ToItem())],
+        Slots = [.. Slots, .. (SlotRuns ?? []).Chunk(2).SelectMany(run => new SlotRun(run[0], (int)run[1]).Expand(IntervalTicks))],
         IntervalTicks = IntervalTicks,
         Failed = [.. Failed.Select(i => i.ToItem())],
         Ended = [.. Ended.Select(e => (new WorkReceipt(e.Id, e.EnqueuedAtTicks, e.DueAtTicks), e.EndedAtTicks))],

@@ -1,13 +1,15 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
+using Throttle.Client;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
+using Throttle.Core.Queues;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Queues;
 
 /// <summary>
-/// Stores one queue as a single record, which is always written as a whole. The next write serves all callers that arrive during a write.
+/// Stores one queue as a record with its <see cref="WorkPages"/>. The next write serves all callers that arrive during a write.
 /// Use it only on the grain's scheduler.
 /// </summary>
 internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner)
@@ -16,6 +18,7 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
     private readonly RecordStore<WorkRecord> _record = new(
         context.Storage, StateName, owner.GrainId, (record, attempted) => record?.Stamp == attempted?.Stamp);
 
+    private readonly WorkPages _pages = new(context, owner.GrainId);
     private readonly long _writer = RequestNote.NextCall();
     private TaskCompletionSource<Failure?>? _next;
     private bool _isBusy;
@@ -35,8 +38,16 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
     /// <summary>Records that the queue has changed.</summary>
     public void Touch() => _isDirty = true;
 
-    /// <summary>Waits for the current operation, and reads the record; null if there is none. A pending clear is cancelled.</summary>
-    public async Task<WorkRecord?> ReadAsync()
+    /// <summary>Waits until dropped pages are deleted.</summary>
+    /// <returns>A failure if one is left, or null.</returns>
+    public async Task<Failure?> DeletedAsync()
+    {
+        await _pages.Store.Deleting;
+        return _pages.Store.Dropped.Count == 0 ? null : Failure.Of(FailureReason.Storage);
+    }
+
+    /// <summary>Waits for the current operation, and reads the queue; null if there is none. A pending clear is cancelled.</summary>
+    public async Task<SavedWork?> ReadAsync()
     {
         while (_isBusy)
         {
@@ -47,7 +58,20 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
         var record = await _record.ReadAsync();
         (_mayExpire, _sequence) = (record is { Items: [], Failed: [] }, record?.Sequence ?? 0);
         _inherited = (record?.Stamp, _sequence, record?.WrittenAt ?? 0, context.Clock.Now);
-        return record;
+        if (record is null)
+        {
+            _pages.DropAll();
+            return null;
+        }
+
+        var (paged, missing) = await _pages.ReadAsync(record);
+        if (missing > 0)
+        {
+            // Another activation may have dropped the page a moment ago.
+            LogMissing(context.Log, (await _record.ReadAsync())?.Stamp == record.Stamp ? missing : throw new IOException("The record has changed."), owner.GrainId);
+        }
+
+        return record.ToSaved(paged);
     }
 
     /// <summary>Writes the queue if it has changed, or clears its record if the queue is empty.</summary>
@@ -137,6 +161,8 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
                     LogOlder(context.Log, owner.GrainId);
                 }
 
+                // The pages may be lost, too.
+                _pages.DropAll();
                 _isDirty = true;
                 owner.DoubtListing();
             }
@@ -145,6 +171,12 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
 
     private async Task<Failure?> WriteAsync()
     {
+        var isPaged = context.Format.Has(ClusterFormat.RequestLife);
+        if (isPaged && _isDirty && !_isClearing && owner.Work is { } paged)
+        {
+            await _pages.WriteAsync(paged, context.Clock.Now);
+        }
+
         while (!_isClearing && !owner.IsListed)
         {
             await owner.ListAsync();
@@ -154,6 +186,7 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
         (var wasDirty, _isDirty) = (_isDirty, false);
         if (_isClearing || owner.Work?.IsEmpty(now) == true)
         {
+            _pages.DropAll();
             await _record.ClearAsync();
             _isClearing = false;
         }
@@ -164,13 +197,35 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
         }
         else if (wasDirty)
         {
-            var record = WorkRecord.From(work.Save());
-            (record.Writer, record.Sequence, record.WrittenAt) = (_writer, ++_sequence, now);
+            var record = RecordOf(work, isPaged, now);
             await _record.WriteAsync(record);
             _mayExpire = record is { Items: [], Failed: [] };
         }
+        else
+        {
+            return null;
+        }
 
+        _pages.Store.DeleteDropped();
         return null;
+    }
+
+    /// <summary>Returns the next record. Unless it is paged, it has the form that version 0.2.0 reads.</summary>
+    private WorkRecord RecordOf(WorkQueue work, bool isPaged, long now)
+    {
+        var record = WorkRecord.From(isPaged ? work.SaveEnded() : work.Save());
+        (record.Writer, record.Sequence, record.WrittenAt) = (_writer, ++_sequence, now);
+        if (isPaged)
+        {
+            record.SlotRuns = [.. work.SlotRuns.SelectMany(run => new[] { run.First, run.Count })];
+            _pages.Fill(record, work);
+        }
+        else
+        {
+            _pages.DropAll();
+        }
+
+        return record;
     }
 
     /// <summary>
@@ -182,6 +237,9 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
         : found.Writer == _writer
             || (found.Sequence <= _inherited.Sequence && found.WrittenAt <= _inherited.WrittenAt)
             || found.WrittenAt < _inherited.ReadAt - BucketRecords.ExpiryMarginTicks;
+
+    [LoggerMessage(24, LogLevel.Error, "Storage has lost or damaged {Count} items of work of {Bucket}. The queue continues without them")]
+    private static partial void LogMissing(ILogger log, int count, GrainId bucket);
 
     [LoggerMessage(23, LogLevel.Warning, "Storage has lost writes: its work of {Bucket} is older than the last that was written. The owner restores it")]
     private static partial void LogOlder(ILogger log, GrainId bucket);

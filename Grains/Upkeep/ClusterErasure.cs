@@ -49,7 +49,7 @@ internal sealed class ClusterErasure(
             var own = page.Where(raw => raw.Name.IsOfBucket() && SiloErasure.MayHave(customer, raw.Name.Key)).ToList();
             var indexed = page.Where(raw => raw.Name.State == RecordNames.WorkIndex).SelectMany(raw => (codec.Read(raw) as WorkIndexRecord)?.Queues ?? []);
             keys.UnionWith(own.Select(raw => raw.Name.Key).Concat(indexed.Where(queue => SiloErasure.MayHave(customer, queue))));
-            pages.AddRange(own.Where(raw => raw.Name.Kind() == RecordNames.Ids && SiloErasure.Has(customer, raw.Name.Key)).Select(raw => raw with { Value = [] }));
+            pages.AddRange(own.Where(raw => raw.Name.IsPage() && SiloErasure.Has(customer, raw.Name.Key)).Select(raw => raw with { Value = [] }));
         }
     }
 

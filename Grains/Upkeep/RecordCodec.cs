@@ -23,7 +23,8 @@ internal sealed class RecordCodec(Serializer serializer)
     {
         RecordNames.Bucket => Checked(raw.Name, serializer.Deserialize<BucketRecord>(payload)),
         RecordNames.Ids => serializer.Deserialize<IdPageRecord>(payload),
-        RecordNames.Work => serializer.Deserialize<WorkRecord>(payload),
+        RecordNames.Work => Checked(raw.Name, serializer.Deserialize<WorkRecord>(payload)),
+        RecordNames.Items => serializer.Deserialize<WorkPageRecord>(payload),
         RecordNames.WorkIndex => serializer.Deserialize<WorkIndexRecord>(payload),
         RecordNames.History => serializer.Deserialize<RuleHistoryRecord>(payload),
         RecordNames.Overrides => serializer.Deserialize<OverrideRecord>(payload),
@@ -55,10 +56,10 @@ internal sealed class RecordCodec(Serializer serializer)
     /// <summary>Returns the entries of a page; null if it is unreadable.</summary>
     public static LedgerEntry[]? NotesOf(IdPageRecord? page) => page is null ? null : Try(() => BucketFormat.ReadPage(page.Notes));
 
-    private static BucketRecord? Checked(RecordName name, BucketRecord? record)
+    private static object? Checked(RecordName name, object? record)
     {
         // This throws for pages that cannot exist.
-        _ = IdPages.FromRuns(record?.Pages).LongCount();
+        _ = name.PagesOf(record).LongCount();
         return name.IsOfBucket() ? record : null;
     }
 

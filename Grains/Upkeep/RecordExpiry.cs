@@ -17,7 +17,7 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
     /// <summary>Deletes the expired records of one page, and returns their number.</summary>
     public async Task<int> SweepAsync(IReadOnlyList<RawRecord> page, RuleSet rules, long now)
     {
-        var (expired, oldIds, then) = (new List<RawRecord>(), new List<RawRecord>(), now - BucketRecords.ExpiryMarginTicks);
+        var (expired, oldPages, then) = (new List<RawRecord>(), new List<RawRecord>(), now - BucketRecords.ExpiryMarginTicks);
         foreach (var raw in page)
         {
             var record = codec.Read(raw);
@@ -27,9 +27,9 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
                 reportUnreadable(raw.Name);
             }
 
-            if (raw.Name.Kind() == RecordNames.Ids && ((record as IdPageRecord)?.WrittenAt ?? 0) <= now - IdPages.OrphanTicks)
+            if (raw.Name.IsPage() && ((record as IdPageRecord)?.WrittenAt ?? (record as WorkPageRecord)?.WrittenAt ?? 0) <= now - PageNumbers.OrphanTicks)
             {
-                oldIds.Add(raw);
+                oldPages.Add(raw);
             }
             else if (bucket is not null ? await HasEndedAsync(raw.Name, (BucketRecord)record!, bucket, rules, then).ConfigureAwait(false) : HasEnded(record as WorkRecord, then))
             {
@@ -38,7 +38,7 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
         }
 
         var deleted = await records.DeleteAllAsync(expired).ConfigureAwait(false);
-        var orphans = await Task.WhenAll(oldIds.GroupBy(raw => raw.Name with { State = RecordNames.Bucket }).Select(DeleteOrphansAsync)).ConfigureAwait(false);
+        var orphans = await Task.WhenAll(oldPages.GroupBy(raw => raw.Name.OwnerOfPage()).Select(DeleteOrphansAsync)).ConfigureAwait(false);
         return deleted + orphans.Sum();
     }
 
@@ -76,11 +76,11 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
         return true;
     }
 
-    /// <summary>Deletes the old pages of a bucket that its record does not name. The pages of an unreadable record stay.</summary>
+    /// <summary>Deletes the old pages of a bucket or a queue that its record does not name. The pages of an unreadable record stay.</summary>
     private async Task<int> DeleteOrphansAsync(IGrouping<RecordName, RawRecord> pages)
     {
         var owner = await records.ReadAsync(pages.Key).ConfigureAwait(false);
-        var orphans = owner is null ? pages : codec.Read(owner) is BucketRecord record ? pages.Where(page => !IdPages.IsNamed(record, page.Name.State)) : [];
+        var orphans = owner is null ? pages : codec.Read(owner) is { } record ? pages.ExceptBy(pages.Key.PagesOf(record), page => page.Name) : [];
         return await records.DeleteAllAsync(orphans).ConfigureAwait(false);
     }
 }

@@ -1,6 +1,7 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Queues;
 using Throttle.Grains.Rules;
 using Throttle.Grains.Storage;
 
@@ -10,7 +11,8 @@ namespace Throttle.Grains.Upkeep;
 internal static class RecordNames
 {
     public const string Bucket = "bucket";
-    public const string Ids = "ids";
+    public const string Ids = IdPages.Kind;
+    public const string Items = WorkPages.Kind;
     public const string Work = "work";
     public const string WorkIndex = "work-index";
     public const string History = "rule-history";
@@ -37,7 +39,7 @@ internal static class RecordNames
     /// </summary>
     public static bool IsThrottles(this RawRecord raw) => RecordChecksum.IsSealed(raw.Value) || (raw.Name.Type, raw.Name.Kind()) is
         (TokenGrain or QueueGrain, Bucket or Ids)
-        or (QueueGrain, Work)
+        or (QueueGrain, Work or Items)
         or ("throttle-work-index", WorkIndex)
         or ("throttle-rules", RuleGrain.StateName or VersionFloorRecord.StateName or History or Overrides)
         or ("throttle-audit", "audit")
@@ -54,7 +56,17 @@ internal static class RecordNames
 
     public static RecordName OfIndex(string queue) => new(WorkIndex, "throttle-work-index", Queues.WorkIndex.KeyOf(queue));
 
-    /// <summary>Returns the pages of ids that a bucket's record names, the oldest first.</summary>
-    public static IEnumerable<RecordName> PagesOf(this RecordName bucket, BucketRecord record) =>
-        IdPages.FromRuns(record.Pages).Select(number => bucket with { State = IdPages.NameOf(number) });
+    /// <summary>Whether a record is a page, which counts only while the record of its bucket or queue names it.</summary>
+    public static bool IsPage(this RecordName name) => name.Kind() is Ids or Items;
+
+    /// <summary>Returns the record that names a page.</summary>
+    public static RecordName OwnerOfPage(this RecordName page) => page with { State = page.Kind() == Ids ? Bucket : Work };
+
+    /// <summary>Returns the pages that a record names, the oldest first.</summary>
+    public static IEnumerable<RecordName> PagesOf(this RecordName name, object? record) => record switch
+    {
+        BucketRecord bucket => PageNumbers.FromRuns(bucket.Pages).Select(number => name with { State = PageNumbers.NameOf(Ids, number) }),
+        WorkRecord work => WorkPages.NumbersOf(work).Select(number => name with { State = PageNumbers.NameOf(Items, number) }),
+        _ => [],
+    };
 }

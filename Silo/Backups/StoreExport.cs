@@ -5,7 +5,7 @@ using Throttle.Grains.Upkeep;
 
 namespace Throttle.Silo.Backups;
 
-/// <summary>Writes all records of a store as JSON Lines. Silos may use the store meanwhile: each bucket is read together with its ids.</summary>
+/// <summary>Writes all records of a store as JSON Lines. Silos may use the store meanwhile: each bucket and queue is read together with its pages.</summary>
 internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<RecordName> reportUnreadable)
 {
     private const int PagesAtOnce = 64;
@@ -27,7 +27,7 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
         await foreach (var page in records.PagesAsync(null, cancellationToken).ConfigureAwait(false))
         {
             // An import builds the index anew, because a queue can get its first work after the index was read.
-            foreach (var found in page.Where(raw => raw.Name.Kind() != RecordNames.Ids && !raw.Name.IsDerived()))
+            foreach (var found in page.Where(raw => !raw.Name.IsPage() && !raw.Name.IsDerived()))
             {
                 foreach (var (name, _, value) in await WithPagesAsync(found).ConfigureAwait(false))
                 {
@@ -68,14 +68,14 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
         for (var attempt = 0; raw is not null; attempt++)
         {
             var record = Read(raw);
-            if (record is not BucketRecord { Pages: not null } bucket)
+            var names = raw.Name.PagesOf(record).ToList();
+            if (names.Count == 0)
             {
                 return record is null ? [] : [raw];
             }
 
             // Pages never change, so a further attempt reads only the new ones.
             pages ??= [];
-            var names = raw.Name.PagesOf(bucket).ToList();
             foreach (var some in names.Where(name => !pages.ContainsKey(name)).Chunk(PagesAtOnce))
             {
                 foreach (var (name, page) in some.Zip(await Task.WhenAll(some.Select(records.ReadAsync)).ConfigureAwait(false)))

@@ -121,7 +121,7 @@ public sealed class ExpiryTests
         {
             await server.SendAsync($"POST /v1/clock {{'advance':'{time}'}}");
             await pages.WriteAsync(bucket.Ids);
-            return IdPages.FromRuns(pages.Live).Single();
+            return PageNumbers.FromRuns(pages.Live).Single();
         }
     }
 }

@@ -151,7 +151,7 @@ internal static class WireSamples
             Outcome = WorkOutcome.Done, Length = 3, Bytes = 400, HeadAgeTicks = 5, HeadId = "job-1", HeadAttempts = 2, HeadError = "busy",
             IsDelivering = true, NextDeliveryTicks = 77, Failed = 1, FailedItems = [Item], Reason = "none", RulesVersion = 12,
         },
-        new WorkRecord { Items = [Item], Slots = [639_000_000_000_000_007], Failed = [Item], Ended = [Ended], Stamp = Stamp },
+        new WorkRecord { Items = [Item], Slots = [639_000_000_000_000_007], Failed = [Item], Ended = [Ended], Stamp = Stamp }, new WorkPageRecord { Items = [Item] },
         new BatchWire
         {
             Owners = ["per-client", "@redis"], OwnerOf = [1, 0], Keys = ["42", "7/8"], Permits = [3, 1],

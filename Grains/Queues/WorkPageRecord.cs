@@ -1,0 +1,16 @@
+using Throttle.Grains.Interfaces;
+
+namespace Throttle.Grains.Queues;
+
+/// <summary>Some waiting items of a queue in storage. A page is written once, and never changed.</summary>
+[GenerateSerializer]
+[Alias("throttle.WorkPageRecord")]
+internal sealed class WorkPageRecord
+{
+    [Id(0)]
+    public WorkItemWire[] Items { get; set; } = [];
+
+    /// <summary>The instant of the write in ticks.</summary>
+    [Id(1)]
+    public long WrittenAt { get; set; }
+}
