@@ -23,7 +23,8 @@ internal interface IRecords
 
     /// <summary>
     /// Reads one page of Throttle's own records. A record that exists throughout a scan is on at least one page. Redis has no order, can repeat a
-    /// record, and can return an empty page or more than <paramref name="count"/> records.
+    /// record, and can return an empty page or more than <paramref name="count"/> records. A page ends early once it has
+    /// <see cref="RecordPage.FullBytes"/>, so a store of large queues needs no more memory than any other.
     /// </summary>
     /// <param name="prefix">The state name and the grain type of the records, and the start of their keys; null for all records.</param>
     /// <param name="cursor">The <see cref="RecordPage.Next"/> of the previous page; null for the first page.</param>

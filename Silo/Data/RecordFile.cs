@@ -100,14 +100,15 @@ internal sealed class RecordFile : IRecords, IDisposable
         command.CommandText = $"{Select} WHERE key >= CAST($from AS TEXT) AND key < CAST($below AS TEXT) ORDER BY key LIMIT $count";
         command.Parameters.AddRange([new SqliteParameter("$from", range.From), new("$below", range.Below), new("$count", (object)count)]);
         using var rows = command.ExecuteReader();
-        var (records, key) = (new List<RawRecord>(), range.From);
-        while (rows.Read())
+        var (records, key, bytes) = (new List<RawRecord>(), range.From, 0L);
+        while (bytes < RecordPage.FullBytes && rows.Read())
         {
             key = rows.GetFieldValue<byte[]>(2);
             records.Add(new(RecordName.Parse(Encoding.UTF8.GetString(key)), rows.GetString(0), rows.GetFieldValue<byte[]>(1)));
+            bytes += records[^1].Value.Length;
         }
 
-        return new RecordPage(records.FindAll(RecordNames.IsThrottles), records.Count < count ? null : KeyRange.CursorAfter(key));
+        return new RecordPage(records.FindAll(RecordNames.IsThrottles), records.Count < count && bytes < RecordPage.FullBytes ? null : KeyRange.CursorAfter(key));
     }));
 
     public Task<bool> ScrubAsync() => Task.Run(() => Use(_writingGate, () => Use(_readingGate, () => Ask(_writing, "PRAGMA wal_checkpoint(TRUNCATE)"))) is 0L);

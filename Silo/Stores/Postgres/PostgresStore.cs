@@ -60,12 +60,14 @@ internal sealed class PostgresStore : SharedStore
         var start = WholeIdOf(prefix);
         var range = KeyRange.Of(start[..Math.Min(start.Length, MostIdBytes)], cursor);
         var rows = await _link.QueryAsync(
-            "SELECT tag, value, id, coalesce(long_id, id) FROM throttle.records WHERE id >= $1 AND id < $2 ORDER BY id LIMIT $3",
-            [range.From, range.Below, count],
+            "SELECT tag, value, id, name FROM (SELECT *, sum(octet_length(value)) OVER (ORDER BY id) - octet_length(value) AS ahead FROM ("
+                + "SELECT tag, value, id, coalesce(long_id, id) AS name FROM throttle.records WHERE id >= $1 AND id < $2 ORDER BY id LIMIT $3"
+                + ") candidates) sized WHERE ahead < $4 ORDER BY id",
+            [range.From, range.Below, count, RecordPage.FullBytes],
             row => (Id: row.GetFieldValue<byte[]>(2), Record: RecordOf(NameOf(row.GetFieldValue<byte[]>(3)), row))).ConfigureAwait(false);
         return new(
             [.. rows.Select(row => row.Record).Where(record => record.IsThrottles() && record.Name.Key.StartsWith(prefix?.Key ?? "", StringComparison.Ordinal))],
-            rows.Count < count ? null : KeyRange.CursorAfter(rows[^1].Id));
+            rows.Count < count && rows.Sum(row => (long)row.Record.Value.Length) < RecordPage.FullBytes ? null : KeyRange.CursorAfter(rows[^1].Id));
     }
 
     public override ValueTask DisposeAsync() => _link.DisposeAsync();

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text;
 using StackExchange.Redis;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
@@ -11,6 +12,9 @@ internal sealed class RedisStore(RedisLink link, string serviceId) : SharedStore
 {
     // Orleans' provider can leave a cleared record behind, with a tag of this length and no data. Our tags are shorter, so an emptied record is damage.
     private const int OrleansTagLength = 32;
+
+    private const int QueuesAtOnce = 8;
+    private const char UnreadMark = '+';
 
     private const string WriteScript = """
         local tag = redis.call('HGET', KEYS[1], 'etag') or ''
@@ -50,9 +54,17 @@ internal sealed class RedisStore(RedisLink link, string serviceId) : SharedStore
         var pattern = prefix is { } start
             ? $"{RedisScan.Escape($"{_prefix}{start.Type}/{start.Key}")}*/{RedisScan.Escape(start.State)}"
             : $"{RedisScan.Escape(_prefix)}{RecordNames.GrainPrefix}*/*/*";
-        var (keys, next) = await _scan.ReadPageAsync(pattern, cursor, count).ConfigureAwait(false);
-        var records = await Task.WhenAll(keys.Select(key => ReadAsync(NameOf(key[_prefix.Length..])))).ConfigureAwait(false);
-        return new([.. records.OfType<RawRecord>().Where(RecordNames.IsThrottles)], next);
+        var (keys, next) = cursor is [UnreadMark, ..] ? ParseUnread(cursor) : await _scan.ReadPageAsync(pattern, cursor, count).ConfigureAwait(false);
+
+        // Only queues have large records in large numbers, so they are read a few at a time.
+        var areQueues = keys.ToLookup(key => key.StartsWith($"{_prefix}{RecordNames.QueueGrain}/", StringComparison.Ordinal));
+        var (records, unread) = (await ReadAllAsync(areQueues[false]).ConfigureAwait(false), areQueues[true].ToArray());
+        for (; unread.Length > 0 && records.Sum(record => (long)record.Value.Length) < RecordPage.FullBytes; unread = [.. unread.Skip(QueuesAtOnce)])
+        {
+            records.AddRange(await ReadAllAsync(unread.Take(QueuesAtOnce)).ConfigureAwait(false));
+        }
+
+        return new(records.FindAll(RecordNames.IsThrottles), unread.Length == 0 ? next : CursorOf(unread, next));
     }
 
     public override Task<string?> FindRiskAsync() => RedisRisks.FindAsync(link, UnusedKeyOf(serviceId));
@@ -60,6 +72,19 @@ internal sealed class RedisStore(RedisLink link, string serviceId) : SharedStore
     public override ValueTask DisposeAsync() => link.DisposeAsync();
 
     private static string UnusedKeyOf(string serviceId) => $"{serviceId}/state/throttle-probe/unused/probe";
+
+    /// <summary>Returns a cursor that carries the keys of a page that were not read yet. Redis could answer its own cursor with other keys.</summary>
+    private static string CursorOf(string[] unread, string? next) =>
+        $"{UnreadMark}{next} {string.Join(' ', unread.Select(key => Convert.ToBase64String(Encoding.UTF8.GetBytes(key))))}";
+
+    private static (string[] Keys, string? Next) ParseUnread(string cursor)
+    {
+        var parts = cursor[1..].Split(' ');
+        return ([.. parts.Skip(1).Select(key => Encoding.UTF8.GetString(Convert.FromBase64String(key)))], parts[0] is "" ? null : parts[0]);
+    }
+
+    private async Task<List<RawRecord>> ReadAllAsync(IEnumerable<string> keys) =>
+        [.. (await Task.WhenAll(keys.Select(key => ReadAsync(NameOf(key[_prefix.Length..])))).ConfigureAwait(false)).OfType<RawRecord>()];
 
     private static RecordName NameOf(string key)
     {

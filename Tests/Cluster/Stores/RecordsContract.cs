@@ -92,6 +92,17 @@ internal sealed class RecordsContract(IRecords records)
         Assert.Empty(await ScanAsync(null, 700));
     }
 
+    public async Task Scan_OfLargeQueues_HasBoundedPagesAndEveryRecord()
+    {
+        var names = Enumerable.Range(0, 40).Select(i => new RecordName(RecordNames.Work, RecordNames.QueueGrain, $"mail/a b{i}")).ToHashSet();
+        await Task.WhenAll(names.Select(name => records.WriteAsync(name, null, new byte[1 << 20])));
+
+        var pages = await records.PagesAsync(null, default).Select(page => page.Select(record => record.Name).ToArray()).ToArrayAsync();
+
+        Assert.All(pages, page => Assert.InRange(page.Length, 0, 12));
+        Assert.Equal(names, pages.SelectMany(page => page).ToHashSet());
+    }
+
     public async Task State_ChangedOrCut_IsDamagedAndCanBeCleared()
     {
         var store = new RecordStore<BucketRecord>(_storage, One.State, One.GrainId, (_, _) => false);
