@@ -1,4 +1,5 @@
 using Throttle.Core.Limiters;
+using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 
 namespace Throttle.Grains;
@@ -72,6 +73,9 @@ public sealed class BucketGrainOptions
     /// when they were last alive, and a silo with a clock that is further behind would seem dead.
     /// </summary>
     internal TimeSpan MaxClockDifference { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The memory for queued work, in bytes. Writes copy the work, and the queues of a stopping silo must fit beside it.</summary>
+    internal long MaxQueuedBytes { get; set; } = WorkBudget.ProcessBytes / 8;
 
     /// <summary>The interval at which the cluster looks for queues of work whose silo is gone, in case it missed an event.</summary>
     internal TimeSpan WakeInterval { get; set; } = TimeSpan.FromMinutes(5);

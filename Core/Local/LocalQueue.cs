@@ -22,6 +22,9 @@ internal sealed class LocalQueue(QueueName name, QueueSpec spec, LocalWorkSlots 
     /// <summary>The bytes of this queue that are included in the total.</summary>
     public long CountedBytes { get; set; }
 
+    /// <summary>The memory of this queue that is included in the budget.</summary>
+    public long CountedMemory { get; set; }
+
     public LimiterDecision Take(long now) => slots.Take(Name);
 
     public LimiterDecision Peek(long now) => slots.Peek(Name);

@@ -14,13 +14,16 @@ namespace Throttle.Core.Local;
 /// </summary>
 /// <remarks>
 /// <para>A queue that holds work has one timer. An empty queue has none, and is removed when its remembered ids expire. All queues together
-/// hold at most <see cref="MaxBytes"/>.</para>
+/// hold at most <see cref="MaxBytes"/>, and take about a quarter of the memory that the process may use at most.</para>
 /// <para>If a rule is removed, switched off or given another algorithm, its work stays queued and is not delivered.</para>
 /// </remarks>
 public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
 {
     /// <summary>The maximum size of queued and failed work in all queues together: 256 MiB.</summary>
     public const long MaxBytes = 256L * 1024 * 1024;
+
+    // The memory of a queue without its content.
+    private const int QueueOverhead = 1_000;
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
 
@@ -62,6 +65,9 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
     /// <summary>The number of queues in memory.</summary>
     public int QueueCount => _queues.Count;
 
+    /// <summary>The bound on the memory of queues with work or dead letters.</summary>
+    internal WorkBudget Budget { get; init; } = new(WorkBudget.ProcessBytes / 4);
+
     /// <summary>The number of queues with a timer.</summary>
     internal int TimerCount => _queues.Values.Count(queue => queue.Timer is not null);
 
@@ -84,14 +90,18 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
             throw WorkQueueException.NoProcessor(rule);
         }
 
-        if (Volatile.Read(ref _bytes) + work.Payload.Length > MaxBytes)
+        var noRoom = Volatile.Read(ref _bytes) + work.Payload.Length > MaxBytes
+            ? string.Create(CultureInfo.InvariantCulture, $"All queues together hold {Volatile.Read(ref _bytes)} bytes; at most {MaxBytes} may be.")
+            : Budget.HasRoom(rule.BucketsId, work.Payload.Length) ? null : Budget.FullReason;
+        key = rule.NormalizeKey(key);
+        if (noRoom is not null && !_queues.ContainsKey(new(rule.BucketsId, key)))
         {
-            return new(WorkAnswer.Full(
-                string.Create(CultureInfo.InvariantCulture, $"All queues together hold {Volatile.Read(ref _bytes)} bytes; at most {MaxBytes} may be."),
-                Ticks.PerSecond));
+            // A refusal must not cost memory.
+            _throttle.Instruments.Count(rule.Id, new WorkCounts { Refused = 1 });
+            return new(WorkAnswer.Full(noRoom, Ticks.PerSecond));
         }
 
-        return new(Use(rule, rule.NormalizeKey(key), (queue, now) => queue.Work.Enqueue(work, queue, now)));
+        return new(Use(rule, key, (queue, now) => queue.Work.Enqueue(work, queue, now, noRoom)));
     }
 
     /// <inheritdoc/>
@@ -212,7 +222,9 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         }
 
         var bytes = queue.IsGone ? 0 : queue.Work.Bytes + queue.Work.FailedBytes;
+        var memory = bytes == 0 ? 0 : queue.Work.MemoryBytes + QueueOverhead;
         Interlocked.Add(ref _bytes, bytes - queue.CountedBytes);
-        queue.CountedBytes = bytes;
+        Budget.Add(queue.Name.RuleId, memory - queue.CountedMemory);
+        (queue.CountedBytes, queue.CountedMemory) = (bytes, memory);
     }
 }

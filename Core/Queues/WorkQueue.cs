@@ -22,6 +22,10 @@ namespace Throttle.Core.Queues;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class WorkQueue
 {
+    // The memory of an item beyond its own bytes: its object, its entry among the ids, its trace, and the reservation of its slot.
+    private const int ItemOverhead = 500;
+    private const int RememberedIdBytes = 250;
+
     private readonly Dictionary<string, WorkReceipt> _known = new(StringComparer.Ordinal);
     private Ring<WorkItem> _items;
     private SlotLine _slots;
@@ -59,6 +63,9 @@ public sealed partial class WorkQueue
     /// <summary>Whether an item is being delivered.</summary>
     public bool IsDelivering => _isDelivering;
 
+    /// <summary>An estimate of the memory that the items, the dead letters and the remembered ids take.</summary>
+    internal long MemoryBytes => Bytes + FailedBytes + ((long)(_items.Count + _failed.Count) * ItemOverhead) + ((long)_ended.Count * RememberedIdBytes);
+
     /// <summary>Learns of each failure, in the middle of a call of the queue. It must not use the queue, and must not throw.</summary>
     internal Action<WorkFailureKind, WorkItem, Exception?>? OnFailure { get; set; }
 
@@ -68,13 +75,22 @@ public sealed partial class WorkQueue
     /// <param name="work">The work, after <see cref="Work.Check"/>.</param>
     /// <param name="slots">Provides the delivery slot.</param>
     /// <param name="now">The current time in ticks.</param>
-    public WorkAnswer Enqueue(in Work work, IWorkSlots slots, long now)
+    public WorkAnswer Enqueue(in Work work, IWorkSlots slots, long now) => Enqueue(work, slots, now, noRoom: null);
+
+    /// <summary>Adds work, unless its process gives a reason why it has no room. A repeat gets its answer all the same.</summary>
+    internal WorkAnswer Enqueue(in Work work, IWorkSlots slots, long now, string? noRoom)
     {
         ArgumentNullException.ThrowIfNull(slots);
         Forget(now);
         if (_known.TryGetValue(work.Id, out var receipt))
         {
             return FailedPlace(work.Id) < 0 ? WorkAnswer.Duplicate(receipt) : WorkAnswer.DeadLetter(receipt);
+        }
+
+        if (noRoom is not null)
+        {
+            _counts.Refused++;
+            return WorkAnswer.Full(noRoom, Ticks.PerSecond);
         }
 
         var item = new WorkItem { Id = work.Id, Payload = work.Payload, ContentType = work.ContentType, TraceParent = work.TraceParent, EnqueuedAt = now };

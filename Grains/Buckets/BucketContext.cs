@@ -10,6 +10,7 @@ using Throttle.Core.Queues;
 using Throttle.Core.Regions;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Storage;
 
@@ -40,6 +41,9 @@ internal sealed class BucketContext(
     /// <summary>Processes the work of queues.</summary>
     public WorkAttempt Attempt { get; } =
         new(HostedWork.ProcessorsOf(services), silo.Time, silo.Options.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue));
+
+    /// <summary>Bounds the memory of this work.</summary>
+    public QueueMemory Queues { get; } = services.GetRequiredService<QueueMemory>();
 
     /// <summary>Logs the failures of this work.</summary>
     public WorkLog WorkLog { get; } = WorkLog.Of(services);

@@ -30,6 +30,9 @@ internal abstract partial class BucketGrain
     /// <summary>Whether a further call must be refused.</summary>
     protected bool IsFull => _openCalls >= MaxCalls;
 
+    /// <summary>Whether a call has begun and is not answered yet.</summary>
+    protected bool HasOpenCalls => _openCalls > 0;
+
     private int MaxCalls => Context.Silo.Options.MaxQueuedCalls;
 
     /// <summary>Returns the exception of Orleans' own bound, which callers of every version read as overload.</summary>

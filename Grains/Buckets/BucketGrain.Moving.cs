@@ -29,13 +29,17 @@ internal abstract partial class BucketGrain
     {
         if (Room is null && Persistence.CanLeave(Bucket, Now))
         {
-            GrainContext.Deactivate(new(DeactivationReasonCode.ActivationIdle, "The silo needs room for other buckets."), CancellationToken.None);
+            EndForRoom();
         }
         else if (!_isEnding)
         {
             Context.Owned.Add(GrainKey, Persistence, isMoved: true);
         }
     }
+
+    /// <summary>Ends the activation as if it were idle, so that stored state does not move to another silo.</summary>
+    public void EndForRoom() =>
+        GrainContext.Deactivate(new(DeactivationReasonCode.ActivationIdle, "The silo needs room for other buckets."), CancellationToken.None);
 
     /// <inheritdoc cref="Ownership.IOwnedBucket.MoveAsync"/>
     public Task MoveAsync(SiloAddress silo)

@@ -14,7 +14,7 @@ namespace Throttle.Grains.Buckets;
 /// Keeps a queue of work beyond the end of its activation. The queue is in memory, and in storage if its rule requires it. It is also in
 /// the index of queues with work, and can move to another silo.
 /// </summary>
-internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept) : IStoredWork
+internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept, ResidentQueue resident) : IStoredWork
 {
     private readonly SiloContext _silo = grain.Context.Silo;
     private readonly IndexEntry _index = new(grain.Context.Silo, WorkIndex.KeyOf(grain.GrainKey), grain.GrainKey);
@@ -26,6 +26,18 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
     private WorkRecord? _arrived;
     private bool _isKept;
     private bool _hasForgotten;
+    private Stay _stay;
+
+    /// <summary>The stages of an activation's stay in memory, in order.</summary>
+    private enum Stay
+    {
+        Awake,
+
+        /// <summary>The activation ends to make room. Its work waits in storage until the index wakes it.</summary>
+        Sleeping,
+
+        Ended,
+    }
 
     GrainId IStoredWork.GrainId => grain.GrainId;
 
@@ -42,10 +54,25 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
     public bool HasMore => _arrived is not null || Queue is { Length: > 0 } || (_storage is null && Queue is { FailedCount: > 0 });
 
     /// <summary>Whether the queue began in memory, and has not looked for work that was stored while its rule was persisted.</summary>
-    public bool MayHaveRecord => Queue is not null && _storage is null && _dropped is null;
+    public bool MayHaveRecord => _stay == Stay.Awake && Queue is not null && _storage is null && _dropped is null;
 
     /// <summary>Whether the queue must be activated again, because it has work or this activation has dropped its state.</summary>
     public bool MustBeWoken => HasMore || _hasForgotten;
+
+    /// <summary>Whether the activation ends to make room.</summary>
+    public bool IsSleeping => _stay == Stay.Sleeping;
+
+    /// <summary>How the queue counts in the memory of its silo.</summary>
+    public QueueState State =>
+        _stay == Stay.Ended ? QueueState.Absent
+        : Queue is null ? (HasArrivedWithWork ? QueueState.Pinned : QueueState.Absent)
+        : !HasMore ? QueueState.Idle
+        : _storage is null ? QueueState.Pinned
+        : QueueState.Stored;
+
+    private bool HasArrivedWithWork => _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 };
+
+    private QueueMemory Memory => grain.Context.Queues;
 
     private string GrainKey => grain.GrainKey;
 
@@ -62,12 +89,13 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
     public void Arrive(WorkRecord work)
     {
         _arrived = work;
+        Measure();
         DelayDeactivation();
         grain.UpdateFollowing();
     }
 
-    /// <summary>Whether the queue is in memory or in storage, as the rule requires.</summary>
-    public bool IsPrepared(Rule rule) => Queue is not null && _storage is not null == rule.IsPersisted();
+    /// <summary>Whether the queue is in memory or in storage, as the rule requires. A sleeping queue keeps its storage.</summary>
+    public bool IsPrepared(Rule rule) => Queue is not null && (_storage is not null ? rule.IsPersisted() || IsSleeping : !rule.IsPersisted());
 
     /// <summary>Loads or creates the queue.</summary>
     public async Task PrepareAsync(Rule rule)
@@ -76,30 +104,12 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         var isPersisted = rule.IsPersisted();
         if (isPersisted && _storage is null)
         {
-            var storage = _dropped ?? new WorkStorage(_silo, this);
-            var record = await storage.ReadAsync();
-            Queue ??= _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 } ? Restore(spec, _arrived.ToSaved()) : null;
-            if (Queue is not null && _dropped is null && record is not null)
-            {
-                Queue.Adopt(record);
-            }
-
-            Queue ??= Restore(spec, record);
-
-            // A queue with waiting work was added to the index before it was stored. A queue with only failed or finished work may have
-            // been removed from it.
-            (_storage, _dropped) = (storage, null);
-            if (record is not null)
-            {
-                _index.Learn(isCertain: record.Items.Count > 0);
-            }
-
-            _storage.Touch();
+            await Memory.ReadAsync(resident.Rule, () => OpenStorageAsync(spec));
         }
 
         Queue ??= Restore(spec, _arrived?.ToSaved());
         _arrived = null;
-        if (!isPersisted && _storage is { } left)
+        if (!isPersisted && !IsSleeping && _storage is { } left)
         {
             (_storage, _dropped) = (null, left);
             left.ClearAsync().Ignore();
@@ -108,8 +118,26 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         Changed();
     }
 
+    /// <summary>Ends the activation to make room. Calls that have begun are still answered.</summary>
+    public void Sleep()
+    {
+        (_stay, _arrived) = (Stay.Sleeping, null);
+        Memory.NoteSleeper();
+        grain.EndForRoom();
+    }
+
+    /// <summary>Stops counting the queue, because its activation has ended.</summary>
+    public void Leave()
+    {
+        _stay = Stay.Ended;
+        Measure();
+    }
+
+    /// <summary>Marks the queue for writing, because its slots have changed.</summary>
+    public void Touch() => _storage?.Touch();
+
     /// <summary>Takes stored work to memory, where the rule now keeps its queues. Run it as a preparation of the bucket.</summary>
-    public async Task AdoptRecordAsync()
+    public Task AdoptRecordAsync() => Memory.ReadAsync(resident.Rule, async () =>
     {
         var storage = new WorkStorage(_silo, this);
         var record = await storage.ReadAsync();
@@ -124,7 +152,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
                 Changed();
             }
         }
-    }
+    });
 
     /// <summary>Drops the state in memory. Without storage the work stays, but loses its start times.</summary>
     public void Forget()
@@ -137,6 +165,8 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
         {
             Queue?.ForgetSlots();
         }
+
+        Measure();
     }
 
     /// <summary>Called after a possible change. It counts the change, keeps the activation, and marks the queue for writing.</summary>
@@ -158,6 +188,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
             }
         }
 
+        Measure();
         DelayDeactivation();
         grain.UpdateFollowing();
         grain.Arm();
@@ -179,7 +210,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
     /// <summary>Updates storage and the index at the end of an activation whose state is valid.</summary>
     public async Task SettleAsync(DeactivationReason reason)
     {
-        if (HasMore)
+        if (HasMore && !IsSleeping)
         {
             // An interrupted delivery has used its slot, which the next silo must not use again.
             _storage?.Touch();
@@ -194,7 +225,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
             await saved.DeletedAsync().InTimeAsync(_silo, CancellationToken.None);
         }
 
-        if (!MustBeWoken && reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
+        if (!MustBeWoken && !IsSleeping && reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
         {
             await TryAsync(_index.RemoveAsync);
         }
@@ -230,6 +261,37 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept)
             grain.End();
         }
     }
+
+    /// <summary>Reads the stored queue. If the silo has no room for its work, the queue answers the calls that wait for it, and sleeps again.</summary>
+    private async Task OpenStorageAsync(QueueSpec spec)
+    {
+        var storage = _dropped ?? new WorkStorage(_silo, this);
+        var record = await storage.ReadAsync();
+        Queue ??= HasArrivedWithWork ? Restore(spec, _arrived!.ToSaved()) : null;
+        var mustSleep = Queue is null && record is { Items.Count: > 0 } && !Memory.HasRoom(resident.Rule);
+        if (Queue is not null)
+        {
+            Queue.Adopt(_dropped is null && record is not null ? record : new());
+            storage.Touch();
+        }
+
+        // A queue with waiting work was added to the index before it was stored. A queue with only failed or finished work may have
+        // been removed from it.
+        (Queue, _storage, _dropped, _arrived) = (Queue ?? Restore(spec, record), storage, null, null);
+        if (record is not null)
+        {
+            _index.Learn(isCertain: record.Items.Count > 0);
+        }
+
+        Measure();
+        if (mustSleep)
+        {
+            Sleep();
+        }
+    }
+
+    private void Measure() =>
+        Memory.Count(resident, State, Queue?.MemoryBytes ?? _arrived?.Items.Concat(_arrived.Failed).Sum(item => (long)item.Payload.Length) ?? 0);
 
     private WorkQueue Restore(QueueSpec spec, SavedWork? record)
     {

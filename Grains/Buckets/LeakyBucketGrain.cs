@@ -17,6 +17,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     private const string WorkMigrationKey = "throttle.work";
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LastPause = TimeSpan.FromSeconds(10);
+    private readonly ResidentQueue _resident;
     private readonly DurableWork _work;
     private readonly WorkLine _line;
 
@@ -26,7 +27,9 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     public LeakyBucketGrain(BucketContext context)
         : base(context)
     {
-        _work = new(this, Persistence);
+        var (rule, key) = GrainKey.Contains('/', StringComparison.Ordinal) ? BucketGrainKey.Parse(GrainKey) : (GrainKey, "");
+        _resident = new((rule, key), state => GrainContext.Scheduler.QueueAction(() => GiveWay(state)));
+        _work = new(this, Persistence, _resident);
         _line = new(this, Persistence, _work, this);
     }
 
@@ -68,20 +71,21 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
             cancellationToken);
     }
 
-    public ValueTask<WorkReply> WakeAsync(long rulesVersion = 0, CancellationToken cancellationToken = default) => UseAsync(
-        rulesVersion,
-        async (_, _) =>
+    public async ValueTask<WorkReply> WakeAsync(long rulesVersion = 0, CancellationToken cancellationToken = default)
+    {
+        if (_work.State != QueueState.Absent)
         {
-            _line.Pump();
-            if (await AdoptRecordAsync() is { } error)
-            {
-                return Failed(error);
-            }
+            return await ResumeAsync(rulesVersion, cancellationToken);
+        }
 
-            _work.MayBeInIndex();
-            return Reply(WorkOutcome.Done);
-        },
-        cancellationToken);
+        var reply = await Context.Queues.TryWakeAsync(_resident.Rule, () => ResumeAsync(rulesVersion, cancellationToken), cancellationToken);
+        if (reply is null && _work.State == QueueState.Absent && !HasOpenCalls)
+        {
+            _work.Sleep();
+        }
+
+        return reply ?? Reply(WorkOutcome.Full);
+    }
 
     public override void OnDehydrate(IDehydrationContext dehydrationContext)
     {
@@ -138,16 +142,18 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
         }
 
         // When the silo stops, this is not needed. The queue has moved, or other silos notice that its silo is missing.
-        if (_work.MustBeWoken && reason.ReasonCode != DeactivationReasonCode.ShuttingDown)
+        if (_work.MustBeWoken && !_work.IsSleeping && reason.ReasonCode != DeactivationReasonCode.ShuttingDown)
         {
             WakeUp();
         }
+
+        _work.Leave();
     }
 
     LimiterDecision IWorkSlots.Take(long now)
     {
         var decision = Bucket!.Acquire(1, now, Ticks.Never);
-        Touch();
+        TouchSlots();
         return decision;
     }
 
@@ -156,13 +162,52 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     void IWorkSlots.GiveBack(in Grant turn, long now)
     {
         Bucket!.Return(turn, now);
-        Touch();
+        TouchSlots();
     }
 
     void IWorkSlots.Release(IReadOnlyCollection<long> slots, long now)
     {
         Bucket!.Run(new ReleaseSlotsOp(slots), now);
+        TouchSlots();
+    }
+
+    private void TouchSlots()
+    {
+        _work.Touch();
         Touch();
+    }
+
+    private ValueTask<WorkReply> ResumeAsync(long rulesVersion, CancellationToken cancellationToken) => UseAsync(
+        rulesVersion,
+        async (_, _) =>
+        {
+            _line.Pump();
+            if (await AdoptRecordAsync() is { } error)
+            {
+                return Failed(error);
+            }
+
+            _work.MayBeInIndex();
+            return Reply(_work.IsSleeping ? WorkOutcome.Full : WorkOutcome.Done);
+        },
+        cancellationToken);
+
+    /// <summary>Leaves memory for other queues, unless the queue has changed since it was chosen, or something would be lost.</summary>
+    private void GiveWay(QueueState chosen)
+    {
+        if (_work.State != chosen || Room is not null || HasOpenCalls || !_line.IsAtRest)
+        {
+            return;
+        }
+
+        if (chosen == QueueState.Stored)
+        {
+            _work.Sleep();
+        }
+        else if (Persistence.Storage is not null || Bucket?.IsFresh(Now) != false)
+        {
+            EndForRoom();
+        }
     }
 
     private async ValueTask<WorkReply> EnqueueAsync(Rule rule, WorkQueue queue, Work work)
@@ -172,7 +217,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
             return Reply(WorkOutcome.NoProcessor, WorkQueueException.NoProcessor(rule).Message);
         }
 
-        var answer = queue.Enqueue(work, this, Now);
+        var answer = queue.Enqueue(work, this, Now, Context.Queues.RefusalOf(_resident.Rule, work.Payload.Length));
         _work.Changed();
         if (answer.IsAccepted && await StoreAsync(queue, work.Id, isNew: answer.Status == WorkAnswerStatus.Queued) is { } error)
         {

@@ -37,7 +37,10 @@ internal sealed class WorkLine(BucketGrain grain, DurableBucket kept, DurableWor
         }
     }
 
-    private bool IsStopping => _isStopping || grain.Context.Silo.Draining.IsCancellationRequested;
+    private bool IsStopping => _isStopping || work.IsSleeping || grain.Context.Silo.Draining.IsCancellationRequested;
+
+    /// <summary>Whether no delivery runs, and storage does not fail.</summary>
+    public bool IsAtRest => _delivering.IsCompleted && _heldUntil == 0;
 
     /// <summary>The reason why the rule's queue cannot be used.</summary>
     public WorkOutcome WhyNot => grain.Rule switch

@@ -7,14 +7,12 @@ namespace Throttle.Grains.Queues;
 internal static class QueueCall
 {
     /// <summary>Activates a queue, and returns once it has loaded its work.</summary>
+    /// <returns>False if its silo has no room for the work. That silo then asks the index again.</returns>
     /// <exception cref="FailureException">The queue could not be loaded. It stays idle until the next call.</exception>
     /// <exception cref="ArgumentException">The queue has no rule.</exception>
-    public static async Task WakeAsync(SiloContext silo, string queue, CancellationToken cancellationToken)
+    public static async Task<bool> WakeAsync(SiloContext silo, string queue, CancellationToken cancellationToken)
     {
         var reply = await silo.Grains.GetGrain<ILeakyBucketGrain>(queue).WakeAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-        if (reply.Outcome == WorkOutcome.Failed)
-        {
-            throw new FailureException(Failure.Parse(reply.Reason));
-        }
+        return reply.Outcome == WorkOutcome.Failed ? throw new FailureException(Failure.Parse(reply.Reason)) : reply.Outcome != WorkOutcome.Full;
     }
 }

@@ -1,10 +1,6 @@
-using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
 using Orleans.Storage;
-using Throttle.Core.Limiters;
-using Throttle.Core.Rules;
-using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Queues;
@@ -17,9 +13,8 @@ namespace Throttle.Grains.Queues;
 [Reentrant]
 [HashBasedPlacement]
 [GrainType("throttle-work-index")]
-internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloContext context) : IGrainBase, IWorkIndexGrain
+internal sealed class WorkIndexGrain(IGrainContext grainContext, SiloContext context) : IGrainBase, IWorkIndexGrain
 {
-    private const int AtOnce = 32;
     private readonly RecordStore<WorkIndexRecord> _record = new(
         context.Storage, "work-index", grainContext.GrainId, (record, attempted) => record?.Stamp == attempted?.Stamp);
 
@@ -28,6 +23,7 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
     // The removed queues that the record may still list.
     private readonly HashSet<string> _removed = new(StringComparer.Ordinal);
     private TaskCompletionSource? _next;
+    private WakePass? _pass;
     private Task<bool>? _waking;
     private bool _isBusy;
 
@@ -60,7 +56,7 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
         return _removed.Contains(queue) ? SaveAsync() : Task.CompletedTask;
     }
 
-    public Task<bool> WakeAsync() => _waking is { IsCompleted: false } waking ? waking : _waking = WakeAllAsync();
+    public Task<bool> WakeAsync() => _waking is { IsCompleted: false } waking ? waking : _waking = (_pass ??= new(context, _queues)).RunAsync();
 
     private Task SaveAsync()
     {
@@ -119,37 +115,4 @@ internal sealed partial class WorkIndexGrain(IGrainContext grainContext, SiloCon
         await (_queues.Count == 0 ? _record.ClearAsync() : _record.WriteAsync(new() { Queues = [.. _queues], Stamp = Guid.NewGuid() }));
         _removed.ExceptWith(removed);
     }
-
-    private async Task<bool> WakeAllAsync()
-    {
-        var rules = context.Rules.Current;
-        var areAwake = true;
-        foreach (var some in _queues.Where(queue => IsQueue(rules, queue)).ToArray().Chunk(AtOnce))
-        {
-            areAwake &= (await Task.WhenAll(some.Select(WakeAsync))).All(isAwake => isAwake);
-        }
-
-        return areAwake;
-    }
-
-    private async Task<bool> WakeAsync(string queue)
-    {
-        try
-        {
-            await QueueCall.WakeAsync(context, queue, context.Draining);
-            return true;
-        }
-        catch (Exception e)
-        {
-            LogAsleep(context.Log, e, queue);
-            return false;
-        }
-    }
-
-    /// <summary>Whether a queue has a rule. The index keeps queues without one, in case their rule comes back.</summary>
-    private static bool IsQueue(RuleSet rules, string queue) =>
-        rules.IndexOfBuckets(BucketGrainKey.Parse(queue).RuleId) is >= 0 and var index && rules.Rules[index].Limit is QueueSpec;
-
-    [LoggerMessage(30, LogLevel.Debug, "The index could not wake the queue {Queue}")]
-    private static partial void LogAsleep(ILogger log, Exception reason, string queue);
 }

@@ -8,11 +8,13 @@ namespace Throttle.Grains.Queues;
 
 /// <summary>
 /// Resumes queues of work whose silo is gone. Only one silo of the cluster does this: the first host in the order of addresses. It does so at
-/// its start, after a change of the rules, whenever Orleans publishes the members, and every few minutes in case it missed an event.
+/// its start, after a change of the rules or the members, and every few minutes in case it missed an event. A silo that had no room for a
+/// queue does the same until all are awake.
 /// </summary>
 internal sealed partial class WorkWaker(
     SiloContext context,
     ClusterRules rules,
+    QueueMemory memory,
     SiloAgents agents,
     HostMembership membership,
     ILocalSiloDetails self,
@@ -38,6 +40,7 @@ internal sealed partial class WorkWaker(
     private Task Start(CancellationToken cancellationToken)
     {
         rules.Changed += OnRulesChanged;
+        memory.Slept += Notice;
         _following = FollowAsync();
         _waking = WakeAsync();
         _changed.Release();
@@ -47,6 +50,7 @@ internal sealed partial class WorkWaker(
     private async Task StopAsync(CancellationToken cancellationToken)
     {
         rules.Changed -= OnRulesChanged;
+        memory.Slept -= Notice;
         await _stopping.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(_following, _waking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -64,9 +68,15 @@ internal sealed partial class WorkWaker(
 
     private async Task FollowAsync()
     {
-        await foreach (var _ in membership.MembershipUpdates.WithCancellation(_stopping.Token).ConfigureAwait(false))
+        // Orleans also publishes the members after each sign of life.
+        (MembershipVersion Version, SiloAddress[] Hosts) seen = (default, []);
+        await foreach (var members in membership.MembershipUpdates.WithCancellation(_stopping.Token).ConfigureAwait(false))
         {
-            Notice();
+            if (members.Version != seen.Version || !agents.ActiveSilos.SequenceEqual(seen.Hosts))
+            {
+                seen = (members.Version, agents.ActiveSilos);
+                Notice();
+            }
         }
     }
 
@@ -75,7 +85,8 @@ internal sealed partial class WorkWaker(
         for (var areAwake = true; ;)
         {
             await PauseAsync(areAwake ? context.Options.WakeInterval : Pause).ConfigureAwait(false);
-            var isOurs = agents.ActiveSilos is [var first, ..] && first.Equals(self.SiloAddress);
+            await (memory.HasSleepers ? Task.Delay(QueueMemory.Round, context.RealTime, _stopping.Token) : Task.CompletedTask).ConfigureAwait(false);
+            var isOurs = memory.TakeSleepers() || !areAwake || (agents.ActiveSilos is [var first, ..] && first.Equals(self.SiloAddress));
             areAwake = !isOurs
                 || !rules.Current.Rules.Any(rule => rule.Limit is QueueSpec)
                 || (await Task.WhenAll(WorkIndex.Keys.Select(WakeAsync)).ConfigureAwait(false)).All(isAwake => isAwake);

@@ -278,6 +278,27 @@ public sealed class LocalWorkQueuesTests : IDisposable
     }
 
     [Fact]
+    public async Task Enqueue_BeyondTheMemory_IsRefused_ButARepeatAndAnotherRuleAreAnswered()
+    {
+        await _rules.ReplaceAsync([LimitBy.Queue("mail", 3, "1/s", "user"), LimitBy.Queue("sms", 3, "1/s", "user")]);
+        var release = new TaskCompletionSource<WorkResult>();
+        _collector.Answer = (_, _) => new(release.Task);
+        using var queues = new LocalWorkQueues(_throttle, _collector) { Budget = new(1_000_000) };
+        var work = new Work("a", new byte[60_000]);
+        var accepted = 0;
+        for (var key = 0; key < 100; key++)
+        {
+            accepted += (await queues.EnqueueAsync("mail", $"{key}", work)).IsAccepted ? 1 : 0;
+        }
+
+        Assert.Equal((16, 16), (accepted, queues.QueueCount));
+        Assert.Equal(WorkAnswerStatus.Duplicate, (await queues.EnqueueAsync("mail", "0", work)).Status);
+        Assert.Equal(WorkAnswerStatus.Queued, (await queues.EnqueueAsync("sms", "0", work)).Status);
+        release.SetResult(WorkResult.Done);
+        await Eventually.IsTrueAsync(async () => (await queues.EnqueueAsync("mail", "99", work)).IsAccepted, "delivered work has made room");
+    }
+
+    [Fact]
     public async Task Dispose_WithWorkInLine_DeliversNoMore()
     {
         await EnqueueAsync("42", "1");
