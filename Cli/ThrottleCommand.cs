@@ -81,6 +81,7 @@ internal static class ThrottleCommand
             WhyCommand.Create(terminal),
             UsageCommand.Create(terminal),
             BucketsCommand.Create(terminal),
+            FailedCommand.Create(terminal),
             ResetCommand.Create(terminal),
             CreditCommand.Create(terminal, isDebit: false),
             CreditCommand.Create(terminal, isDebit: true),

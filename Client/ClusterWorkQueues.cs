@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Throttle.Client.Buckets;
 using Throttle.Client.Rules;
 using Throttle.Core.Engine;
@@ -9,7 +10,7 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>Work queues in a cluster, where each queue is a grain. The processors of the owner's silo do the work.</summary>
-internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules rules) : IWorkQueues
+internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules rules, IGrainFactory grains, ClusterFormat format) : IWorkQueues
 {
     private readonly ClusterBuckets _buckets = throttle.Buckets;
     private readonly StartingThrottle _starting = throttle.Starting;
@@ -41,6 +42,22 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
         return Array.ConvertAll(reply.FailedItems, item => item.ToItem());
     }
 
+    public async IAsyncEnumerable<DeadLetter> ListDeadLettersAsync(
+        string ruleId, string? afterKey = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        for (string[]? keys = null; keys is null or { Length: IDeadLetterGrain.PageKeys };)
+        {
+            keys = await ListKeysAsync(ruleId, keys?[^1] ?? afterKey, cancellationToken).ConfigureAwait(false);
+            foreach (var key in keys)
+            {
+                foreach (var item in await ListFailedAsync(ruleId, key, cancellationToken).ConfigureAwait(false))
+                {
+                    yield return new(key, item);
+                }
+            }
+        }
+    }
+
     public ValueTask<WorkEdit> CancelAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default) =>
         EditAsync(ruleId, key, id, (grain, version, token) => grain.CancelAsync(id, version, token), cancellationToken);
 
@@ -49,6 +66,30 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
 
     public ValueTask<WorkEdit> RemoveFailedAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default) =>
         EditAsync(ruleId, key, id, (grain, version, token) => grain.RemoveFailedAsync(id, version, token), cancellationToken);
+
+    private async Task<string[]> ListKeysAsync(string ruleId, string? after, CancellationToken cancellationToken)
+    {
+        await RequireConnectionAsync(cancellationToken).ConfigureAwait(false);
+        var rule = WorkQueueException.CheckRule(rules.Current, ruleId);
+        try
+        {
+            return format.Has(ClusterFormat.RequestLife)
+                ? await grains.GetGrain<IDeadLetterGrain>(rule.BucketsId).ListKeysAsync(after).WaitAsync(cancellationToken).ConfigureAwait(false)
+                : throw new FailureException(Failure.Of(FailureReason.Upgrading));
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw WorkQueueException.Unavailable(Failure.TryParse(e.Message) ?? Failure.Of(CallFailures.ReasonOf(CallFailures.Of(e))));
+        }
+    }
+
+    private async ValueTask RequireConnectionAsync(CancellationToken cancellationToken)
+    {
+        if (!await _starting.IsReadyAsync(cancellationToken).ConfigureAwait(false))
+        {
+            throw WorkQueueException.Unavailable(StartingThrottle.NotConnected);
+        }
+    }
 
     private async ValueTask<WorkEdit> EditAsync(
         string ruleId,
@@ -83,11 +124,7 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
-        if (!await _starting.IsReadyAsync(cancellationToken).ConfigureAwait(false))
-        {
-            throw WorkQueueException.Unavailable(StartingThrottle.NotConnected);
-        }
-
+        await RequireConnectionAsync(cancellationToken).ConfigureAwait(false);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();

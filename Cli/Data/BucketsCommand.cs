@@ -32,8 +32,8 @@ internal static class BucketsCommand
                 failed += row.Error is null ? 0 : 1;
                 return row;
             });
-            await (result.GetValue(csv) ? WriteAsync(terminal, rows.Take(most ?? int.MaxValue).Select(row => row.ToCsv()), BucketRow.CsvHead, "", "")
-                : result.GetValue(json) ? WriteAsync(terminal, rows.Take(most ?? int.MaxValue).Select(row => JsonSerializer.Serialize(row, JsonSerializerOptions.Web)), "[", ",", "\n]")
+            await (result.GetValue(csv) ? Listing.WriteAsync(terminal, rows.Take(most ?? int.MaxValue).Select(row => row.ToCsv()), BucketRow.CsvHead, "", "")
+                : result.GetValue(json) ? Listing.WriteJsonAsync(terminal, rows.Take(most ?? int.MaxValue).Select(row => JsonSerializer.Serialize(row, JsonSerializerOptions.Web)))
                 : ShowAsync(terminal, rows, most ?? TableRows)).ConfigureAwait(false);
             return failed == 0 ? ExitCodes.Success : ExitCodes.No;
         });
@@ -68,19 +68,6 @@ internal static class BucketsCommand
                 return page.Silent is null ? page : throw new CliException($"The list is incomplete, because these silos do not answer: {string.Join(", ", page.Silent)}.");
             }
         }
-    }
-
-    private static async Task WriteAsync(Terminal terminal, IAsyncEnumerable<string> lines, string head, string separator, string end)
-    {
-        // Nothing is written before the server has answered.
-        var isFirst = true;
-        await foreach (var line in lines.ConfigureAwait(false))
-        {
-            terminal.Output.Write($"{(isFirst ? head : separator)}\n{line}");
-            isFirst = false;
-        }
-
-        terminal.Output.Write($"{(isFirst ? head : "")}{end}\n");
     }
 
     private static async Task ShowAsync(Terminal terminal, IAsyncEnumerable<BucketRow> all, int most)

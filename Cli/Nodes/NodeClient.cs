@@ -235,6 +235,11 @@ internal sealed class NodeClient : IDisposable
     public Task<string> ListBucketsAsync(string rule, string? after, int limit, CancellationToken cancellationToken) =>
         GetAsync($"v1/buckets/{Uri.EscapeDataString(rule)}", "buckets", cancellationToken, ("limit", $"{limit}"), ("after", after));
 
+    /// <summary>Gets a page of the dead letters of a rule.</summary>
+    /// <returns>The answer as the node wrote it.</returns>
+    public Task<string> ListFailedAsync(string rule, string? after, CancellationToken cancellationToken) =>
+        GetAsync($"v1/failed/{Uri.EscapeDataString(rule)}", "failed", cancellationToken, ("limit", "100"), ("after", after));
+
     /// <summary>Erases a customer.</summary>
     /// <returns>The answer as the node wrote it.</returns>
     public async Task<string> EraseAsync(string value, string? attribute, bool dryRun, string? reason, CancellationToken cancellationToken) =>

@@ -25,6 +25,15 @@ internal sealed class LocalQueue(QueueName name, QueueSpec spec, LocalWorkSlots 
     /// <summary>The memory of this queue that is included in the budget.</summary>
     public long CountedMemory { get; set; }
 
+    /// <summary>Returns the dead letters. It takes the lock itself.</summary>
+    public IReadOnlyList<WorkItem> ListFailed()
+    {
+        lock (Lock)
+        {
+            return IsGone ? [] : Work.ListFailed();
+        }
+    }
+
     public LimiterDecision Take(long now) => slots.Take(Name);
 
     public LimiterDecision Peek(long now) => slots.Peek(Name);

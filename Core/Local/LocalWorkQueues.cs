@@ -113,6 +113,17 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         new(Look(ruleId, key, cancellationToken, work => work.ListFailed()) ?? []);
 
     /// <inheritdoc/>
+    public IAsyncEnumerable<DeadLetter> ListDeadLettersAsync(string ruleId, string? afterKey = null, CancellationToken cancellationToken = default)
+    {
+        var rule = CheckRule(ruleId, "", cancellationToken);
+        return _queues.Values
+            .Where(queue => queue.Name.RuleId == rule.BucketsId && queue.Work.FailedCount > 0 && string.CompareOrdinal(queue.Name.Key, afterKey) > 0)
+            .OrderBy(queue => queue.Name.Key, StringComparer.Ordinal)
+            .SelectMany(queue => queue.ListFailed().Select(item => new DeadLetter(queue.Name.Key, item)))
+            .ToAsyncEnumerable();
+    }
+
+    /// <inheritdoc/>
     public ValueTask<WorkEdit> CancelAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default) =>
         EditAsync(ruleId, key, id, cancellationToken, (queue, now) => queue.Work.Cancel(id, queue, now));
 

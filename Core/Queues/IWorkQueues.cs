@@ -20,7 +20,15 @@ public interface IWorkQueues
     /// <summary>Removes one item from the queue. The items behind it move up.</summary>
     ValueTask<WorkEdit> CancelAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default);
 
-    /// <summary>Lists the items that have failed permanently, the oldest first.</summary>
+    /// <summary>Lists the dead letters of all keys of a rule: the keys in the order of their UTF-16 units, and the oldest item of a key first.</summary>
+    /// <param name="ruleId">The id of the rule.</param>
+    /// <param name="afterKey">Only keys after this one are listed; null begins with the first key.</param>
+    /// <param name="cancellationToken">Ends the list.</param>
+    /// <exception cref="NotSupportedException">An implementation from outside of Throttle lacks this method.</exception>
+    IAsyncEnumerable<DeadLetter> ListDeadLettersAsync(string ruleId, string? afterKey = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot list the dead letters of a whole rule.");
+
+    /// <summary>Lists the dead letters of one key, the oldest first: the items that have failed permanently or have expired.</summary>
     ValueTask<IReadOnlyList<WorkItem>> ListFailedAsync(string ruleId, string key, CancellationToken cancellationToken = default);
 
     /// <summary>Moves a permanently failed item to the end of the queue, as if it had never been tried.</summary>

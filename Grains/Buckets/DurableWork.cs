@@ -18,6 +18,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
 {
     private readonly SiloContext _silo = grain.Context.Silo;
     private readonly IndexEntry _index = new(grain.Context.Silo, WorkIndex.KeyOf(grain.GrainKey), grain.GrainKey);
+    private readonly IndexEntry _deadLetters = new(grain.Context.Silo, WorkIndex.DeadLetterKeyOf(grain.GrainKey), grain.GrainKey);
     private WorkStorage? _storage;
 
     // The storage whose work the queue has taken to memory. The queue uses it again if the rule moves it back, because it may still be
@@ -45,7 +46,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
 
     bool IStoredWork.IsInCluster => grain.Context.Owned.IsOpen;
 
-    bool IStoredWork.IsListed => _index.IsCertain || Queue is not { Length: > 0 };
+    bool IStoredWork.IsListed => !MustEnterIndex && (_deadLetters.IsCertain || Queue is not { FailedCount: > 0 });
 
     /// <summary>The queue; null before it was loaded.</summary>
     public WorkQueue? Queue { get; private set; }
@@ -70,6 +71,8 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
         : _storage is null ? QueueState.Pinned
         : QueueState.Stored;
 
+    private bool MustEnterIndex => !_index.IsCertain && Queue is { Length: > 0 };
+
     private bool HasArrivedWithWork => _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 };
 
     private QueueMemory Memory => grain.Context.Queues;
@@ -80,6 +83,15 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
 
     /// <summary>Records that the queue may be in the index. It is removed at the end if it is empty.</summary>
     public void MayBeInIndex() => _index.Suspect();
+
+    /// <summary>Records that the queue may be in the index of dead letters. It is removed at the end if it has none.</summary>
+    public void MayBeAmongDeadLetters()
+    {
+        if (!MayHaveRecord)
+        {
+            _deadLetters.Suspect();
+        }
+    }
 
     /// <summary>Returns the state to move to another silo; null if there is none. The new silo reads stored work from storage.</summary>
     public WorkRecord? Pack() =>
@@ -220,14 +232,13 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
         {
             LogUnsaved(_silo.Log, grain.GrainId, error);
         }
-        else if ((_storage ?? _dropped) is { } saved)
+        else
         {
-            await saved.DeletedAsync().InTimeAsync(_silo, CancellationToken.None);
-        }
-
-        if (!MustBeWoken && !IsSleeping && reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
-        {
-            await TryAsync(_index.RemoveAsync);
+            await ((_storage ?? _dropped)?.DeletedAsync().InTimeAsync(_silo, CancellationToken.None) ?? Task.CompletedTask);
+            if (!MustBeWoken && !IsSleeping && reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
+            {
+                await LeaveIndexesAsync();
+            }
         }
 
         if (HasMore && _storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && !_silo.HasOtherSilos)
@@ -241,17 +252,21 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
     {
         var storage = _dropped = _storage ?? _dropped ?? new(_silo, this);
         (Queue, _storage, _arrived, _hasForgotten) = (null, null, null, false);
-        _index.Learn(isCertain: false);
+        DoubtListing();
         await storage.ReadAsync();
-        if ((await storage.ClearAsync() ?? await storage.DeletedAsync() ?? await TryAsync(_index.RemoveAsync)) is { } error)
+        if ((await storage.ClearAsync() ?? await storage.DeletedAsync() ?? await LeaveIndexesAsync()) is { } error)
         {
             throw new FailureException(error);
         }
     }
 
-    Task IStoredWork.ListAsync() => _index.AddAsync();
+    Task IStoredWork.ListAsync() => (MustEnterIndex ? _index : _deadLetters).AddAsync();
 
-    void IStoredWork.DoubtListing() => _index.Learn(isCertain: false);
+    public void DoubtListing()
+    {
+        _index.Learn(isCertain: false);
+        _deadLetters.Learn(isCertain: false);
+    }
 
     void IStoredWork.Forget(WorkStorage storage)
     {
@@ -283,6 +298,11 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
             _index.Learn(isCertain: record.Items.Count > 0);
         }
 
+        if (record is { Failed.Count: > 0 })
+        {
+            _deadLetters.Learn(isCertain: storage.IsSaved);
+        }
+
         Measure();
         if (mustSleep)
         {
@@ -290,8 +310,11 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
         }
     }
 
-    private void Measure() =>
-        Memory.Count(resident, State, Queue?.MemoryBytes ?? _arrived?.Items.Concat(_arrived.Failed).Sum(item => (long)item.Payload.Length) ?? 0);
+    private void Measure() => Memory.Count(
+        resident,
+        State,
+        Queue?.MemoryBytes ?? _arrived?.Items.Concat(_arrived.Failed).Sum(item => (long)item.Payload.Length) ?? 0,
+        hasDeadLetters: (Queue?.FailedCount ?? _arrived?.Failed.Length) > 0);
 
     private WorkQueue Restore(QueueSpec spec, SavedWork? record)
     {
@@ -323,11 +346,12 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
         _isKept = mustStay;
     }
 
-    private async Task<Failure?> TryAsync(Func<Task> call)
+    /// <summary>Takes a queue without work out of the index, and one without dead letters out of theirs.</summary>
+    private async Task<Failure?> LeaveIndexesAsync()
     {
         try
         {
-            await call();
+            await Task.WhenAll(_index.RemoveAsync(), Queue is { FailedCount: > 0 } ? Task.CompletedTask : _deadLetters.RemoveAsync());
             return null;
         }
         catch (Exception e)

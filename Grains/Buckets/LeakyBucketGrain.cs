@@ -64,7 +64,11 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
 
     public async ValueTask<QueueReply> ListFailedAsync(long rulesVersion = 0, CancellationToken cancellationToken = default)
     {
-        await AdoptRecordAsync(rulesVersion, cancellationToken);
+        if (await AdoptRecordAsync(rulesVersion, cancellationToken) is { Outcome: WorkOutcome.Done })
+        {
+            _work.MayBeAmongDeadLetters();
+        }
+
         return await LookAsync(
             rulesVersion,
             queue => QueueReply.From(queue.Inspect(Now), RulesVersion) with { FailedItems = [.. queue.ListFailed().Select(WorkItemWire.From)] },
@@ -181,6 +185,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
         rulesVersion,
         async (_, _) =>
         {
+            // A record of version 0.2.0 may have to enter the index of dead letters.
+            _work.SaveAsync().Ignore();
             _line.Pump();
             if (await AdoptRecordAsync() is { } error)
             {
@@ -219,7 +225,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
 
         var answer = queue.Enqueue(work, this, Now, Context.Queues.RefusalOf(_resident.Rule, work.Payload.Length));
         _work.Changed();
-        if (answer.IsAccepted && await StoreAsync(queue, work.Id, isNew: answer.Status == WorkAnswerStatus.Queued) is { } error)
+        if (answer.Status != WorkAnswerStatus.Full && await StoreAsync(queue, work.Id, isNew: answer.Status == WorkAnswerStatus.Queued) is { } error)
         {
             return Failed(error);
         }

@@ -4,6 +4,7 @@ using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Reports;
 using Throttle.Grains.Routing;
@@ -13,7 +14,7 @@ namespace Throttle.Grains.Hosting;
 /// <summary>Answers the calls of other silos.</summary>
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, IRules rules, OwnedBuckets buckets,
-    BatchAnswers answers, Rebalancer rebalancer, SiloReports reports, RegionReporter region, HandOver handOver)
+    BatchAnswers answers, Rebalancer rebalancer, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -36,6 +37,8 @@ internal sealed class SiloAgent(
 
     public Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit) =>
         Task.FromResult(buckets.KeysOf(ruleId, after, Math.Clamp(limit, 1, Core.Local.IBucketList.MaxPage)));
+
+    public Task<string[]> ListDeadLetterKeysAsync(string ruleId, string? after) => Task.FromResult(queues.ListDeadLetterKeys(ruleId, after));
 
     public ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience) => answers.AskAsync(batch, patience);
 

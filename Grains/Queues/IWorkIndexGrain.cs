@@ -1,8 +1,8 @@
 namespace Throttle.Grains.Queues;
 
 /// <summary>
-/// Lists the queues that hold work, so that they resume after the loss of their silo. The grain's keys are those of
-/// <see cref="WorkIndex"/>.
+/// Lists the queues that hold work, so that they resume after the loss of their silo, or the queues with dead letters. The grain's keys are
+/// those of <see cref="WorkIndex"/>.
 /// </summary>
 [Alias("throttle.IWorkIndexGrain")]
 internal interface IWorkIndexGrain : IGrainWithStringKey
@@ -16,6 +16,10 @@ internal interface IWorkIndexGrain : IGrainWithStringKey
     /// <param name="queue">The queue's grain key.</param>
     [Alias("Remove")]
     Task RemoveAsync(string queue);
+
+    /// <summary>Returns the first listed keys of a rule; see <see cref="Interfaces.IDeadLetterGrain.ListKeysAsync"/>.</summary>
+    [Alias("List")]
+    Task<string[]> ListAsync(string rule, string? after);
 
     /// <summary>Activates every listed queue, so that it resumes its work.</summary>
     /// <returns>Whether all queues have loaded their work.</returns>

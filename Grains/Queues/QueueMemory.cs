@@ -127,10 +127,11 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
     }
 
     /// <summary>Counts a queue after a change.</summary>
-    public void Count(ResidentQueue queue, QueueState state, long bytes)
+    public void Count(ResidentQueue queue, QueueState state, long bytes, bool hasDeadLetters)
     {
         lock (_lock)
         {
+            queue.HasDeadLetters = hasDeadLetters;
             Move(queue, state, state == QueueState.Absent ? 0 : bytes + QueueOverhead);
             while (_idleBytes > _budget.MaxBytes / 2 && _queues[(int)QueueState.Idle].First?.Value is { } oldest)
             {
@@ -138,6 +139,16 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
                 Move(oldest, QueueState.Absent, 0);
                 oldest.GiveWay(QueueState.Idle);
             }
+        }
+    }
+
+    /// <summary>Returns the first keys of a rule that have dead letters in memory.</summary>
+    public string[] ListDeadLetterKeys(string rule, string? after)
+    {
+        lock (_lock)
+        {
+            return DeadLetterGrain.FirstOf(
+                _queues.SelectMany(queues => queues).Where(queue => queue.HasDeadLetters && queue.Rule == rule).Select(queue => queue.Key), after);
         }
     }
 

@@ -13,6 +13,8 @@ internal sealed class ResidentQueue((string Rule, string Key) name, Action<Queue
 
     public long Bytes { get; set; }
 
+    public bool HasDeadLetters { get; set; }
+
     /// <summary>The timestamp at which the queue entered its state, or was last asked to leave.</summary>
     public long Since { get; set; }
 

@@ -40,7 +40,7 @@ internal sealed partial class WakePass(SiloContext context, IReadOnlySet<string>
     }
 
     /// <summary>Whether a rule delivers work. The index keeps the queues of any other rule, in case it does again.</summary>
-    private static bool IsDraining(RuleSet rules, string rule) =>
+    public static bool IsDraining(RuleSet rules, string rule) =>
         rules.IndexOfBuckets(rule) is >= 0 and var index && rules.Rules[index] is { Limit: QueueSpec, Mode: not RuleMode.Off };
 
     private async Task<bool> WakeAsync(string rule, Queue<string> queues)

@@ -2,7 +2,10 @@ using System.Globalization;
 
 namespace Throttle.Grains.Queues;
 
-/// <summary>The partitions of the index of queues that hold work. Stored data depends on their number: never change it.</summary>
+/// <summary>
+/// The partitions of the index of queues that hold work, and of the index of those with dead letters. Stored data depends on their number:
+/// never change it.
+/// </summary>
 internal static class WorkIndex
 {
     /// <summary>The number of partitions.</summary>
@@ -11,8 +14,16 @@ internal static class WorkIndex
     /// <summary>The most queues in one partition.</summary>
     public const int MostQueues = 100_000;
 
+    private const string DeadLetterPrefix = "failed-";
+
     /// <summary>The keys of all partitions.</summary>
     public static IEnumerable<string> Keys => Enumerable.Range(0, Parts).Select(KeyOf);
+
+    /// <summary>The keys of all partitions of the index of dead letters.</summary>
+    public static IEnumerable<string> DeadLetterKeys => Keys.Select(part => DeadLetterPrefix + part);
+
+    /// <summary>Returns the key of a queue's partition in the index of dead letters.</summary>
+    public static string DeadLetterKeyOf(string queue) => DeadLetterPrefix + KeyOf(queue);
 
     /// <summary>Returns the key of a queue's partition, which is the same in every process.</summary>
     public static string KeyOf(string queue)

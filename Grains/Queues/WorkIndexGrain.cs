@@ -1,6 +1,7 @@
 using Orleans.Concurrency;
 using Orleans.Placement;
 using Orleans.Storage;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Queues;
@@ -55,6 +56,9 @@ internal sealed class WorkIndexGrain(IGrainContext grainContext, SiloContext con
 
         return _removed.Contains(queue) ? SaveAsync() : Task.CompletedTask;
     }
+
+    public Task<string[]> ListAsync(string rule, string? after) => Task.FromResult(
+        DeadLetterGrain.FirstOf(_queues.Select(BucketGrainKey.Parse).Where(queue => queue.RuleId == rule).Select(queue => queue.Key), after));
 
     public Task<bool> WakeAsync() => _waking is { IsCompleted: false } waking ? waking : _waking = (_pass ??= new(context, _queues)).RunAsync();
 

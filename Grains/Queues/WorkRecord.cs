@@ -83,6 +83,9 @@ public sealed class WorkRecord : IKeyedRecord
     /// <summary>Returns the queue of this record, without the work on its <see cref="Pages"/>.</summary>
     public SavedWork ToSaved() => ToSaved([]);
 
+    /// <summary>Whether the record has dead letters that the index lacks, because version 0.2.0 wrote it.</summary>
+    internal bool HasUnlistedDeadLetters() => Writer == 0 && Failed.Length > 0;
+
     /// <summary>Returns the queue of this record and of its pages.</summary>
     internal SavedWork ToSaved(IEnumerable<WorkItem> paged) => new()
     {

@@ -64,6 +64,8 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
             return null;
         }
 
+        // Version 0.2.0 has no index of dead letters. The next write enters the queue there.
+        _isDirty |= record.HasUnlistedDeadLetters();
         var (paged, missing) = await _pages.ReadAsync(record);
         if (missing > 0)
         {

@@ -54,7 +54,7 @@ internal static class RecordNames
 
     public static RecordName OfBucket(Rule rule, string key) => new(Bucket, rule.Limit is QueueSpec ? QueueGrain : TokenGrain, BucketGrainKey.Of(rule.BucketsId, key));
 
-    public static RecordName OfIndex(string queue) => new(WorkIndex, "throttle-work-index", Queues.WorkIndex.KeyOf(queue));
+    public static RecordName OfIndex(string part) => new(WorkIndex, "throttle-work-index", part);
 
     /// <summary>Whether a record is a page, which counts only while the record of its bucket or queue names it.</summary>
     public static bool IsPage(this RecordName name) => name.Kind() is Ids or Items;

@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging;
 using Throttle.Client;
 using Throttle.Core.Engine;
 using Throttle.Core.Time;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Queues;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Upkeep;
@@ -87,6 +89,7 @@ internal sealed partial class RecordSweep(
             var page = await records.ScanAsync(null, _cursor, RecordScans.PageSize).ConfigureAwait(false);
             var deleted = await _expiry.SweepAsync(page.Records, context.Rules.Current, trusted).ConfigureAwait(false);
             Interlocked.Add(ref _expired, deleted);
+            await ListOldDeadLettersAsync(page.Records).ConfigureAwait(false);
             if ((_cursor = page.Next) is null)
             {
                 await records.ScrubAsync().ConfigureAwait(false);
@@ -95,6 +98,19 @@ internal sealed partial class RecordSweep(
 
             var rest = context.RealTime.GetElapsedTime(began) * (deleted * 10 > page.Records.Count ? 1 : RestFactor);
             await Task.Delay(rest < LongestRest ? rest : LongestRest, context.RealTime, _stopping.Token).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Wakes the queues whose dead letters version 0.2.0 has stored, so that they enter the index. The next sweep repeats a failed call.</summary>
+    private async Task ListOldDeadLettersAsync(IReadOnlyList<RawRecord> page)
+    {
+        var rules = context.Rules.Current;
+        foreach (var raw in page.Where(raw => raw.Name.State == RecordNames.Work && context.Format.Has(ClusterFormat.RequestLife)))
+        {
+            if (codec.Read(raw) is WorkRecord work && work.HasUnlistedDeadLetters() && WakePass.IsDraining(rules, BucketGrainKey.Parse(raw.Name.Key).RuleId))
+            {
+                await ((Task)QueueCall.WakeAsync(context, raw.Name.Key, _stopping.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
 

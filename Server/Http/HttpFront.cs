@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Audit;
 using Throttle.Core.Queues;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 using Throttle.Server.Hosting;
@@ -44,7 +45,7 @@ internal sealed class HttpFront : IFront
         {
             var work = routes.MapGroup("").WithTags("Queues").Fails(400, 404, 409, 503);
             QueueEndpoint.Map(work, queues);
-            FailedWorkEndpoint.Map(work, queues);
+            FailedWorkEndpoint.Map(work, queues, services.GetRequiredService<IRules>());
         }
 
         MapOperations(routes.MapGroup("").WithTags("Health"), services.GetRequiredService<NodeHealth>());

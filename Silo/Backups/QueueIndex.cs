@@ -4,14 +4,21 @@ using Throttle.Grains.Upkeep;
 
 namespace Throttle.Silo.Backups;
 
-/// <summary>Builds the index of queues from their records. Work that the index lacks would wait until somebody uses its key.</summary>
+/// <summary>Builds the indexes of queues from their records. Work that the index lacks would wait until somebody uses its key.</summary>
 internal sealed class QueueIndex(RecordCodec codec)
 {
-    private readonly HashSet<string> _queues = new(StringComparer.Ordinal);
+    private readonly HashSet<(string Part, string Queue)> _entries = [];
 
-    public void Add(IEnumerable<RawRecord> page) =>
-        _queues.UnionWith(page.Where(raw => raw.Name.State == RecordNames.Work && codec.Read(raw) is WorkRecord { Items.Length: > 0 }).Select(raw => raw.Name.Key));
+    public void Add(IEnumerable<RawRecord> page)
+    {
+        foreach (var raw in page.Where(raw => raw.Name.State == RecordNames.Work))
+        {
+            var (work, queue) = (codec.Read(raw) as WorkRecord, raw.Name.Key);
+            _entries.UnionWith(work is { Items.Length: > 0 } ? [(WorkIndex.KeyOf(queue), queue)] : []);
+            _entries.UnionWith(work is { Failed.Length: > 0 } ? [(WorkIndex.DeadLetterKeyOf(queue), queue)] : []);
+        }
+    }
 
-    public Task WriteAsync(IRecords records) => Task.WhenAll(_queues.GroupBy(RecordNames.OfIndex).Select(
+    public Task WriteAsync(IRecords records) => Task.WhenAll(_entries.GroupBy(entry => RecordNames.OfIndex(entry.Part), entry => entry.Queue).Select(
         part => records.PutAsync(part.Key, codec.Write(part.Key, new WorkIndexRecord { Queues = [.. part], Stamp = Guid.NewGuid() }))));
 }

@@ -143,6 +143,30 @@ public sealed class OnCallTests(Chromium chromium) : IClassFixture<Chromium>
     }
 
     [BrowserFact]
+    public async Task FailedWork_OfAWholeRule_IsListedAndDeleted()
+    {
+        await using var server = await StartAsync();
+        var page = await EnterAsync(server);
+        foreach (var box in new[] { "a", "<b>" })
+        {
+            await server.PostAsync($"/v1/queues/mail/{Uri.EscapeDataString(box)}?id=first", "{}");
+            await page.EvaluateAsync("box => location.hash = `#/keys/mail/${encodeURIComponent(box)}`", box);
+            await Expect(page.Locator("h1")).ToContainTextAsync(box);
+            await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Failed work" })).ToContainTextAsync("first");
+        }
+
+        await page.GetByRole(AriaRole.Link, new() { Name = "mail", Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Its failed work" }).ClickAsync();
+        await Expect(page.Locator("tbody tr")).ToContainTextAsync(["<b>first", "afirst"]);
+        await ScreenTests.CheckAsync(page, "failed-work");
+
+        await page.GetByRole(AriaRole.Button, new() { Name = "Delete…" }).First.ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete", Exact = true }).ClickAsync();
+
+        await Expect(page.Locator("tbody tr")).ToHaveCountAsync(1);
+    }
+
+    [BrowserFact]
     public async Task Page_SaysWhyTheStoreIsAwayAndThatRulesAreReadOnly()
     {
         await using var server = await StartAsync(isReadOnly: true);

@@ -58,6 +58,26 @@ public sealed class DataTests : IDisposable
     }
 
     [Fact]
+    public async Task Failed_ListsTheDeadLettersOfEveryKey()
+    {
+        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Rules.Replace(":1/\" }", ":1/\", attempts: 1 }", StringComparison.Ordinal)));
+        Task<CommandRun> RunAsync(params string[] arguments) => CommandRun.RunAsync([.. arguments, "--server", node.Addresses[0]]);
+        Assert.Equal("There are no dead letters.", (await RunAsync("failed", "mail")).Output.TrimEnd());
+        for (var box = 0; box < 150; box++)
+        {
+            await node.Services.GetRequiredService<IWorkQueues>().EnqueueAsync("mail", $"{box}", new("job", default));
+        }
+
+        await Eventually.IsTrueAsync(
+            async () => JsonElement.Parse((await RunAsync("failed", "mail", "--json")).Output).GetArrayLength() == 150, "both pages are listed");
+
+        var first = (await RunAsync("failed", "mail", "-n", "1")).Output;
+        Assert.Matches("0 .*job .*127.0.0.1:1", first);
+        Assert.Contains("There are more", first, StringComparison.Ordinal);
+        Assert.Contains("409", (await RunAsync("failed", "prepaid")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Erase_OnANodeWithARuleFile_NeedsYesAndLeavesNoTrace()
     {
         await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Rules));

@@ -43,6 +43,10 @@ internal interface ISiloAgent : IGrainService
     [Alias("ListBuckets")]
     Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit);
 
+    /// <summary>Returns the first keys of a rule that have dead letters in the memory of this silo; see <see cref="IDeadLetterGrain.ListKeysAsync"/>.</summary>
+    [Alias("ListDeadLetterKeys")]
+    Task<string[]> ListDeadLetterKeysAsync(string ruleId, string? after);
+
     /// <summary>Asks buckets that are expected on this silo; see <see cref="IBatchGrain.AskEachAsync"/>.</summary>
     [Alias("AskEach")]
     ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience);

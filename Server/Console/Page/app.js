@@ -9,14 +9,15 @@ import { history } from './history.js';
 import { keys } from './keys.js';
 import { overrides } from './overrides.js';
 import { overview } from './overview.js';
+import { failedWork } from './queue.js';
 import { rule } from './rule.js';
 import { rules } from './rules.js';
 import { search, searchBox } from './search.js';
 import { whatIf } from './whatif.js';
 
-const screens = { '': overview, rules, rule, history, keys, search, overrides, cluster, 'what-if': whatIf, audit };
+const screens = { '': overview, rules, rule, history, keys, search, failed: failedWork, overrides, cluster, 'what-if': whatIf, audit };
 const tabs = [['', 'Overview'], ['rules', 'Rules'], ['keys', 'Keys'], ['overrides', 'Overrides'], ['cluster', 'Cluster'], ['what-if', 'What if'], ['audit', 'Audit']];
-const parents = { rule: 'rules', history: 'rules', search: 'keys' };
+const parents = { rule: 'rules', history: 'rules', failed: 'rules', search: 'keys' };
 
 let session = null;
 let shown = new AbortController();

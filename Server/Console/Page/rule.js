@@ -34,7 +34,8 @@ export async function rule(main, [id], { signal, editsRules }) {
   const text = h('section');
   main.append(
     h('div', { class: 'title' }, h('h1', null, id), mode(own),
-      h('a', { class: 'button', href: `#/keys/${encodeURIComponent(id)}${own.key?.length ? '' : '/'}` }, own.key?.length ? 'Its keys' : own.limit.algorithm === 'queue' ? 'Its queue' : 'Its bucket')),
+      h('a', { class: 'button', href: `#/keys/${encodeURIComponent(id)}${own.key?.length ? '' : '/'}` }, own.key?.length ? 'Its keys' : own.limit.algorithm === 'queue' ? 'Its queue' : 'Its bucket'),
+      own.limit.algorithm === 'queue' && h('a', { class: 'button', href: `#/failed/${encodeURIComponent(id)}` }, 'Its failed work')),
     h('p', { class: 'lead' }, limitText(own.limit)));
   series(main, own, signal);
   const lists = h('div', { class: 'two' });

@@ -58,9 +58,14 @@ internal static partial class Bodies
 
     /// <summary>Work that failed for good.</summary>
     /// <param name="Rule">The rule's id.</param>
-    /// <param name="Key">The queue's key.</param>
-    /// <param name="Failed">The items, the oldest first.</param>
-    public sealed record FailedList(string Rule, string Key, IEnumerable<FailedWork> Failed);
+    /// <param name="Key">The queue's key; empty in the list of a whole rule.</param>
+    /// <param name="Failed">The items, the oldest of a key first.</param>
+    public sealed record FailedList(string Rule, string Key, IEnumerable<FailedWork> Failed)
+    {
+        /// <summary>The value of after for the next page of a whole rule; missing on the last page.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Next { get; init; }
+    }
 
     /// <summary>An item that failed for good.</summary>
     /// <param name="Id">The work's id.</param>
@@ -79,7 +84,12 @@ internal static partial class Bodies
         decimal FailedAt,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ContentType,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Text,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Base64);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Base64)
+    {
+        /// <summary>The queue's key, in the list of a whole rule.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Key { get; init; }
+    }
 
     /// <summary>Puts failed work back into the queue.</summary>
     /// <param name="Id">The work's id: 1 to 200 visible ASCII characters.</param>

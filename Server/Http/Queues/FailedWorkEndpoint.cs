@@ -6,27 +6,56 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Routing;
 using Throttle.Core.Queues;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Server.Http;
 
 /// <summary><c>/v1/failed/{rule}/{key}</c>: shows work that failed for good, puts it back into the queue, or deletes it.</summary>
-internal sealed class FailedWorkEndpoint(IWorkQueues queues)
+internal sealed class FailedWorkEndpoint(IWorkQueues queues, IRules rules)
 {
+    private const int DefaultPage = 100;
+    private const int MaxPage = 1_000;
+    private const int PageBytes = 1 << 20;
+
     /// <summary>Adds the endpoints to the server's routes.</summary>
-    public static void Map(IEndpointRouteBuilder routes, IWorkQueues queues)
+    public static void Map(IEndpointRouteBuilder routes, IWorkQueues queues, IRules rules)
     {
-        var endpoint = new FailedWorkEndpoint(queues);
+        var endpoint = new FailedWorkEndpoint(queues, rules);
+        routes.MapMethods("/v1/failed/{rule}", ApiRoutes.Reading, endpoint.ShowOrListAsync).AsApi("showFailed").RequireAuthorization(TokenPolicies.Read);
+        routes.MapMethods("/v1/failed/{rule}/{**key}", ApiRoutes.Reading, endpoint.ShowAsync).AsApi("showFailedKeyed").RequireAuthorization(TokenPolicies.Read);
         foreach (var (key, keyed) in ApiRoutes.WithoutAndWithKey)
         {
-            routes.MapMethods($"/v1/failed/{{rule}}{key}", ApiRoutes.Reading, endpoint.ShowAsync).AsApi($"showFailed{keyed}").RequireAuthorization(TokenPolicies.Read);
             routes.MapPost($"/v1/failed/{{rule}}{key}", endpoint.PutBackAsync).AsApi($"putBack{keyed}").Fails(429).RequireAuthorization(TokenPolicies.Edit);
             routes.MapDelete($"/v1/failed/{{rule}}{key}", endpoint.RemoveAsync).AsApi($"removeFailed{keyed}").RequireAuthorization(TokenPolicies.Edit);
         }
     }
 
+    /// <summary>Lists the dead letters of a whole rule</summary>
+    /// <remarks>
+    /// The answer lists the work of all keys that has failed for good or has expired, in pages, ordered by key. With key in the query, it has only
+    /// that key. So it has for a rule without key attributes, unless the query has limit.
+    /// </remarks>
+    /// <param name="context">The request.</param>
+    /// <param name="rule">The rule's id.</param>
+    /// <param name="key">The queue's key, for a key that cannot be part of a path, such as '..'.</param>
+    /// <param name="limit">For a list: 1 to 1000; 100 by default. A page ends with the key at which it has this many items, or 1 MiB.</param>
+    /// <param name="after">For a list: the field next of the previous page.</param>
+    public async Task<Ok<Bodies.FailedList>> ShowOrListAsync(HttpContext context, string rule, string? key, string? limit, string? after)
+    {
+        var current = rules.Current;
+        if (key is not null || (limit is null && current.IndexOf(rule) is >= 0 and var index && current.Rules[index].Key.Count == 0))
+        {
+            QueryNames.Check(context.Request, ["key"]);
+            return await ShowAsync(rule, key, context.RequestAborted).ConfigureAwait(false);
+        }
+
+        var most = QueryNames.Number("limit", limit, 1, MaxPage) ?? DefaultPage;
+        return TypedResults.Ok(await WorkCall.CatchAsync(() => ListAsync(rule, after, most, context.RequestAborted)).ConfigureAwait(false));
+    }
+
     /// <summary>Lists work that failed for good</summary>
-    /// <remarks>The oldest first, at most 100.</remarks>
+    /// <remarks>The oldest first, at most 100. Work that has exceeded max-age is among it.</remarks>
     /// <param name="rule">The rule's id.</param>
     /// <param name="key">The queue's key. Slashes can be sent as / or as %2F. Send a key that cannot be part of a path, such as '..', in the query.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
@@ -58,6 +87,23 @@ internal sealed class FailedWorkEndpoint(IWorkQueues queues)
         var name = WorkCall.CheckId(id);
         WorkCall.Check(await WorkCall.CatchAsync(() => queues.RemoveFailedAsync(rule, key ?? "", name, cancellationToken)).ConfigureAwait(false), name, "failed");
         return TypedResults.Ok(new Bodies.WorkRemoved(name));
+    }
+
+    private async ValueTask<Bodies.FailedList> ListAsync(string rule, string? after, long most, CancellationToken cancellationToken)
+    {
+        var (page, bytes) = (new List<Bodies.FailedWork>(), 0L);
+        await foreach (var (key, item) in queues.ListDeadLettersAsync(rule, after, cancellationToken).ConfigureAwait(false))
+        {
+            if ((page.Count >= most || bytes >= PageBytes) && key != page[^1].Key)
+            {
+                return new(rule, "", page) { Next = page[^1].Key };
+            }
+
+            page.Add(Show(item) with { Key = key });
+            bytes += item.Bytes;
+        }
+
+        return new(rule, "", page);
     }
 
     private static Bodies.FailedWork Show(WorkItem item)

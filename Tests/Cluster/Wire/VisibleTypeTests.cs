@@ -10,7 +10,7 @@ public sealed class VisibleTypeTests
 {
     private const string OfCore = """
         AdaptiveMode AdaptiveNumbers Attributes Bandwidth BlockSpec BucketKey CalendarUnit CallPermit ConcurrencySpec Condition Cost CreditOp
-        CreditOutcome CreditsSpec DebitOp Decision DelegatingThrottle Delivery Durability EditNote Factor FailureException FailureReason
+        CreditOutcome CreditsSpec DebitOp DeadLetter Decision DelegatingThrottle Delivery Durability EditNote Factor FailureException FailureReason
         FairShareSpec FakeThrottle FixedWindowSpec GcraSpec Hold HoldExtensions IInlineLimits IRules IThrottle IUsage IWorkProcessor IWorkQueues
         InlineAction InlineCall InvalidRequestsException InvalidRulesException KeyOverride LeakyBucketSpec LimitBy LimiterSpec LocalRule LocalRules
         LocalThrottle LocalThrottleOptions LocalWorkQueues OnChange OnError OnExpiry Pacer PaymentRefusedException PermitExtensions PermitLease

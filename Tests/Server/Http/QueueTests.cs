@@ -170,6 +170,33 @@ public sealed class QueueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Failed_OfAWholeRule_ListsEveryKeyInPages()
+    {
+        _hook.Answer = _ => 404;
+        string[] keys = ["", "a/b", "z"];
+        foreach (var key in keys.Reverse())
+        {
+            await SendAsync(HttpMethod.Post, $"/v1/queues/mail?key={key}&id=job", "hello");
+            await IdleAsync($"mail?key={key}", 0);
+        }
+
+        Assert.Equal(("|a/b|z", null), await ListAsync(""));
+        Assert.Equal(("", ""), await ListAsync("?limit=1"));
+        Assert.Equal(("a/b", "a/b"), await ListAsync("?limit=1&after="));
+        Assert.Equal(("z", null), await ListAsync("?limit=1&after=a/b"));
+        Assert.Single((await SendAsync(HttpMethod.Get, "/v1/failed/mail?key=")).Body.GetProperty("failed").EnumerateArray());
+        Assert.Equal(404, (await SendAsync(HttpMethod.Get, "/v1/failed/none")).Status);
+        Assert.Equal(409, (await SendAsync(HttpMethod.Get, "/v1/failed/calls?limit=1")).Status);
+
+        async Task<(string Keys, string? Next)> ListAsync(string query)
+        {
+            var (_, page) = await SendAsync(HttpMethod.Get, $"/v1/failed/mail{query}");
+            var listed = page.GetProperty("failed").EnumerateArray().Select(item => item.GetProperty("key").GetString());
+            return (string.Join('|', listed), page.TryGetProperty("next", out var next) ? next.GetString() : null);
+        }
+    }
+
+    [Fact]
     public async Task Deliver_RefusedForGood_IsListedPutBackAndRemoved()
     {
         _hook.Answer = _ => 404;

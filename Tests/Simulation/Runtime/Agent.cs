@@ -6,6 +6,7 @@ using Throttle.Grains.Hosting;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Reports;
 using Throttle.Grains.Routing;
@@ -17,7 +18,7 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// </summary>
 internal sealed class Agent(
     ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, Rebalancer rebalancer, SiloReports reports,
-    RegionReporter region, HandOver handOver) : ISiloAgent
+    RegionReporter region, HandOver handOver, QueueMemory queues) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
@@ -39,6 +40,8 @@ internal sealed class Agent(
 
     public Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit) =>
         Task.FromResult(buckets.KeysOf(ruleId, after, Math.Clamp(limit, 1, IBucketList.MaxPage)));
+
+    public Task<string[]> ListDeadLetterKeysAsync(string ruleId, string? after) => Task.FromResult(queues.ListDeadLetterKeys(ruleId, after));
 
     public ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience) => answers.AskAsync(batch, patience);
 
