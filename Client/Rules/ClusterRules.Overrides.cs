@@ -19,7 +19,7 @@ public sealed partial class ClusterRules
     internal LeftRecords LeftRecords { get; } = new();
 
     /// <inheritdoc/>
-    /// <remarks>All other members of the cluster learn about it by their long polls.</remarks>
+    /// <remarks>The call returns when this process and the silos have the override. Other clients learn about it by their long polls.</remarks>
     public ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(value);
@@ -35,6 +35,14 @@ public sealed partial class ClusterRules
         ?? (_known?.Set is { } set && KeyPattern.Normalize(set, rule, key) is var normal && normal != key
             ? await ChangeOverrideAsync(rule, normal, null, cancellationToken).ConfigureAwait(false)
             : null);
+
+    /// <summary>Fetches the overrides now, unless this version of them is known.</summary>
+    /// <returns>True.</returns>
+    internal async Task<bool> EnsureOverridesAsync(long version)
+    {
+        await (Volatile.Read(ref _overridesVersion) < version ? FetchOverridesAsync(CancellationToken.None) : Task.CompletedTask).ConfigureAwait(false);
+        return true;
+    }
 
     private async ValueTask<KeyOverride?> ChangeOverrideAsync(string rule, string key, OverrideWire? value, CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Throttle.Client.Rules;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
@@ -13,7 +14,7 @@ namespace Throttle.Grains.Hosting;
 
 /// <summary>Answers the calls of other silos.</summary>
 internal sealed class SiloAgent(
-    GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, IRules rules, OwnedBuckets buckets,
+    GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets,
     BatchAnswers answers, Rebalancer rebalancer, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
@@ -34,6 +35,8 @@ internal sealed class SiloAgent(
     public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
 
     public Task<long> GetRulesVersionAsync() => Task.FromResult(rules.Current.Version);
+
+    public Task<bool> EnsureOverridesAsync(long version) => rules.EnsureOverridesAsync(version);
 
     public Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit) =>
         Task.FromResult(buckets.KeysOf(ruleId, after, Math.Clamp(limit, 1, Core.Local.IBucketList.MaxPage)));

@@ -153,7 +153,13 @@ internal sealed partial class RuleGrain(
         var isStored = context.Rules.Current is var set && set.Version == _current.Version && set.IndexOfBuckets(rule) is >= 0 and var index
             && set.Rules[index].IsPersisted();
         var isMarked = !isStored && context.Format.Has(ClusterFormat.RequestLife);
-        return await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, isMarked, context.Clock.Now));
+        var before = await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, isMarked, context.Clock.Now));
+        if (context.Format.Has(ClusterFormat.RequestLife))
+        {
+            await rollout.AwaitOverridesAsync(await _overrides.GetVersionAsync());
+        }
+
+        return before;
     }
 
     public async ValueTask OfferOverridesAsync(OverridePageWire[] pages, CancellationToken cancellationToken = default) =>

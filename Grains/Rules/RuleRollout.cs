@@ -1,11 +1,13 @@
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Throttle.Core.Rules;
+using Throttle.Grains.Membership;
 
 namespace Throttle.Grains.Rules;
 
 /// <summary>Holds back the answer to an edit until the silos have the new rules. A caller of the grains sends no version that would make them catch up.</summary>
-internal sealed class RuleRollout(IRuleVersions silos, SiloDrain drain, IOptions<SiloMessagingOptions> messaging, TimeProvider time)
+internal sealed class RuleRollout(
+    IRuleVersions silos, SiloAgents agents, SiloDrain drain, IOptions<SiloMessagingOptions> messaging, TimeProvider time)
 {
     // A silo that fails to answer this often has probably crashed, and must not delay every edit for long.
     private const int MostSilences = 3;
@@ -15,7 +17,7 @@ internal sealed class RuleRollout(IRuleVersions silos, SiloDrain drain, IOptions
     /// <summary>Completes when every silo that answers has this version, or after five seconds. It never fails, because the edit is stored.</summary>
     public async Task AwaitAsync(long version)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromTicks(Math.Min(Longest.Ticks, messaging.Value.ResponseTimeout.Ticks / 2)), time);
+        using var patience = NewPatience();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, drain.Token);
         for (var (round, silences) = (0, 0); !ending.IsCancellationRequested; round++)
         {
@@ -30,4 +32,19 @@ internal sealed class RuleRollout(IRuleVersions silos, SiloDrain drain, IOptions
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
     }
+
+    /// <summary>The same for a version of the overrides. Every silo must have the format <see cref="Client.ClusterFormat.RequestLife"/>.</summary>
+    public async Task AwaitOverridesAsync(long version)
+    {
+        using var patience = NewPatience();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, drain.Token);
+        var behind = agents.ActiveSilos;
+        for (var round = 0; round < MostSilences && behind.Length > 0 && !ending.IsCancellationRequested; round++)
+        {
+            var answers = await agents.AskAsync(behind, agent => agent.EnsureOverridesAsync(version), ending.Token);
+            behind = [.. behind.Where((_, i) => !answers[i])];
+        }
+    }
+
+    private CancellationTokenSource NewPatience() => new(TimeSpan.FromTicks(Math.Min(Longest.Ticks, messaging.Value.ResponseTimeout.Ticks / 2)), time);
 }

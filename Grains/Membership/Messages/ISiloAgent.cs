@@ -36,6 +36,11 @@ internal interface ISiloAgent : IGrainService
     [Alias("GetRulesVersion")]
     Task<long> GetRulesVersionAsync();
 
+    /// <summary>Makes this silo apply the overrides of a version, or newer ones.</summary>
+    /// <returns>True.</returns>
+    [Alias("EnsureOverrides")]
+    Task<bool> EnsureOverridesAsync(long version);
+
     /// <summary>Returns the first keys of a rule's buckets on this silo, in order.</summary>
     /// <param name="ruleId">The rule's id.</param>
     /// <param name="after">Only keys after this one are returned; null starts at the first key.</param>

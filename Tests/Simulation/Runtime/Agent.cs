@@ -38,6 +38,8 @@ internal sealed class Agent(
 
     public Task<long> GetRulesVersionAsync() => Task.FromResult(rules.Current.Version);
 
+    public Task<bool> EnsureOverridesAsync(long version) => rules.EnsureOverridesAsync(version);
+
     public Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit) =>
         Task.FromResult(buckets.KeysOf(ruleId, after, Math.Clamp(limit, 1, IBucketList.MaxPage)));
 
