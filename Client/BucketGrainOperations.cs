@@ -26,6 +26,26 @@ public static class BucketGrainOperations
         return (await grain.RunAsync(OpWire.From(op), rulesVersion, plan, cancellationToken).ConfigureAwait(false)).ToAnswer(op);
     }
 
+    /// <summary>
+    /// Takes all of the permits or none, and completes when the caller may use them, so an allowed reply has no <see cref="BucketReply.Delay"/>.
+    /// Callers are served in order.
+    /// </summary>
+    /// <param name="grain">The bucket's grain.</param>
+    /// <param name="permits">1 or more.</param>
+    /// <param name="maxWait">
+    /// The longest acceptable wait. If the permits would come later, the request is refused at once. A caller in line for a lease is refused
+    /// at the end of the wait.
+    /// </param>
+    /// <param name="caller">The caller's plan, or its name in a group; null to keep the limit that the bucket has.</param>
+    /// <param name="cancellationToken">Ends the wait. The permits are returned, and the callers behind move up.</param>
+    /// <exception cref="ArgumentException">There is no such rule, or an argument is out of range.</exception>
+    public static ValueTask<BucketReply> WaitForPermitsAsync(
+        this IBucketGrain grain, long permits, TimeSpan maxWait, string? caller = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(grain);
+        return new GrainWait(grain, permits, maxWait, caller).RunAsync(cancellationToken);
+    }
+
     /// <summary>Returns the bucket's <see cref="BucketReply.Limit"/>, <see cref="BucketReply.Remaining"/> and <see cref="BucketReply.ResetAfter"/>, and takes nothing.</summary>
     /// <exception cref="FailureException">The bucket could not be read.</exception>
     public static async ValueTask<BucketReply> GetStateAsync(this IBucketGrain grain, CancellationToken cancellationToken = default)

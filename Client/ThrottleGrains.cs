@@ -16,8 +16,9 @@ public static class ThrottleGrains
     /// <param name="factory">The cluster client, or a grain's factory.</param>
     /// <param name="rule">The id of the rule.</param>
     /// <param name="key">One value for each key attribute of the rule.</param>
+    /// <exception cref="ArgumentException">The number of values is wrong. In a process without the rules, the call that takes permits throws.</exception>
     public static ITokenBucketGrain GetTokenBucket(this IGrainFactory factory, string rule, params ReadOnlySpan<string> key) =>
-        Get<ITokenBucketGrain>(factory, rule, KeyOf(key));
+        Get<ITokenBucketGrain>(factory, rule, key);
 
     /// <summary>Returns a bucket whose limit is given in code, so that the cluster needs no rule for it.</summary>
     /// <param name="factory">The cluster client, or a grain's factory.</param>
@@ -37,8 +38,9 @@ public static class ThrottleGrains
     /// <param name="factory">The cluster client, or a grain's factory.</param>
     /// <param name="rule">The id of the rule.</param>
     /// <param name="key">One value for each key attribute of the rule.</param>
+    /// <exception cref="ArgumentException">The number of values is wrong. In a process without the rules, the call that takes permits throws.</exception>
     public static ILeakyBucketGrain GetLeakyBucket(this IGrainFactory factory, string rule, params ReadOnlySpan<string> key) =>
-        Get<ILeakyBucketGrain>(factory, rule, KeyOf(key));
+        Get<ILeakyBucketGrain>(factory, rule, key);
 
     /// <summary>Returns the grain that holds the cluster's rules.</summary>
     /// <param name="factory">The cluster client, or a grain's factory.</param>
@@ -54,7 +56,7 @@ public static class ThrottleGrains
         return BucketKey.Of(key);
     }
 
-    private static TGrain Get<TGrain>(IGrainFactory factory, string rule, string key)
+    private static TGrain Get<TGrain>(IGrainFactory factory, string rule, ReadOnlySpan<string> values)
         where TGrain : IBucketGrain
     {
         ArgumentNullException.ThrowIfNull(factory);
@@ -64,11 +66,16 @@ public static class ThrottleGrains
             throw new ArgumentException($"'{ShownText.Of(rule)}' is not the id of a rule; pass id and key apart, such as (\"per-user\", \"42\").", nameof(rule));
         }
 
+        var key = KeyOf(values);
         var given = BucketGrainKey.Of(rule, key);
         var grain = factory.GetGrain<TGrain>(given);
-        var normal = CallersRules.Of(grain)?.Current is { } set && set.IndexOf(rule) is >= 0 and var index
-            ? BucketGrainKey.Of(set.Rules[index].BucketsId, set.Rules[index].NormalizeKey(key))
-            : given;
+        if (CallersRules.Of(grain)?.Current is not { } set || set.IndexOf(rule) is not (>= 0 and var index))
+        {
+            return grain;
+        }
+
+        KeyValues.Check(set.Rules[index], values);
+        var normal = BucketGrainKey.Of(set.Rules[index].BucketsId, set.Rules[index].NormalizeKey(key));
         return normal == given ? grain : factory.GetGrain<TGrain>(normal);
     }
 }

@@ -111,7 +111,8 @@ public readonly record struct BucketReply
     public TimeSpan Delay => Ticks.ToTimeSpan(IsAllowed ? WaitTicks : 0);
 
     /// <summary>How long until a retry would succeed if nobody else asked; zero when allowed, and when the cost never fits.</summary>
-    public TimeSpan RetryAfter => Ticks.ToTimeSpan(IsAllowed ? 0 : WaitTicks);
+    /// <remarks>Without an answer, it is the time after which to try again; see <see cref="Status"/>.</remarks>
+    public TimeSpan RetryAfter => Status == BucketStatus.Answered ? Ticks.ToTimeSpan(IsAllowed ? 0 : WaitTicks) : Failure.RetryAfter;
 
     /// <summary>How long until the bucket is fresh if nobody takes more.</summary>
     public TimeSpan ResetAfter => Ticks.ToTimeSpan(ResetAfterTicks);

@@ -12,7 +12,8 @@ namespace Throttle.Grains.Interfaces;
 /// rules fetches the newer ones first; if it cannot, the caller gets <see cref="BucketStatus.Stale"/>. If the rule was removed or has another
 /// algorithm, a caller with a version gets the same, and one without gets an exception.</para>
 /// <para>The parameter <c>caller</c> is what the caller's limit depends on, if the rule does not have one limit for all; see
-/// <see cref="Core.Engine.BucketCall.Caller"/>. The bucket then changes to the caller's limit. With null, it keeps the limit that it has.</para>
+/// <see cref="Core.Engine.BucketCall.Caller"/>. The bucket then changes to the caller's limit. With null, it keeps the limit that it has.
+/// An override or a plan of <c>block</c> or <c>unlimited</c> answers a request without the bucket.</para>
 /// <para>All durations are relative, so clocks may differ. The instants in a grant use the owner's clock, and only have a meaning for the
 /// owner.</para>
 /// <para>Calls are made at most once: if a call times out or its silo dies, its permits may or may not have been taken.</para>

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
 
@@ -15,4 +16,10 @@ public static class RuleAnswers
         ArgumentNullException.ThrowIfNull(rule);
         return answer.IsStale || (answer.Error is null ? !answer.Value.IsAllowed : rule.OnError == OnError.Deny);
     }
+
+    /// <summary>A limiter does not know that its block is an override with an end, after which a retry makes sense.</summary>
+    internal static LimiterDecision WithEndOfBlock(Rule rule, in LimiterDecision decision, MonotonicClock clock) =>
+        decision.NeverFits && rule is { Limit: BlockSpec, Override.Until: { } until } && Math.Max(1, until.UtcTicks - clock.Now) is var left
+            ? LimiterDecision.Refused(limit: 0, remaining: 0, left, left)
+            : decision;
 }

@@ -76,14 +76,8 @@ public sealed partial class ThrottleEngine
         answer.Error is null ? answer.Value.IsAllowed : call.Rule.OnError == OnError.Allow;
 
     private RuleDecision AnswerOf(in BucketCall call, in Answer<LimiterDecision> answer) => answer.Error is null
-        ? new(call.Rule, call.Key, answer.Value.NeverFits ? WithEndOfBlock(call.Rule, answer.Value) : answer.Value)
+        ? new(call.Rule, call.Key, answer.Value.NeverFits ? RuleAnswers.WithEndOfBlock(call.Rule, answer.Value, _clock) : answer.Value)
         : new(call.Rule, call.Key, answer.Error);
-
-    /// <summary>A limiter does not know that its block is an override with an end, after which a retry makes sense.</summary>
-    private LimiterDecision WithEndOfBlock(Rule rule, in LimiterDecision refusal) =>
-        rule is { Limit: BlockSpec, Override.Until: { } until } && Math.Max(1, until.UtcTicks - _clock.Now) is var left
-            ? LimiterDecision.Refused(limit: 0, remaining: 0, left, left)
-            : refusal;
 
     private Decision One(in BucketCall call, in Answer<LimiterDecision> answer)
     {

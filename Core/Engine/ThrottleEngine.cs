@@ -235,7 +235,9 @@ public sealed partial class ThrottleEngine : IThrottle
     private Decision Decide(in BucketCall call, in LimiterDecision answer)
     {
         _instruments.CountOnly(call, answer);
-        return answer.IsAllowed ? new(call.Rule, call.Key, answer, answer.Grant.ValidAt) : new(call.Rule, call.Key, WithEndOfBlock(call.Rule, answer), _clock.Now);
+        return answer.IsAllowed
+            ? new(call.Rule, call.Key, answer, answer.Grant.ValidAt)
+            : new(call.Rule, call.Key, RuleAnswers.WithEndOfBlock(call.Rule, answer, _clock), _clock.Now);
     }
 
     private ValueTask<Decision> AskAnyAsync(in ThrottleRequest request, bool waitUntilDue, CancellationToken cancellationToken)

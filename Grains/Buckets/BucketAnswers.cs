@@ -1,7 +1,9 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Engine;
 using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 using Throttle.Grains.Storage;
@@ -60,6 +62,12 @@ internal readonly struct BucketAnswers(BucketGrain grain)
         return error is null ? new(result, version) : OpReply.FromUnasked(BucketReply.Failed(error, version));
     }
 
+    /// <summary>Answers by <c>block</c> or <c>unlimited</c>. The bucket need not be prepared, and does not change.</summary>
+    public BucketReply WithoutBucket(Rule rule, long permits) => new(DecideWithoutBucket(rule, permits), grain.RulesVersion, grain.Context.Silo.Owner);
+
+    /// <inheritdoc cref="WithoutBucket(Rule, long)"/>
+    public OpReply WithoutBucket(Rule rule, PeekOp peek) => OpReply.Of(peek, DecideWithoutBucket(rule, peek.Permits), grain.RulesVersion);
+
     /// <summary>Answers a look at the bucket by a caller with its own limit, as if the bucket had this limit.</summary>
     public OpReply Peek(ReceivedOp op, string caller)
     {
@@ -96,6 +104,12 @@ internal readonly struct BucketAnswers(BucketGrain grain)
         reset.Op is ResetOnceOp once ? OpReply.Of(once, (true, false), grain.RulesVersion) : OpReply.Of(new ResetOp(), true, grain.RulesVersion);
 
     private static bool IsTaken(in LimiterDecision decision) => decision is { IsAllowed: true, Grant.Permits: > 0 };
+
+    private LimiterDecision DecideWithoutBucket(Rule rule, long permits)
+    {
+        var now = grain.Now;
+        return RuleAnswers.WithEndOfBlock(rule, Bucket.Create(rule.Limit, now).Acquire(permits, now), grain.Context.Silo.Clock);
+    }
 
     private LimiterDecision Take(long permits, long now, long maxWaitTicks)
     {

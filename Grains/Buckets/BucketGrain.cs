@@ -1,5 +1,6 @@
 using Orleans.Concurrency;
 using Orleans.Placement;
+using Throttle.Client;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
@@ -76,7 +77,8 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
     {
         CheckPermits(permits, least: 0);
         CheckWait(maxWait);
-        return Binding.IsReady(rulesVersion, caller)
+        CheckKey(rulesVersion);
+        return Binding.FindBucketless(caller) is null && Binding.IsReady(rulesVersion, caller)
             ? Answers.Acquire(permits, maxWait.Ticks, cancellationToken)
             : AcquireWhenReadyAsync(permits, maxWait.Ticks, rulesVersion, caller, cancellationToken);
     }
@@ -90,12 +92,14 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
             CheckPermits(each, least: 0);
         }
 
+        CheckKey(rulesVersion);
         return Binding.WhenReadyAsync(
             rulesVersion,
             () => Answers.AcquireEachAsync(permits, cancellationToken),
             reply => [.. Enumerable.Repeat(reply, permits.Length)],
             cancellationToken,
-            caller);
+            caller,
+            rule => Array.ConvertAll(permits, each => Answers.WithoutBucket(rule, each)));
     }
 
     public async ValueTask<OpReply> RunAsync(OpWire op, long rulesVersion = 0, string? caller = null, CancellationToken cancellationToken = default)
@@ -107,11 +111,14 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
             return await new Repayment(this, received).RunAsync(rulesVersion, caller, cancellationToken);
         }
 
-        // A look changes nothing, so the bucket also keeps its limit.
-        var reply = received.Op is PeekOp && caller is not null
-            ? await Binding.WhenReadyAsync(rulesVersion, () => new ValueTask<OpReply>(Answers.Peek(received, caller)), OpReply.FromUnasked, cancellationToken)
-            : await Binding.WhenReadyAsync(
-                rulesVersion, () => Answers.RunAsync(received, cancellationToken), OpReply.FromUnasked, cancellationToken, caller);
+        if (received.Op is PeekOp peek)
+        {
+            return await Binding.WhenReadyAsync(
+                rulesVersion, () => PeekAsync(received, peek, rulesVersion, caller, cancellationToken), OpReply.FromUnasked, cancellationToken);
+        }
+
+        var reply = await Binding.WhenReadyAsync(
+            rulesVersion, () => Answers.RunAsync(received, cancellationToken), OpReply.FromUnasked, cancellationToken, caller);
         return received.Op is ResetOp or ResetOnceOp ? await Answers.ResetUnreadableAsync(received, reply, cancellationToken) : reply;
     }
 
@@ -120,6 +127,7 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
     {
         CheckPermits(permits, least: 1);
         CheckWait(maxWait);
+        CheckKey(rulesVersion);
         return Room?.Find(ticket) is { } known
             ? Room.HoldAsync(known, cancellationToken)
             : Binding.WhenReadyAsync(
@@ -127,7 +135,8 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
                 () => WaitingRoom.WaitAsync(this, ticket, permits, maxWait.Ticks, cancellationToken),
                 reply => new(WaitStatus.Answered, reply),
                 cancellationToken,
-                caller);
+                caller,
+                rule => new(WaitStatus.Answered, Answers.WithoutBucket(rule, permits)));
     }
 
     public ValueTask<WaitReply> AwaitAsync(Guid ticket, CancellationToken cancellationToken = default) =>
@@ -323,6 +332,16 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
         }
     }
 
+    /// <summary>Checks the number of key values for a caller that does not know the rules, and so could not.</summary>
+    protected void CheckKey(long callersVersion)
+    {
+        if (callersVersion == 0 && (Rule is not { Key.Count: 1 } || !Binding.IsPresent(0)) && Context.Silo.Rules is { Ready.IsCompleted: true, Current: var set }
+            && BucketGrainKey.Parse(GrainKey) is var (id, key) && set.IndexOfBuckets(id) is >= 0 and var index)
+        {
+            KeyValues.Check(set.Rules[index], key);
+        }
+    }
+
     private static void CheckWait(TimeSpan maxWait)
     {
         if (maxWait < TimeSpan.Zero)
@@ -333,7 +352,18 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
 
     private ValueTask<BucketReply> AcquireWhenReadyAsync(
         long permits, long maxWaitTicks, long rulesVersion, string? caller, CancellationToken cancellationToken) => Binding.WhenReadyAsync(
-            rulesVersion, () => Answers.Acquire(permits, maxWaitTicks, cancellationToken), reply => reply, cancellationToken, caller);
+            rulesVersion,
+            () => Answers.Acquire(permits, maxWaitTicks, cancellationToken),
+            reply => reply,
+            cancellationToken,
+            caller,
+            rule => Answers.WithoutBucket(rule, permits));
+
+    /// <summary>A look changes nothing, so the bucket also keeps its limit. A caller with rules applies a block itself, and may look behind it.</summary>
+    private ValueTask<OpReply> PeekAsync(ReceivedOp op, PeekOp peek, long rulesVersion, string? caller, CancellationToken cancellationToken) =>
+        rulesVersion == 0 && Binding.FindBucketless(caller) is { } rule ? new(Answers.WithoutBucket(rule, peek))
+        : caller is not null ? new(Answers.Peek(op, caller))
+        : Answers.RunAsync(op, cancellationToken);
 
     private Task OnTimerAsync()
     {

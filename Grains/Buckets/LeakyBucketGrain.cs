@@ -41,6 +41,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
     {
         ArgumentNullException.ThrowIfNull(work);
         var checkedWork = work.ToWork();
+        CheckKey(rulesVersion);
         return UseAsync(rulesVersion, (rule, queue) => EnqueueAsync(rule, queue, checkedWork), cancellationToken);
     }
 

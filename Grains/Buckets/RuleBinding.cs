@@ -1,4 +1,5 @@
 using Throttle.Core.Buckets;
+using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
@@ -70,10 +71,16 @@ internal sealed class RuleBinding(BucketGrain grain)
     /// <param name="otherwise">Returns the answer if the bucket cannot be prepared.</param>
     /// <param name="cancellationToken">Cancels the preparation.</param>
     /// <param name="caller">The value that chooses the caller's limit; null to keep the bucket's limit.</param>
+    /// <param name="withoutBucket">Answers a call that the <see cref="FindBucketless"/> limit decides; null if the call needs the bucket anyway.</param>
     /// <exception cref="ArgumentException">There is no such rule, and the caller has no rules.</exception>
     /// <exception cref="SiloUnavailableException">Another silo may own the bucket by now. The caller asks again.</exception>
     public async ValueTask<TResult> WhenReadyAsync<TResult>(
-        long callersVersion, Func<ValueTask<TResult>> go, Func<BucketReply, TResult> otherwise, CancellationToken cancellationToken, string? caller = null)
+        long callersVersion,
+        Func<ValueTask<TResult>> go,
+        Func<BucketReply, TResult> otherwise,
+        CancellationToken cancellationToken,
+        string? caller = null,
+        Func<Rule, TResult>? withoutBucket = null)
     {
         if (!grain.Context.Owned.IsOpen)
         {
@@ -92,6 +99,11 @@ internal sealed class RuleBinding(BucketGrain grain)
             }
 
             Follow();
+            if (withoutBucket is not null && FindBucketless(caller) is { } bucketless)
+            {
+                return withoutBucket(bucketless);
+            }
+
             Follow(caller);
             if (_isPrepared)
             {
@@ -103,13 +115,7 @@ internal sealed class RuleBinding(BucketGrain grain)
                 return otherwise(NoRule(callersVersion));
             }
 
-            if (grain.Context.Owned.Add(grain.GrainKey, grain.Persistence, isMoved: grain.Persistence.HasArrived || grain.HasMore) is { } full)
-            {
-                grain.End();
-                return otherwise(BucketReply.Failed(full, Version));
-            }
-
-            if (await grain.Persistence.MakeAsync(() => PrepareAsync(rule)).InTimeAsync(grain.Context.Silo, cancellationToken) is { } error)
+            if (await TryPrepareAsync(rule, cancellationToken) is { } error)
             {
                 return otherwise(BucketReply.Failed(error, Version));
             }
@@ -155,12 +161,43 @@ internal sealed class RuleBinding(BucketGrain grain)
     /// <summary>Returns the rule for the grain's key, with the limit of the last caller; null if there is none.</summary>
     public Rule? Find() => Find(_caller);
 
+    /// <summary>
+    /// Returns the rule with the key's override or the caller's plan, if that is <c>block</c> or <c>unlimited</c>; otherwise null. Such a limit
+    /// answers without the bucket, which keeps its state for the time afterwards.
+    /// </summary>
+    public Rule? FindBucketless(string? caller)
+    {
+        var overrides = grain.Context.Silo.Rules.Overrides;
+        if (Rule is null || (overrides.Count == 0 && Rule.Plans is null) || _set?.IndexOfBuckets(Rule.BucketsId) is not (>= 0 and var index)
+            || BucketGrainKey.IsInline(grain.GrainKey))
+        {
+            return null;
+        }
+
+        // A caller without the rules cannot normalize its key, and must not get past a block by another spelling.
+        var key = Rule.NormalizeKey(BucketGrainKey.Parse(grain.GrainKey).Key);
+        var chosen = KeyLimit.Choose(new(_set, index), key, caller, overrides, grain.Now, isForBucket: false);
+        return chosen.Limit.HasBuckets ? null : chosen;
+    }
+
     /// <summary>Returns the bucket, or a copy of it with the limit of another caller.</summary>
     public Bucket BucketFor(string caller, long now)
     {
         var (bucket, rule) = (grain.Bucket!, Find(KeyLimit.Recall(Rule!, caller, _caller))!);
         bucket = ReferenceEquals(bucket.Spec, rule.Limit) ? bucket : KeyLimit.Follow(bucket.CopyToLookAt(now), rule.Limit, rule.OnChange, now);
         return KeyLimit.WithCycle(bucket, caller, now);
+    }
+
+    /// <returns>The reason why the silo has no room for the bucket, or could not read it; otherwise null.</returns>
+    private Task<Failure?> TryPrepareAsync(Rule rule, CancellationToken cancellationToken)
+    {
+        if (grain.Context.Owned.Add(grain.GrainKey, grain.Persistence, isMoved: grain.Persistence.HasArrived || grain.HasMore) is { } full)
+        {
+            grain.End();
+            return Task.FromResult<Failure?>(full);
+        }
+
+        return grain.Persistence.MakeAsync(() => PrepareAsync(rule)).InTimeAsync(grain.Context.Silo, cancellationToken);
     }
 
     private async Task PrepareAsync(Rule rule)

@@ -1,6 +1,8 @@
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
 using Throttle.Client;
 using Throttle.Core;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Tests.Cluster.Client;
@@ -73,6 +75,51 @@ public sealed class GrainCallTests(KitCluster cluster) : IClassFixture<KitCluste
 
         Assert.Equal((5, 3, 2 * Minute), (state.Limit, state.Remaining, state.ResetAfter));
         Assert.Equal(5, (await bucket.GetStateAsync()).Remaining);
+    }
+
+    [Fact]
+    public async Task Bucket_UnderABlockOrWithoutALimit_AnswersAsTheThrottle_AndKeepsItsState()
+    {
+        var rules = Client.ServiceProvider.GetRequiredService<IRules>();
+        await Rules.SetAsync(LimitBy.TokenBucket("blocks", 2, "1/d", "user|lower"));
+        var (bucket, unnormalized) = (Client.GetTokenBucket("blocks", "evil"), Client.GetGrain<ITokenBucketGrain>("blocks/EVIL"));
+        await bucket.AcquireAsync();
+
+        for (var round = 0; round < 20; round++)
+        {
+            await rules.SetOverrideAsync(new("blocks", "evil", new BlockSpec(), EditNote.Program, cluster.Kit.Clock.GetUtcNow() + Minute));
+            BucketReply[] blocked =
+            [
+                await bucket.AcquireAsync(), await bucket.WaitForPermitsAsync(1, Minute), .. await bucket.AcquireEachAsync([1, 1]),
+                await bucket.AcquireAsync(rulesVersion: rules.Current.Version), await unnormalized.AcquireAsync(),
+            ];
+            Assert.All(blocked, reply => Assert.Equal((false, Minute), (reply.IsAllowed, reply.RetryAfter)));
+            Assert.Equal(0, (await bucket.GetStateAsync()).Remaining);
+
+            await rules.SetOverrideAsync(new("blocks", "evil", new UnlimitedSpec(), EditNote.Program));
+            Assert.True((await bucket.AcquireAsync(1_000)).IsAllowed);
+
+            await rules.RemoveOverrideAsync("blocks", "evil");
+            Assert.Equal(1, (await bucket.GetStateAsync()).Remaining);
+        }
+    }
+
+    [Fact]
+    public async Task Key_WithAWrongNumberOfValues_IsAnError()
+    {
+        await Rules.SetAsync(LimitBy.TokenBucket("none", 5, "1/m"));
+        await Rules.SetAsync(LimitBy.TokenBucket("one", 5, "1/m", "user"));
+        await Rules.SetAsync(LimitBy.Queue("two", 5, "1/m", "tenant", "user"));
+
+        ApprovedMessages.Expect("a key without key attributes", Assert.Throws<ArgumentException>(() => Client.GetTokenBucket("none", "ada")).Message);
+        ApprovedMessages.Expect("too few key values", Assert.Throws<ArgumentException>(() => Client.GetLeakyBucket("two", "ada")).Message);
+        Assert.Throws<ArgumentException>(() => Client.GetTokenBucket("one"));
+        Assert.Throws<ArgumentException>(() => Client.GetTokenBucket("one", "a", "b"));
+        await Assert.ThrowsAsync<ArgumentException>(async () => await Client.GetGrain<ITokenBucketGrain>("none/ada").AcquireAsync());
+        await Assert.ThrowsAsync<ArgumentException>(async () => await Client.GetGrain<ILeakyBucketGrain>("two/a|b|c").EnqueueAsync("a", ""));
+        Assert.Equal(Client.GetLeakyBucket("two", "a", "b"), Client.GetLeakyBucket("two", "a|b"));
+        Assert.Equal(Client.GetTokenBucket("none"), Client.GetTokenBucket("none", ""));
+        await Rules.RemoveAsync("none");
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
+using Throttle.Core;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains;
@@ -42,6 +43,9 @@ public sealed record ClusterSetup
 
     /// <summary>Whether the product's other time-outs are longer than in production; see <see cref="PatientClock"/>.</summary>
     public bool IsPatient { get; init; } = true;
+
+    /// <summary>Returns the throttle that tests ask in a silo or in the client.</summary>
+    public Func<IServiceProvider, IThrottle> Throttle { get; init; } = services => services.GetRequiredService<IThrottle>();
 
     /// <summary>What the silos have besides.</summary>
     public Action<IServiceCollection> Services { get; init; } = _ => { };

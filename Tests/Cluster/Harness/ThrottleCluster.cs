@@ -270,7 +270,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
     private GrainTypeResolver Types => Silos[0].ServiceProvider.GetRequiredService<GrainTypeResolver>();
 
     private CountedThrottle ThrottleOf(IServiceProvider services) => _throttles.GetOrAdd(
-        services, s => new(s.GetRequiredService<IThrottle>(), ClockOf(s), Calls));
+        services, s => new(Setup.Throttle(s), ClockOf(s), Calls));
 
     private static TestClock ClockOf(IServiceProvider services) =>
         (TestClock)services.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains);
