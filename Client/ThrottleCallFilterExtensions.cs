@@ -15,6 +15,7 @@ public static class ThrottleCallFilterExtensions
         ArgumentNullException.ThrowIfNull(silo);
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, ThrottleCallFilter>());
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, ThrottleCallFilter>());
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ThrottledRulesCheck>());
         return silo;
     }
 }

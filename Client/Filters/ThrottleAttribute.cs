@@ -24,6 +24,18 @@ public sealed class ThrottleAttribute(string rule) : Attribute
     /// <summary>The entry of the <see cref="RequestContext"/> whose value is the key. Calls without it share one bucket.</summary>
     public string? KeyContext { get; init; }
 
+    /// <summary>
+    /// Parameters whose values go to the rule as attributes of the same names, such as its plan or its cost. They are texts or formattable values,
+    /// and null is an empty text. Attributes do not change the key.
+    /// </summary>
+    public string[] AttributeParameters { get; init; } = [];
+
+    /// <summary>Entries of the <see cref="RequestContext"/> that go to the rule as attributes of the same names. A missing one is an empty text.</summary>
+    public string[] AttributeContexts { get; init; } = [];
+
+    /// <summary>Attributes that are the same for all calls, each written as <c>name=value</c>.</summary>
+    public string[] Attributes { get; init; } = [];
+
     /// <summary>The cost of a call, 1 or more; 1 by default.</summary>
     public long Cost { get; init; } = 1;
 

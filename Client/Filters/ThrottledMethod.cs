@@ -13,6 +13,7 @@ internal sealed class ThrottledMethod
     private readonly ThrottleAttribute _attribute;
     private readonly int _keyParameter;
     private readonly TimeSpan _maxWait;
+    private readonly (string Name, Func<IInvokable, object?> Read)[] _attributes;
 
     private ThrottledMethod(Type grain, MethodInfo method, ThrottleAttribute attribute)
     {
@@ -22,10 +23,8 @@ internal sealed class ThrottledMethod
         var fault = string.IsNullOrWhiteSpace(attribute.Rule) ? "the rule is empty; give the id of a rule."
             : attribute.Cost is < 1 or > Limits.MaxPermits ? $"Cost is {attribute.Cost}; use 1 to {Limits.MaxPermits}."
             : new[] { attribute.Key, attribute.KeyParameter, attribute.KeyContext }.Count(source => source is not null) > 1 ? "use only one of Key, KeyParameter and KeyContext."
-            : attribute.KeyParameter is not { } name ? null
-            : _keyParameter < 0 ? $"there is no parameter '{name}'."
-            : IsKey(parameters[_keyParameter].ParameterType) ? null
-            : $"the parameter '{name}' has no text that identifies it; use a string or an IFormattable.";
+            : attribute.AttributeParameters.Concat(attribute.KeyParameter is { } key ? [key] : []).Select(name => FaultOf(parameters, name)).FirstOrDefault(f => f is not null)
+                ?? FaultOfAttributes(attribute);
         try
         {
             _maxWait = attribute.MaxWait is null ? default : Ticks.ToTimeSpan(Durations.Parse(attribute.MaxWait));
@@ -39,10 +38,15 @@ internal sealed class ThrottledMethod
         {
             throw new OrleansConfigurationException($"[Throttle] on {Name}: {fault}");
         }
+
+        _attributes = [.. SourcesOf(attribute, parameters)];
     }
 
     /// <summary>The class and the method, for people.</summary>
     public string Name { get; }
+
+    /// <summary>The id of the rule.</summary>
+    public string Rule => _attribute.Rule;
 
     /// <summary>Whether the attribute says where the key comes from.</summary>
     public bool NamesKey => (_attribute.Key ?? _attribute.KeyParameter ?? _attribute.KeyContext) is not null;
@@ -80,7 +84,7 @@ internal sealed class ThrottledMethod
         .OfType<ThrottledMethod>();
 
     /// <summary>Returns the request that a call makes.</summary>
-    public ThrottleRequest RequestOf(IGrainContext grain, IInvokable call) => new(default, _attribute.Cost, _maxWait)
+    public ThrottleRequest RequestOf(IGrainContext grain, IInvokable call) => new(AttributesOf(call), _attribute.Cost, _maxWait)
     {
         Rule = _attribute.Rule,
         Key = BucketKey.Bound(_attribute.Key ?? TextOf(
@@ -88,6 +92,45 @@ internal sealed class ThrottledMethod
             : _attribute.KeyContext is { } entry ? RequestContext.Get(entry)
             : KeyOf(grain.GrainInstance, grain.GrainId))),
     };
+
+    private static string? FaultOf(ParameterInfo[] parameters, string name) =>
+        Array.Find(parameters, parameter => parameter.Name == name) is not { } found ? $"there is no parameter '{name}'."
+        : IsKey(found.ParameterType) ? null
+        : $"the parameter '{name}' has no text that identifies it; use a string or an IFormattable.";
+
+    private static string? FaultOfAttributes(ThrottleAttribute attribute)
+    {
+        if (Array.Find(attribute.Attributes, text => text.IndexOf('=', StringComparison.Ordinal) < 1) is { } faulty)
+        {
+            return $"the attribute '{faulty}' has no name or no value; write it as name=value.";
+        }
+
+        var names = attribute.AttributeParameters.Concat(attribute.AttributeContexts).Concat(attribute.Attributes.Select(text => text.Split('=')[0]));
+        return names.CountBy(name => name, StringComparer.Ordinal).FirstOrDefault(name => name.Value > 1).Key is { } twice
+            ? $"the attribute '{twice}' has several sources; use one."
+            : null;
+    }
+
+    private static IEnumerable<(string Name, Func<IInvokable, object?> Read)> SourcesOf(ThrottleAttribute attribute, ParameterInfo[] parameters)
+    {
+        foreach (var parameter in parameters.Where(parameter => attribute.AttributeParameters.Contains(parameter.Name)))
+        {
+            yield return (parameter.Name!, call => call.GetArgument(parameter.Position));
+        }
+
+        foreach (var entry in attribute.AttributeContexts)
+        {
+            yield return (entry, _ => RequestContext.Get(entry));
+        }
+
+        foreach (var constant in attribute.Attributes.Select(text => text.Split('=', 2)))
+        {
+            yield return (constant[0], _ => constant[1]);
+        }
+    }
+
+    private Attributes AttributesOf(IInvokable call) =>
+        _attributes.Length == 0 ? default : AttributesBuilder.Create(Array.ConvertAll(_attributes, source => (source.Name, TextOf(source.Read(call)))));
 
     private static bool IsKey(Type type) =>
         type == typeof(string) || type.IsGenericParameter || typeof(IFormattable).IsAssignableFrom(Nullable.GetUnderlyingType(type) ?? type);

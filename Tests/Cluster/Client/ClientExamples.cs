@@ -3,6 +3,7 @@ using Orleans.Configuration;
 using Throttle.Client;
 using Throttle.Client.Connections;
 using Throttle.Core.Certificates;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Interfaces;
@@ -51,6 +52,19 @@ internal static class ClientExamples
         silo.AddMemoryGrainStorage(ThrottleProviders.Storage); // In production, a durable provider.
         silo.AddThrottleGrains(options => options.FirstRules = new([LimitBy.TokenBucket("per-user", 10, "5/s", "user")]));
         silo.Services.AddThrottleClient();
+
+        // end snippet
+    }
+
+    public static async Task SetPlansAsync(IClusterClient client)
+    {
+        // snippet: rule with plans
+        // using Throttle.Client; using Throttle.Core.Limiters; using Throttle.Core.Rules;
+        await client.GetRules().SetAsync(LimitBy.TokenBucket("words", 1_000, "1000/h", "user") with
+        {
+            Cost = Cost.Of("words"),
+            Plans = new("plan", [new("pro", new TokenBucketSpec(50_000, Rate.Parse("50000/h"))), new("banned", new BlockSpec())]),
+        });
 
         // end snippet
     }

@@ -2,6 +2,7 @@ using Throttle.Client;
 using Throttle.Client.Filters;
 using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Tests.Cluster.Client;
 
 namespace Throttle.Tests.Cluster.Guest;
 
@@ -27,6 +28,15 @@ public sealed class CallFilterTests(KitCluster cluster) : IClassFixture<KitClust
 
         [Throttle("a", MaxWait = "soon")]
         void NoDuration();
+
+        [Throttle("a", AttributeParameters = ["pln"])]
+        void MisspelledAttribute(string plan);
+
+        [Throttle("a", Attributes = ["pro"])]
+        void NoValue();
+
+        [Throttle("a", Attributes = ["plan=pro"], AttributeContexts = ["plan"])]
+        void TwoSources();
 
         void OfClass();
     }
@@ -65,6 +75,32 @@ public sealed class CallFilterTests(KitCluster cluster) : IClassFixture<KitClust
     }
 
     [Fact]
+    public async Task Attributes_FromParametersTheContextOrConstants_ChooseThePlanAndTheCost()
+    {
+        await ClientExamples.SetPlansAsync(cluster.Client);
+
+        await Shop(1).TranslateAsync("ada", "pro", 5_000);
+        await Shop(1).TranslateAsync("bob", null, 1_000);
+        RequestContext.Set("plan", "pro");
+        await Shop(1).SummarizeAsync("ada");
+
+        Assert.Equal(44_900, await RemainingAsync("words", "ada"));
+        await Assert.ThrowsAsync<ThrottleRefusedException>(() => Shop(1).TranslateAsync("bob", null, 1));
+        await Assert.ThrowsAsync<ThrottleRefusedException>(() => Shop(1).TranslateAsync("eve", "banned", 1));
+    }
+
+    [Fact]
+    public async Task Start_WithARuleThatDoesNotExist_Warns()
+    {
+        await using var application = new ApplicationCluster(LimitBy.TokenBucket("orders", 4, "1/m", "shop"), LimitBy.TokenBucket("serches", 4, "1/m", "user"));
+
+        await application.StartAsync(silo => application.AddThrottle(silo.AddThrottleCallFilter()));
+
+        Assert.Contains(application.Warnings, line => line.Contains("ShopGrain.SearchAsync", StringComparison.Ordinal) && line.Contains("serches", StringComparison.Ordinal));
+        Assert.DoesNotContain(application.Warnings, line => line.Contains("OrderAsync", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Methods_GenericOrStreaming_AreChargedOncePerCall()
     {
         RequestContext.Set("tenant", "acme");
@@ -90,6 +126,9 @@ public sealed class CallFilterTests(KitCluster cluster) : IClassFixture<KitClust
     [InlineData(nameof(IFaulty.NoText), "the parameter 'user' has no text")]
     [InlineData(nameof(IFaulty.TwoKeys), "use only one")]
     [InlineData(nameof(IFaulty.NoDuration), "MaxWait")]
+    [InlineData(nameof(IFaulty.MisspelledAttribute), "there is no parameter 'pln'")]
+    [InlineData(nameof(IFaulty.NoValue), "the attribute 'pro' has no name or no value")]
+    [InlineData(nameof(IFaulty.TwoSources), "the attribute 'plan' has several sources")]
     [InlineData(nameof(IFaulty.OfClass), "Cost is -1")]
     public void Attribute_Invalid_IsRefusedWithItsMethod(string method, string fault) => Assert.StartsWith(
         $"[Throttle] on Faulty.{method}: {fault}",
@@ -114,6 +153,12 @@ public sealed class CallFilterTests(KitCluster cluster) : IClassFixture<KitClust
         public abstract void TwoKeys();
 
         public abstract void NoDuration();
+
+        public abstract void MisspelledAttribute(string plan);
+
+        public abstract void NoValue();
+
+        public abstract void TwoSources();
 
         public abstract void OfClass();
     }

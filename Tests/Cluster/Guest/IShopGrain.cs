@@ -20,6 +20,13 @@ public interface IShopGrain : IGrainWithIntegerKey
     [Alias("Search")]
     Task SearchAsync(string text, string? user);
 
+    [Alias("Translate")]
+    Task TranslateAsync(string user, string? plan, int words);
+
+    [Alias("Summarize")]
+    [Throttle("words", KeyParameter = nameof(user), AttributeContexts = ["plan"], Attributes = ["words=100"])]
+    Task SummarizeAsync(string user);
+
     [Alias("Echo")]
     [Throttle("orders", KeyContext = "tenant")]
     Task<T> EchoAsync<T>(T value);

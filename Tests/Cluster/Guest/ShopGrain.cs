@@ -27,6 +27,16 @@ public sealed class ShopGrain : Grain, IShopGrain
         return Task.CompletedTask;
     }
 
+    // snippet: grain method with a plan
+    [Throttle("words", KeyParameter = nameof(user), AttributeParameters = [nameof(plan), nameof(words)])]
+    public Task TranslateAsync(string user, string? plan, int words)
+    // end snippet
+    {
+        return Task.CompletedTask;
+    }
+
+    public Task SummarizeAsync(string user) => Task.CompletedTask;
+
     public Task<T> EchoAsync<T>(T value) => Task.FromResult(value);
 
     public IAsyncEnumerable<int> ListAsync() => AsyncEnumerable.Range(0, 500);
