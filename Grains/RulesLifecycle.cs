@@ -1,11 +1,11 @@
-using Microsoft.Extensions.Options;
 using Throttle.Client.Rules;
 using Throttle.Grains.Buckets;
+using Throttle.Grains.Hosting;
 
 namespace Throttle.Grains;
 
 /// <summary>Fetches the cluster's rules before the silo counts as started, and follows changes until the silo stops.</summary>
-internal sealed class RulesLifecycle(ClusterRules rules, IOptions<BucketGrainOptions> options, BucketContext context)
+internal sealed class RulesLifecycle(ClusterRules rules, RuleSourceWatch source, BucketContext context)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     public void Participate(ISiloLifecycle observer)
@@ -15,7 +15,7 @@ internal sealed class RulesLifecycle(ClusterRules rules, IOptions<BucketGrainOpt
         observer.Subscribe(
             nameof(RulesLifecycle),
             ServiceLifecycleStage.Active,
-            cancellationToken => rules.StartInTimeAsync(options.Value.FirstRules, cancellationToken),
+            cancellationToken => rules.StartInTimeAsync(source.FirstRules, cancellationToken),
             _ => rules.StopAsync());
     }
 }

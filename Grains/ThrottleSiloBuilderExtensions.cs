@@ -84,6 +84,7 @@ public static class ThrottleSiloBuilderExtensions
         DirectorySetup.AddTo(silo);
         AddToLifecycle<ThrottleDirectory>(services);
         services.AddSingleton<IGrainDirectoryResolver>(provider => provider.GetRequiredService<ThrottleDirectory>());
+        AddToLifecycle<RuleSourceWatch>(services);
         AddToLifecycle<FirstRulesCheck>(services);
         AddToLifecycle<CallFilterCheck>(services);
     }

@@ -35,6 +35,22 @@ public static partial class ThrottleRuleFileExtensions
         return services;
     }
 
+    /// <summary>
+    /// Makes a file the source of the cluster's rules, for a silo with <c>AddThrottleGrains</c>. The silo puts them in force when it starts, and
+    /// after each valid edit of the file. That replaces all other rules, but no overrides. A faulty edit changes nothing, and is logged.
+    /// </summary>
+    /// <param name="services">The silo's services.</param>
+    /// <param name="path">The file, which the silo never writes. A relative path starts at the current directory.</param>
+    /// <exception cref="InvalidRulesException">The file has faults. The exception lists all of them with their lines.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    public static IServiceCollection AddThrottleSiloRuleFile(this IServiceCollection services, string path)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentException.ThrowIfNullOrWhiteSpace(path);
+        var first = Open(path, new() { IsWatched = false });
+        return services.AddKeyedSingleton<IRules>(SiloRules.ServiceKey, (provider, _) => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
+    }
+
     private static RuleFile Open(string path, RuleFileOptions? options) => RuleFile.OpenAsync(path, options).GetAwaiter().GetResult();
 
     private static RuleFile Watch(string path, ILogger log)
