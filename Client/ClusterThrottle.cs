@@ -19,6 +19,7 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IDisposable
     private readonly ThrottleInstruments _instruments;
     private readonly ThrottleEngine _engine;
     private readonly ClusterCircuit _circuit;
+    private readonly IStorageProbe? _storage;
     private readonly Task _ready;
 
     public ClusterThrottle(
@@ -33,6 +34,7 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IDisposable
         IServiceProvider services,
         ILogger<ClusterThrottle> log)
     {
+        _storage = services.GetService<IStorageProbe>();
         var clock = new MonotonicClock(time);
         var buckets = Buckets = new ClusterBuckets(dispatcher, calls, options.Value.Timeout, time, clock);
         prefetcher.Use(buckets);
@@ -72,7 +74,9 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IDisposable
     }
 
     public override async ValueTask<Failure?> CheckHealthAsync(CancellationToken cancellationToken = default) =>
-        _ready.IsCompleted && await _circuit.IsAnsweringAsync(cancellationToken).ConfigureAwait(false) ? null : StartingThrottle.NotConnected;
+        !_ready.IsCompleted || !await _circuit.IsAnsweringAsync(cancellationToken).ConfigureAwait(false) ? StartingThrottle.NotConnected
+        : _storage is null ? null
+        : await _storage.CheckAsync(cancellationToken).ConfigureAwait(false);
 
     public void Dispose() => _instruments.Dispose();
 

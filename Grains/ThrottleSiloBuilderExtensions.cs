@@ -100,6 +100,7 @@ public static class ThrottleSiloBuilderExtensions
         services.AddOwnership();
         services.TryAddSingleton(CreateOverHosts<SiloContext>);
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<RuleRollout>(provider, provider.GetService<ContactClock>()?.Time ?? TimeProvider.System));
+        services.TryAddSingleton<IStorageProbe, StorageProbe>();
         services.TryAddSingleton<QueueMemory>();
         services.TryAddSingleton<BucketContext>();
         services.TryAddSingleton<IBucketList, ClusterBucketList>();
