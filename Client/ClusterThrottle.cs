@@ -14,7 +14,7 @@ using Throttle.Core.Usage;
 namespace Throttle.Client;
 
 /// <summary>A throttle whose buckets are in a cluster. Rules are matched in this process, and each bucket is asked at its owner.</summary>
-internal sealed partial class ClusterThrottle : DelegatingThrottle, IDisposable
+internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThrottle, IDisposable
 {
     private readonly ThrottleInstruments _instruments;
     private readonly ThrottleEngine _engine;
@@ -34,7 +34,7 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IDisposable
         IServiceProvider services,
         ILogger<ClusterThrottle> log)
     {
-        _storage = services.GetService<IStorageProbe>();
+        (Time, _storage) = (time, services.GetService<IStorageProbe>());
         var clock = new MonotonicClock(time);
         var buckets = Buckets = new ClusterBuckets(dispatcher, calls, options.Value.Timeout, time, clock);
         prefetcher.Use(buckets);
@@ -52,6 +52,8 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IDisposable
     }
 
     public ClusterBuckets Buckets { get; }
+
+    public TimeProvider Time { get; }
 
     /// <summary>The counts of this process.</summary>
     public UsageMeter Usage => _instruments.Usage;

@@ -7,13 +7,15 @@ namespace Throttle.Core;
 /// <summary>
 /// A throttle that passes every call on to another one. Derive from it and override single methods, for example to count or to log.
 /// </summary>
-public abstract class DelegatingThrottle : IThrottle
+public abstract class DelegatingThrottle : IThrottle, IClockedThrottle
 {
     /// <inheritdoc/>
     public virtual bool AnswersAtOnce => Inner.AnswersAtOnce;
 
     /// <inheritdoc/>
     public virtual ICallSpacing Spacing => Inner.Spacing;
+
+    TimeProvider? IClockedThrottle.Time => (Inner as IClockedThrottle)?.Time;
 
     /// <summary>The throttle that receives the calls.</summary>
     protected abstract IThrottle Inner { get; }

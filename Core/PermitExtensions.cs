@@ -37,6 +37,6 @@ public static class PermitExtensions
     {
         ArgumentNullException.ThrowIfNull(throttle);
         var decision = await throttle.AcquireAsync(request, cancellationToken).ConfigureAwait(false);
-        return new(throttle, decision, time ?? TimeProvider.System);
+        return new(throttle, decision, time ?? (throttle as IClockedThrottle)?.Time ?? TimeProvider.System);
     }
 }

@@ -1,5 +1,5 @@
 using Throttle.Core.Limiters;
-using Throttle.Core.Local;
+using Throttle.Core.Time;
 
 namespace Throttle.Core;
 
@@ -9,6 +9,8 @@ namespace Throttle.Core;
 /// </summary>
 public sealed class PermitLease : IAsyncDisposable
 {
+    private static readonly TimeSpan LongestRenewal = TimeSpan.FromSeconds(10);
+
     private readonly IThrottle _throttle;
     private readonly string? _lease;
     private ITimer? _timer;
@@ -16,7 +18,7 @@ public sealed class PermitLease : IAsyncDisposable
     /// <summary>Starts to renew the lease of a decision, if it has one.</summary>
     /// <param name="throttle">The throttle that made the decision.</param>
     /// <param name="decision">The decision, which may be a refusal.</param>
-    /// <param name="timeProvider">The clock for renewals; null for that of a <see cref="LocalThrottle"/>, or else the system clock.</param>
+    /// <param name="timeProvider">The clock for renewals; null for that of the throttle, or the system clock if the throttle is remote.</param>
     public PermitLease(IThrottle throttle, Decision decision, TimeProvider? timeProvider = null)
     {
         ArgumentNullException.ThrowIfNull(throttle);
@@ -27,8 +29,9 @@ public sealed class PermitLease : IAsyncDisposable
             // Three renewals within the length of a lease, so that one of them may fail.
             var ticks = decision.Rules.Min(rule => rule.Lease is not null && rule.Rule.Limit is ConcurrencySpec spec ? spec.LeaseTicks : long.MaxValue);
             var interval = TimeSpan.FromTicks(Math.Clamp(ticks / 3, TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerDay));
-            var time = timeProvider ?? (throttle as LocalThrottle)?.Time ?? TimeProvider.System;
-            _timer = time.CreateTimer(_ => _ = TryAsync(_throttle.RenewLeaseAsync), null, interval, interval);
+            var own = (throttle as IClockedThrottle)?.Time;
+            var time = timeProvider ?? own ?? TimeProvider.System;
+            _timer = time.CreateTimer(_ => Renew(holdsClock: time is VirtualTimeProvider && time == own), null, interval, interval);
         }
     }
 
@@ -49,6 +52,18 @@ public sealed class PermitLease : IAsyncDisposable
         {
             timer.Dispose();
             await TryAsync(_throttle.EndLeaseAsync).ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="holdsClock">
+    /// Whether to keep a virtual clock from moving on until the bucket has the renewal. Otherwise one step of a test could outrun the lease.
+    /// </param>
+    private void Renew(bool holdsClock)
+    {
+        var renewing = TryAsync(_throttle.RenewLeaseAsync);
+        if (holdsClock)
+        {
+            renewing.Wait(LongestRenewal, CancellationToken.None);
         }
     }
 

@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Storage;
+using Orleans.TestingHost;
 using Throttle.Client;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
@@ -23,8 +25,9 @@ public sealed class ThrottleTestKit
     internal ThrottleTestKit(RuleSet rules) => _rules = rules;
 
     /// <summary>
-    /// The clock of all buckets and grain timers, which stands still until the test advances it. It starts on 1 January 2100, 00:00 UTC: Orleans
-    /// compares a grain's keep-alive time with the real clock, and would collect used buckets under an earlier date.
+    /// The clock of all buckets, leases and grain timers, and the injected <see cref="TimeProvider"/>. It stands still until the test advances it,
+    /// and starts on 1 January 2100, 00:00 UTC: Orleans compares a grain's keep-alive time with the real clock, and would collect used buckets
+    /// under an earlier date.
     /// </summary>
     public VirtualTimeProvider Clock { get; } = new(new(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
@@ -54,8 +57,21 @@ public sealed class ThrottleTestKit
         AddTo(services);
     }
 
-    // A slow machine must not turn into an on-error answer, and prefetched permits would blur the counts.
-    internal void AddTo(IServiceCollection services) => services
-        .AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, Clock)
-        .AddThrottleClient(options => (options.Timeout, options.MaxPrefetch) = (ThrottleClientOptions.MaxTimeout, 0));
+    internal void AddTo(IServiceCollection services)
+    {
+        // Grains and services that inject a clock get the fake one, unless the test has registered its own.
+        if (services.LastOrDefault(service => service is { IsKeyedService: false } && service.ServiceType == typeof(TimeProvider)) is not { } present
+            || present.ImplementationInstance == TimeProvider.System)
+        {
+            services.UseTimeProviderForBackgroundAreas(TimeProvider.System);
+            services.AddSingleton(provider => provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains));
+
+            // Orleans' distributed directory injects that clock, too. Its leases would outlast a killed silo until the test moves the clock.
+            services.PostConfigure<GrainDirectoryOptions>(directory => directory.RangeLeaseDuration = TimeSpan.Zero);
+        }
+
+        // A slow machine must not turn into an on-error answer, and prefetched permits would blur the counts.
+        services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, Clock)
+            .AddThrottleClient(options => (options.Timeout, options.MaxPrefetch) = (ThrottleClientOptions.MaxTimeout, 0));
+    }
 }

@@ -19,7 +19,7 @@ namespace Throttle.Core.Local;
 /// Console.WriteLine(decision.IsAllowed ? $"go, {decision.Remaining} left" : $"wait {decision.RetryAfter}");
 /// </code>
 /// </example>
-public sealed class LocalThrottle : DelegatingThrottle, IBucketList, IDisposable, IAsyncDisposable
+public sealed class LocalThrottle : DelegatingThrottle, IClockedThrottle, IBucketList, IDisposable, IAsyncDisposable
 {
     private readonly LocalBuckets _buckets;
     private readonly IBuckets _asked;
@@ -155,6 +155,8 @@ public sealed class LocalThrottle : DelegatingThrottle, IBucketList, IDisposable
     internal LocalBuckets Buckets => _buckets;
 
     internal TimeProvider Time { get; }
+
+    TimeProvider IClockedThrottle.Time => Time;
 
     internal ThrottleInstruments Instruments => _instruments;
 
