@@ -105,7 +105,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
         }
         catch (HttpRequestException e)
         {
-            return WorkResult.Retry($"{request.RequestUri!.Authority} could not be reached: {e.Message}");
+            return WorkResult.Retry($"{request.RequestUri!.Authority} could not be reached: {e.Message}") with { Exception = e };
         }
     }
 
