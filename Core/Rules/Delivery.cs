@@ -40,6 +40,12 @@ public sealed record Delivery
     /// <summary>The time before the second attempt, in ticks. A random variation of up to a half is added or subtracted.</summary>
     public long BackoffTicks { get; init; } = TimeSpan.TicksPerSecond;
 
+    /// <summary>The same as <see cref="TimeoutTicks"/>: 10 ms to 10 minutes, 10 s by default.</summary>
+    public TimeSpan Timeout { get => new(TimeoutTicks); init => TimeoutTicks = value.Ticks; }
+
+    /// <summary>The same as <see cref="BackoffTicks"/>: 1 ms to 1 hour, 1 s by default.</summary>
+    public TimeSpan Backoff { get => new(BackoffTicks); init => BackoffTicks = value.Ticks; }
+
     /// <summary>Describes the delivery as a field of a rule.</summary>
     internal static GroupKind<Delivery> Kind { get; } = new(
         new(

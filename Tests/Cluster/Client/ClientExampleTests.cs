@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Grains;
 using Throttle.Tests.Cluster.Guest;
 
 namespace Throttle.Tests.Cluster.Client;
@@ -24,7 +25,8 @@ public sealed class ClientExampleTests
         await using var app = new ApplicationCluster();
         await app.StartAsync();
         await app.StopAsync(await app.StartAsync());
-        var silo = await app.StartAsync(ClientExamples.AddSilo);
+        var silo = await app.StartAsync(silo => silo.AddMemoryGrainStorage(ThrottleProviders.Storage)
+            .AddThrottleGrains(options => options.FirstRules = new([LimitBy.TokenBucket("per-user", 10, "5/s", "user")])));
 
         Assert.Equal(9, (await ApplicationCluster.GrainsOf(silo).GetTokenBucket("per-user", "42").AcquireAsync()).Remaining);
     }

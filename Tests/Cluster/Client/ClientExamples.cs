@@ -1,9 +1,11 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Throttle.Client;
 using Throttle.Client.Connections;
 using Throttle.Core.Certificates;
 using Throttle.Core.Limiters;
+using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Interfaces;
@@ -45,13 +47,62 @@ internal static class ClientExamples
         // end snippet
     }
 
-    public static void AddSilo(ISiloBuilder silo)
+    public static void AddSilo(HostApplicationBuilder builder)
     {
         // snippet: own silo
-        // using Throttle.Client; using Throttle.Core.Rules; using Throttle.Grains;
-        silo.AddMemoryGrainStorage(ThrottleProviders.Storage); // In production, a durable provider.
-        silo.AddThrottleGrains(options => options.FirstRules = new([LimitBy.TokenBucket("per-user", 10, "5/s", "user")]));
-        silo.Services.AddThrottleClient();
+        // using Microsoft.Extensions.DependencyInjection; using Microsoft.Extensions.Hosting;
+        // using Throttle.Client; using Throttle.Core.Queues; using Throttle.Core.Rules; using Throttle.Grains;
+        builder.UseOrleans(silo =>
+        {
+            silo.UseLocalhostClustering(); // In production, your clustering.
+            silo.AddMemoryGrainStorage(ThrottleProviders.Storage); // In production, a durable provider.
+            silo.AddThrottleGrains(options => options.FirstRules = new([LimitBy.TokenBucket("per-user", 10, "5/s", "user")]));
+            silo.Services.AddThrottleClient();
+            silo.Services.AddScoped<IWorkProcessor, Mailer>(); // Only for queued work.
+        });
+
+        // end snippet
+    }
+
+    public static async Task<(BucketReply Waited, BucketReply Blocked)> WaitAndBlockAsync(IClusterClient client)
+    {
+        // snippet: wait and block
+        // using Microsoft.Extensions.DependencyInjection; using Throttle.Client; using Throttle.Core.Limiters; using Throttle.Core.Rules;
+        var bucket = client.GetTokenBucket("per-client", "42");
+        var waited = await bucket.WaitForPermitsAsync(20, maxWait: TimeSpan.FromSeconds(5));
+
+        var rules = client.ServiceProvider.GetRequiredService<IRules>();
+        await rules.SetOverrideAsync(new("per-client", "42", new BlockSpec(), new EditNote("support", "Unpaid invoice")));
+        var blocked = await bucket.AcquireAsync();
+
+        // end snippet
+        return (waited, blocked);
+    }
+
+    public static async Task RetryDeadLettersAsync(IClusterClient client)
+    {
+        // snippet: dead letters
+        // using Microsoft.Extensions.DependencyInjection; using Throttle.Core.Queues;
+        var queues = client.ServiceProvider.GetRequiredService<IWorkQueues>();
+        await foreach (var (key, item) in queues.ListDeadLettersAsync("mail"))
+        {
+            await queues.PutBackAsync("mail", key, item.Id);
+        }
+
+        // end snippet
+    }
+
+    public static async Task SetDeliveryAsync(IClusterClient client)
+    {
+        // snippet: queue rule in code
+        // using Throttle.Client; using Throttle.Core.Limiters; using Throttle.Core.Rules;
+        await client.GetRules().SetAsync(new Rule
+        {
+            Id = "mail",
+            Key = ["user"],
+            Limit = new QueueSpec(100, Rate.Parse("10/s"), MaxAgeTicks: TimeSpan.FromHours(1).Ticks),
+            Deliver = new() { Timeout = TimeSpan.FromSeconds(10), Attempts = 5, Backoff = TimeSpan.FromSeconds(1) },
+        });
 
         // end snippet
     }
@@ -75,7 +126,10 @@ internal static class ClientExamples
         // using Throttle.Client; using Throttle.Core.Rules;
         // RuleGrain holds the versioned rules, which every silo caches.
         await client.GetRules().SetAsync(LimitBy.TokenBucket("per-client", capacity: 20, refill: "10/s", "client"));
-        await client.GetRules().SetAsync(LimitBy.Queue("mail", capacity: 100, drain: "1/s", "client"));
+        await client.GetRules().SetAsync(LimitBy.Queue("mail", capacity: 100, drain: "1/s", "client") with
+        {
+            Deliver = new() { Url = "http://127.0.0.1:9000/hook" }, // A server posts the work there. Your own silo calls its processor.
+        });
 
         // TokenBucketGrain owns one client's bucket, and refills it lazily.
         var reply = await client.GetTokenBucket("per-client", "42").AcquireAsync();
