@@ -6,7 +6,7 @@ using Throttle.Tests.Simulation.Stories;
 
 namespace Throttle.Tests.Simulation.Checks;
 
-/// <summary>Knows which work the queues have accepted, and checks that it is delivered at least once, in order, and not too fast.</summary>
+/// <summary>Knows which work the queues have accepted, and checks that it is delivered in order and not too fast, or is listed as a dead letter.</summary>
 /// <param name="rule">The rule of the queues.</param>
 /// <param name="cluster">The cluster, which knows the deliveries.</param>
 /// <param name="mayLose">Whether silos end with work that is only in their memory.</param>
@@ -15,10 +15,16 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
     // A delivery begins when its turn is in storage. Each write takes up to a millisecond.
     private const long LongestWrite = 2 * TimeSpan.TicksPerMillisecond;
 
+    // The time that a cluster needs to agree on its members after a fault.
+    private const long Aftermath = 15 * TimeSpan.TicksPerSecond;
+
     private readonly List<(Enqueue Work, long SentAt, long AnsweredAt)> _accepted = [];
     private readonly List<Enqueue> _open = [];
+    private readonly List<DeadLetter> _dead = [];
 
-    private long IntervalTicks => ((QueueSpec)rule.Limit).IntervalTicks;
+    private Attempt[] Deliveries => field ??= [.. cluster.Deliveries.Where(delivery => delivery.Rule == rule.Id)];
+
+    private (LimiterSpec Limit, long From, long To)[] Limits => field ??= [.. cluster.Limits.Of(rule.Id)];
 
     /// <summary>Hands over work.</summary>
     public async Task EnqueueAsync(Run run, Enqueue work)
@@ -26,7 +32,9 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
         _open.Add(work);
         var sentAt = cluster.Timeline.Now;
         var accepted = await run.RepeatAsync<object>(work.Caller, $"{work}", async node =>
-            await node.Get<IWorkQueues>().EnqueueAsync(rule.Id, work.Key, new($"{work.Number}", default)) is { Status: not WorkAnswerStatus.Failed } answer ? answer.IsAccepted : null);
+            await node.Get<IWorkQueues>().EnqueueAsync(rule.Id, work.Key, new($"{work.Number}", new byte[work.Bytes])) is { Status: not WorkAnswerStatus.Failed } answer
+                ? answer.IsAccepted
+                : null);
         _open.Remove(work);
         if (accepted is true)
         {
@@ -34,21 +42,47 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
         }
     }
 
+    /// <summary>Asks for the dead letters, as an operator would.</summary>
+    public async Task ListDeadLettersAsync(Node node)
+    {
+        await foreach (var letter in node.Get<IWorkQueues>().ListDeadLettersAsync(rule.Id))
+        {
+            _dead.Add(letter);
+        }
+    }
+
     /// <summary>Returns the broken promises.</summary>
     public IEnumerable<string> Judge()
     {
         var violations = _open.Select(work => $"{work}, and never gets an answer");
-        foreach (var queue in cluster.Deliveries.GroupBy(delivery => delivery.Key))
+        foreach (var queue in Deliveries.GroupBy(delivery => delivery.Key))
         {
-            violations = violations.Concat(TooFast(queue.Key, [.. queue])).Concat(Together(queue.Key, [.. queue]));
+            violations = violations.Concat(TooFast(queue.Key, [.. queue])).Concat(Together(queue.Key, [.. queue])).Concat(InAPause([.. queue]));
         }
 
-        return violations.Concat(mayLose && !rule.IsPersisted() ? [] : Lost()).Concat(OutOfOrder());
+        return violations.Concat(mayLose && !rule.IsPersisted() ? [] : Lost()).Concat(OutOfOrder()).Concat(GivenUpEarly());
     }
 
     private IEnumerable<string> Lost() => _accepted
-        .Where(accepted => !cluster.Deliveries.Exists(delivery => delivery.IsDone && IsOf(delivery, accepted.Work)))
-        .Select(accepted => $"{accepted.Work}, the queue accepts it, and it is never done");
+        .Where(accepted => !Array.Exists(Deliveries, delivery => delivery.IsDone && IsOf(delivery, accepted.Work)))
+        .Where(accepted => !_dead.Exists(dead => dead.Key == accepted.Work.Key && dead.Item.Id == $"{accepted.Work.Number}"))
+        .Select(accepted => $"{accepted.Work}, the queue accepts it, and it is neither done nor a dead letter");
+
+    /// <summary>A dead letter was refused for good, has had all its attempts, or has reached a max-age that its rule had.</summary>
+    private IEnumerable<string> GivenUpEarly() =>
+        from dead in _dead
+        let attempts = Array.FindAll(Deliveries, delivery => delivery.Key == dead.Key && delivery.Id == dead.Item.Id)
+        where attempts.Length < rule.Deliver!.Attempts && !Array.Exists(attempts, attempt => attempt.Result?.Kind == WorkResultKind.Failed)
+            && !Array.Exists(Limits, limit => ((QueueSpec)limit.Limit).MaxAgeTicks <= dead.Item.FailedAt - dead.Item.EnqueuedAt)
+        select $"The work {dead.Item.Id} of '{dead.Key}' is a dead letter after {attempts.Length} attempts: {dead.Item.LastError}";
+
+    /// <summary>An item waits as long as its receiver has asked. Only a fault can keep the pause from reaching storage or the next silo.</summary>
+    private IEnumerable<string> InAPause(Attempt[] deliveries) =>
+        from pair in deliveries.Zip(deliveries.Skip(1))
+        let end = pair.First.To
+        where pair.First.Id == pair.Second.Id && end is not null && pair.First.Result?.RetryAfter.Ticks > Tolerance.Of(cluster, end.Value, pair.Second.From)
+            && !cluster.Troubles.Exists(trouble => trouble.From <= pair.Second.From && end <= trouble.To + Aftermath)
+        select $"The work {pair.First.Id} of '{pair.First.Key}' is tried again at {Run.Seconds(pair.Second.From)}, in a pause of {pair.First.Result!.Value.RetryAfter}";
 
     /// <summary>
     /// Work that was accepted before other work was sent must also be delivered before it. A silo that does not know yet that the others have declared
@@ -56,7 +90,7 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
     /// </summary>
     private IEnumerable<string> OutOfOrder()
     {
-        var begun = _accepted.Select(accepted => (accepted.Work, accepted.SentAt, accepted.AnsweredAt, Delivery: cluster.Deliveries.Find(delivery => IsOf(delivery, accepted.Work))))
+        var begun = _accepted.Select(accepted => (accepted.Work, accepted.SentAt, accepted.AnsweredAt, Delivery: Array.Find(Deliveries, delivery => IsOf(delivery, accepted.Work))))
             .Where(work => work.Delivery is not null).ToArray();
         return from early in begun
                from late in begun
@@ -83,13 +117,18 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
 
     /// <summary>
     /// Returns the most deliveries that may begin in an interval. Slow storage delays one of them. A silo that does not know yet that the others have
-    /// declared it dead may go on beside its successor.
+    /// declared it dead may go on beside its successor. The fastest drain counts that any silo had in the interval, and each edit can add a turn.
     /// </summary>
-    private long MostIn(long from, long to) =>
-        2 + (rule.IsPersisted() && cluster.Disk.WasSlow ? 1 : 0) + ((Tolerance.Of(cluster, from, to) + (rule.IsPersisted() ? LongestWrite : 0)) / IntervalTicks)
-        + cluster.Splits.Sum(split => TurnsIn(Math.Max(from, split.From), Math.Min(to, split.Silo.EndedAt ?? to)));
+    private long MostIn(long from, long to)
+    {
+        var limits = Limits.Where(limit => limit.From <= to && limit.To >= from).Select(limit => (QueueSpec)limit.Limit).Distinct().ToArray();
+        var interval = limits.Min(limit => limit.IntervalTicks);
+        return 1 + limits.Length + (rule.IsPersisted() && cluster.Disk.WasSlow ? 1 : 0)
+            + ((Tolerance.Of(cluster, from, to) + (rule.IsPersisted() ? LongestWrite : 0)) / interval)
+            + cluster.Splits.Sum(split => TurnsIn(Math.Max(from, split.From), Math.Min(to, split.Silo.EndedAt ?? to), interval));
+    }
 
-    private long TurnsIn(long from, long to) => from > to ? 0 : 1 + ((to - from) / IntervalTicks);
+    private static long TurnsIn(long from, long to, long interval) => from > to ? 0 : 1 + ((to - from) / interval);
 
     private IEnumerable<string> Together(string key, Attempt[] deliveries) =>
         from first in deliveries

@@ -70,6 +70,9 @@ internal sealed class Cluster
     /// <summary>The deliveries of queued work, in order.</summary>
     public List<Attempt> Deliveries { get; } = [];
 
+    /// <summary>The memory for queued work in each silo; null for plenty.</summary>
+    public long? MaxQueuedBytes { get; init; }
+
     /// <summary>The instants at which machines went on whose clocks had stood still, and for how long.</summary>
     public List<(long Until, long For)> Freezes { get; } = [];
 

@@ -35,16 +35,7 @@ internal static class SiloServices
             RegionPeers.AddTo(services, silo).AddThrottleRegion();
         }
 
-        new Builder(services).AddThrottleGrains(options =>
-        {
-            options.FirstRules = silo.Cluster.FirstRules;
-            options.FlushInterval = TimeSpan.FromSeconds(1);
-            options.JitterSeed = (int)(Fate.Mix(3, silo.Name) >> 33);
-            options.BatchPermits = silo.Cluster.BatchPermits;
-            options.IsStoreSwept = true;
-            options.AskDirectly = !silo.Cluster.IsByMessage;
-        });
-
+        new Builder(services).AddThrottleGrains(options => Configure(options, silo));
         services.AddSingleton(Wire.Serializer).AddUpkeep();
 
         // The default of the server.
@@ -68,6 +59,17 @@ internal static class SiloServices
         && service.ImplementationFactory?.Method.Module.Assembly != typeof(BucketGrainOptions).Assembly;
 
     private static GrainId AgentOf(SiloAddress address) => SystemTargetGrainId.Create(SystemTargetGrainId.CreateGrainType("agent"), address).GrainId;
+
+    private static void Configure(BucketGrainOptions options, Silo silo)
+    {
+        options.FirstRules = silo.Cluster.FirstRules;
+        options.FlushInterval = TimeSpan.FromSeconds(1);
+        options.JitterSeed = (int)(Fate.Mix(3, silo.Name) >> 33);
+        options.BatchPermits = silo.Cluster.BatchPermits;
+        options.MaxQueuedBytes = silo.Cluster.MaxQueuedBytes ?? int.MaxValue;
+        options.IsStoreSwept = true;
+        options.AskDirectly = !silo.Cluster.IsByMessage;
+    }
 
     private static void Configure(ThrottleClientOptions options, Node node)
     {

@@ -1,3 +1,4 @@
+using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 
@@ -12,19 +13,31 @@ internal sealed class Worker(Silo silo) : IWorkProcessor
 
     public async ValueTask<WorkResult> ProcessAsync(WorkDelivery delivery, CancellationToken cancellationToken)
     {
-        var (name, attempt) = ($"work {delivery.Work.Id} of {delivery.Key}", new Attempt(silo, delivery.Key, delivery.Work.Id, Timeline.Now));
+        var (name, attempt) = ($"work {delivery.Work.Id} of {delivery.Key}", new Attempt(silo, delivery.Rule.Id, delivery.Key, delivery.Work.Id, Timeline.Now));
         silo.Cluster.Deliveries.Add(attempt);
         Timeline.Note($"{silo}: {name} begins");
         try
         {
             await Task.Delay(TimeSpan.FromTicks(Timeline.Fate.Between(name, 0, TimeSpan.TicksPerSecond / 5)), silo.Clock, cancellationToken);
-            attempt.IsDone = !Timeline.Fate.Happens(name, 100);
+            attempt.Result = ResultOf(delivery.Rule, name);
             Timeline.Note($"{silo}: {name} is {(attempt.IsDone ? "done" : "not done")}");
-            return attempt.IsDone ? WorkResult.Done : WorkResult.Retry("It did not work.");
+            return attempt.Result.Value;
         }
         finally
         {
             attempt.To = Timeline.Now;
         }
+    }
+
+    /// <summary>Under a rule with a max-age, the receiver also refuses work for good, and asks for pauses.</summary>
+    private WorkResult ResultOf(Rule rule, string name)
+    {
+        var ages = rule.Limit is QueueSpec { MaxAgeTicks: not null };
+        return !Timeline.Fate.Happens(name, ages ? 250 : 100) ? WorkResult.Done : (ages ? Timeline.Fate.Between(name, 0, 3) : 0) switch
+        {
+            1 => WorkResult.Failed("It will never work."),
+            2 => WorkResult.Retry("Come back later.", TimeSpan.FromSeconds(Timeline.Fate.Between(name, 1, 12))),
+            _ => WorkResult.Retry("It did not work."),
+        };
     }
 }

@@ -11,7 +11,7 @@ internal sealed record EditRules(long At, string Caller, Rule Rule) : Step(At)
 {
     public override bool Do(Run run) => run.Ready(Caller) is { } node && run.Watch(EditAsync(node.Rules));
 
-    public override string ToString() => $"{Caller} sets the rule '{Rule.Id}' to {Rule.Limit}";
+    public override string ToString() => $"{Caller} sets the rule '{Rule.Id}' to {Rule.Limit}{(Rule.Mode == RuleMode.Off ? ", and turns it off" : "")}";
 
     private async Task EditAsync(IRules rules)
     {

@@ -7,7 +7,12 @@ namespace Throttle.Tests.Simulation.Stories;
 /// <param name="Number">The id of the work.</param>
 internal sealed record Enqueue(long At, string Caller, string Key, int Number) : Step(At)
 {
-    public override bool Do(Run run) => run.Ready(Caller) is not null && run.Watch(run.Work.EnqueueAsync(run, this));
+    public string Rule { get; init; } = RuleChoice.Queue;
 
-    public override string ToString() => $"{Caller} hands over the work {Number} to the queue of '{Key}'";
+    /// <summary>The size of the payload.</summary>
+    public int Bytes { get; init; }
+
+    public override bool Do(Run run) => run.Ready(Caller) is not null && run.Watch(run.Work[Rule].EnqueueAsync(run, this));
+
+    public override string ToString() => $"{Caller} hands over the work {Number} to '{Rule}' for '{Key}'";
 }

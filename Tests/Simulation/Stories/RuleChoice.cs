@@ -22,6 +22,9 @@ internal static class RuleChoice
     /// <summary>The rule of queued work.</summary>
     public const string Queue = "queue";
 
+    /// <summary>The rule of queued work that can become a dead letter.</summary>
+    public const string Aging = "aging";
+
     /// <summary>The name of the limits that come with requests.</summary>
     public const string InCalls = "calls";
 
@@ -35,7 +38,21 @@ internal static class RuleChoice
         Stored(fate, LimitBy.Concurrency(Slots, fate.Between("slots", 1, 5), $"{fate.Between("lease", 2, 20)}s", "user")),
         Stored(fate, LimitBy.Queue(Queue, fate.Between("in line", 5, 100), $"{fate.Between("drain", 2, 6)}/s", "user") with { Deliver = new() { Attempts = Delivery.MaxAttempts, BackoffTicks = Delivery.MinBackoffTicks } }),
         .. regions.Take(1).Select(_ => Stored(fate, LimitBy.TokenBucket(Shared, fate.Between("shared burst", 2, 10), $"{fate.Between("shared rate", 20, 60)}/m", "user")) with { AcrossRegions = true }),
+        new()
+        {
+            Id = Aging,
+            Key = ["user"],
+            Limit = AgingLine(fate),
+            Deliver = new() { Attempts = (int)fate.Between("attempts", 1, 4), Backoff = TimeSpan.FromMilliseconds(fate.Between("backoff", 1, 1000)) },
+            Durability = fate.Happens("aging in memory", 250) ? Durability.Memory : Durability.Persisted,
+        },
     ]);
+
+    /// <summary>Chooses the numbers of a queue with a max-age. Its drain is fast or slow, so that an edit changes much.</summary>
+    public static QueueSpec AgingLine(Fate fate) => new(
+        fate.Between("aging places", 20, 60),
+        Rate.Parse(fate.Happens("slow drain", 400) ? $"{fate.Between("aging drain", 10, 60)}/m" : $"{fate.Between("aging drain", 2, 5)}/s"),
+        fate.Between("max-age", 3, 30) * TimeSpan.TicksPerSecond);
 
     /// <summary>Chooses limits that come with requests, all for the same bucket.</summary>
     public static LimiterSpec[] OfCalls(Fate fate)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Throttle.Core.Limiters;
 using Throttle.Grains.Membership;
 using Throttle.Tests.Simulation.Checks;
 using Throttle.Tests.Simulation.Runtime;
@@ -16,10 +17,18 @@ internal sealed class Run
     private Run(Story story, Action<string>? trace)
     {
         _story = story;
-        Cluster = new(new(story.Seed) { Trace = trace }, story.Rules) { BatchPermits = story.BatchPermits, MostClockOffset = story.MostClockOffset, Regions = story.Regions, IsByMessage = story.IsByMessage };
+        Cluster = new(new(story.Seed) { Trace = trace }, story.Rules)
+        {
+            BatchPermits = story.BatchPermits,
+            MostClockOffset = story.MostClockOffset,
+            Regions = story.Regions,
+            IsByMessage = story.IsByMessage,
+            MaxQueuedBytes = story.MaxQueuedBytes,
+        };
         Array.ForEach(story.CallLimits, limit => Cluster.Limits.Add(RuleChoice.InCalls, limit));
         (Observer, Ledger, Slots) = (new([.. story.Rules.Rules, RuleChoice.OfCalls(story.CallLimits[0])], Cluster), new(), new(story.Rules, Cluster));
-        Work = new(story.Rules.Rules.First(rule => rule.Id == RuleChoice.Queue), Cluster, mayLose: story.Steps.Any(step => step is Fault and not (StopSilo or BreakStorage)));
+        var mayLose = story.Steps.Any(step => step is Fault and not (StopSilo or BreakStorage));
+        Work = story.Rules.Rules.Where(rule => rule.Limit is QueueSpec).ToDictionary(rule => rule.Id, rule => new WorkWatch(rule, Cluster, mayLose), StringComparer.Ordinal);
     }
 
     public Cluster Cluster { get; }
@@ -30,7 +39,8 @@ internal sealed class Run
 
     public SlotWatch Slots { get; }
 
-    public WorkWatch Work { get; }
+    /// <summary>The watch of each rule of queued work.</summary>
+    public Dictionary<string, WorkWatch> Work { get; }
 
     /// <summary>Runs a story to its end.</summary>
     /// <param name="story">The story.</param>
@@ -138,6 +148,11 @@ internal sealed class Run
         {
             Watch(CompareAsync(key));
         }
+
+        foreach (var work in Work.Values)
+        {
+            Watch(work.ListDeadLettersAsync(Ready(Story.Programs[0])!));
+        }
     }
 
     private async Task CompareAsync(string key)
@@ -148,7 +163,7 @@ internal sealed class Run
 
     private string[] Judge() => Cluster.Timeline.Error is { } error
         ? [$"The simulation failed: {error}"]
-        : [.. Observer.Judge(), .. Ledger.Judge(), .. Slots.Judge(), .. Work.Judge(), .. JudgeStops()];
+        : [.. Observer.Judge(), .. Ledger.Judge(), .. Slots.Judge(), .. Work.Values.SelectMany(work => work.Judge()), .. JudgeStops()];
 
     /// <summary>A loss empties the new buckets of all clients. Stops must not cause one while a silo stays.</summary>
     private IEnumerable<string> JudgeStops()

@@ -66,6 +66,8 @@ internal sealed class StoryWriter
         writer.Add(writer._regions.Length == 0 ? 0 : requests / 3, _ => writer.SharedRequest());
         writer.Add(writer._regions.Length == 0 ? 0 : (int)fate.Between("region faults", 0, 2), _ => writer.RegionFault());
         writer.AddScene(seed);
+        var hasBacklog = seed % 3 == 2;
+        writer._steps.AddRange(hasBacklog ? Backlog.Write(fate, writer._rules.Rules.First(rule => rule.Id == RuleChoice.Aging), () => writer.Caller) : []);
         return new(
             seed,
             writer._rules,
@@ -73,7 +75,10 @@ internal sealed class StoryWriter
             writer._callLimits,
             fate.Happens("small batches", 500) ? 1 : 100,
             fate.Happens("wrong clocks", 300) ? 5 * Second : 0,
-            [.. writer._steps.OrderBy(step => step.At)]);
+            [.. writer._steps.OrderBy(step => step.At)])
+        {
+            MaxQueuedBytes = hasBacklog && fate.Happens("little memory", 400) ? fate.Between("memory", 100_000, 300_000) : null,
+        };
     }
 
     private void Add(int count, Func<int, Step> write) => _steps.AddRange(Enumerable.Range(0, count).Select(write));
