@@ -35,6 +35,12 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
         new("endpoint", "The endpoint POST /v1/acquire, written by hand, against a typed one", Endpoint.RunAsync),
         new("latency", "Response times while requests arrive at a fixed rate", Latency.RunAsync),
         new("overload", "What a server still decides when it is asked for twice as much as it can", Overload.RunAsync),
+        new("queues", "Enqueue and delivery in a queue of 10,000 items, against one of 10", QueueDepth.RunAsync),
+        new("backlogs", "A server with a heap of 256 MiB that is flooded with work, or starts on 1 GB of it", Backlogs.RunAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
         new("faults", "What a cluster admits, refuses and loses while machines, networks, storage and clocks fail", Reliability.RunAsync)
         {
             MeasuresSpeed = false,

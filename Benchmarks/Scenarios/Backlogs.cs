@@ -1,0 +1,64 @@
+using System.Diagnostics;
+using Throttle.Benchmarks.Measuring;
+using Throttle.Benchmarks.Programs;
+
+namespace Throttle.Benchmarks.Scenarios;
+
+/// <summary>Fills a server with a small heap until it refuses, and starts it on more stored work than its heap holds.</summary>
+internal static class Backlogs
+{
+    private const int ItemBytes = 60_000;
+    private const long SmallHeap = 256L << 20;
+
+    public static async Task RunAsync(Session session)
+    {
+        var table = session.AddTable("Work", "Keys", "Accepted", "Delivered", "Repeated", "Time", "Peak memory", "Failed charges");
+        var items = session.Effort.Rounds < Effort.Full.Rounds ? 4_800 : 17_600;
+        foreach (var (keys, heap) in (ValueTuple<int, long>[])[(items / 16, SmallHeap), (items / 16, 64 * SmallHeap), (items, 64 * SmallHeap)])
+        {
+            session.Progress($"{keys:N0} keys, accepted with {heap >> 20} MiB");
+            using var server = new QueueServer();
+            await server.StartAsync(heap);
+            var (accepted, payload) = (0, new byte[ItemBytes]);
+            new Random(1).NextBytes(payload);
+            await Parallel.ForAsync(0, items, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (id, _) =>
+                Interlocked.Add(ref accepted, await server.EnqueueAsync($"key-{id % keys}", id, payload) ? 1 : 0));
+
+            await server.StartAsync(SmallHeap);
+            table.Rows.Add([$"{accepted * (ItemBytes / 1e6):N0} MB", $"{keys:N0}", $"{accepted:N0} of {items:N0}", .. await DrainAsync(server, accepted)]);
+        }
+    }
+
+    private static async Task<string[]> DrainAsync(QueueServer server, int accepted)
+    {
+        var (began, ids, deliveries) = (Stopwatch.GetTimestamp(), new HashSet<string>(StringComparer.Ordinal), 0);
+        using var done = new CancellationTokenSource();
+        var charging = ChargeAsync(server, done.Token);
+        for (; ids.Count < accepted; deliveries++)
+        {
+            var delivery = await server.ReceiveAsync();
+            await delivery.Request.InputStream.CopyToAsync(Stream.Null, CancellationToken.None);
+            Loops.Must(delivery.Request.ContentLength64 == ItemBytes);
+            ids.Add(delivery.Request.Headers["Throttle-Id"]!);
+            delivery.Response.ContentLength64 = 0;
+            delivery.Response.Close();
+        }
+
+        await done.CancelAsync();
+        using var process = Process.GetProcessById(server.ProcessId);
+        return [$"{ids.Count:N0}", $"{deliveries - ids.Count:N0}", $"{Stopwatch.GetElapsedTime(began).TotalSeconds:0} s", $"{process.PeakWorkingSet64 / 1e6:0} MB", await charging];
+    }
+
+    /// <summary>Charges ten new balances a second, and counts those that fail.</summary>
+    private static async Task<string> ChargeAsync(QueueServer server, CancellationToken done)
+    {
+        var (asked, failed) = (0, 0);
+        while (!done.IsCancellationRequested)
+        {
+            failed += await server.ChargeAsync(asked++) ? 0 : 1;
+            await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, CancellationToken.None);
+        }
+
+        return $"{failed:N0} of {asked:N0}";
+    }
+}
