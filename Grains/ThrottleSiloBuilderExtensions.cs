@@ -6,6 +6,7 @@ using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Runtime.GrainDirectory;
 using Orleans.Serialization.Configuration;
+using Throttle.AspNetCore.Queues;
 using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Engine;
@@ -113,6 +114,7 @@ public static class ThrottleSiloBuilderExtensions
             : ActivatorUtilities.CreateInstance<ClusterRecentDecisions>(provider));
         AddMembership(services);
         AddToLifecycle<RulesLifecycle>(services);
+        WorkLog.AddTo(services);
         AddToLifecycle<WorkWaker>(services);
         AddToLifecycle<RegionReporter>(services);
     }

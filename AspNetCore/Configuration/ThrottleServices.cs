@@ -42,8 +42,12 @@ public static partial class ThrottleServices
         return services;
     }
 
-    /// <summary>Returns the log of queued work. The server cannot name its type, which two of its libraries compile.</summary>
-    internal static Action<WorkFailure> WorkLogOf(IServiceProvider services) => WorkLog.Of(services).Write;
+    /// <summary>Adds the log of queued work, and returns the way to get it. The server cannot name its type, which two of its libraries compile.</summary>
+    internal static Func<IServiceProvider, Action<WorkFailure>> AddWorkLog(IServiceCollection services)
+    {
+        WorkLog.AddTo(services);
+        return provider => provider.GetRequiredService<WorkLog>().Write;
+    }
 
     [LoggerMessage(1, LogLevel.Warning, "{Sentence}")]
     private static partial void LogUnmatched(ILogger log, string sentence);

@@ -10,10 +10,13 @@ namespace Throttle.AspNetCore.Queues;
 internal static class HostedWork
 {
     /// <summary>Adds <see cref="IWorkQueues"/> for the registered <see cref="LocalThrottle"/>, unless there are queues already.</summary>
-    public static void TryAddLocalQueues(IServiceCollection services) => services.TryAddSingleton<IWorkQueues>(provider =>
-        provider.GetRequiredService<IThrottle>() is LocalThrottle throttle
-            ? new LocalWorkQueues(throttle, ProcessorsOf(provider)) { OnFailure = WorkLog.Of(provider).Write }
+    public static void TryAddLocalQueues(IServiceCollection services)
+    {
+        WorkLog.AddTo(services);
+        services.TryAddSingleton<IWorkQueues>(provider => provider.GetRequiredService<IThrottle>() is LocalThrottle throttle
+            ? new LocalWorkQueues(throttle, ProcessorsOf(provider)) { OnFailure = provider.GetRequiredService<WorkLog>().Write }
             : throw new InvalidOperationException("IWorkQueues needs the throttle of AddThrottle or AddThrottleClient, but another IThrottle is registered."));
+    }
 
     /// <summary>Returns a function that resolves the host's processors in a new scope.</summary>
     public static Func<IProcessorScope> ProcessorsOf(IServiceProvider services)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Throttle.Core;
@@ -8,19 +9,19 @@ namespace Throttle.AspNetCore.Queues;
 
 /// <summary>
 /// Logs the failures of queued work. A receiver that is down fails for all keys alike, so each rule gets a few entries a minute for each kind of
-/// failure and of exception. An entry counts those that were left out before it. Only the level <c>Debug</c> has every failure, with its key.
+/// failure and of exception. The others are counted at the end of the minute, or at the stop. Only the level <c>Debug</c> has every failure, with its key.
 /// </summary>
-internal sealed partial class WorkLog(ILogger log, TimeProvider time)
+internal sealed partial class WorkLog(ILogger log, TimeProvider time) : IDisposable
 {
     /// <summary>The most entries of one kind in a minute.</summary>
     public const int MostEntries = 10;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    private readonly Dictionary<(string Rule, WorkFailureKind Kind, Type? Exception), Window> _windows = [];
+    private readonly Dictionary<Sort, Window> _windows = [];
 
-    public static WorkLog Of(IServiceProvider services) =>
-        new(services.GetService<ILoggerFactory>()?.CreateLogger("Throttle.Queues") ?? NullLogger.Instance, TimeProvider.System);
+    public static void AddTo(IServiceCollection services) => services.TryAddSingleton(provider =>
+        new WorkLog(provider.GetService<ILoggerFactory>()?.CreateLogger("Throttle.Queues") ?? NullLogger.Instance, TimeProvider.System));
 
     /// <summary>Logs a failure. It is safe for concurrent use, and does not throw.</summary>
     public void Write(WorkFailure failure)
@@ -28,10 +29,9 @@ internal sealed partial class WorkLog(ILogger log, TimeProvider time)
         var (kind, rule, key, item, exception) = failure;
         try
         {
-            if (TryCount(failure) is { } omitted)
+            if (IsDue(new(rule, kind, exception?.GetType())))
             {
-                var level = kind == WorkFailureKind.Retried ? LogLevel.Warning : LogLevel.Error;
-                LogFailure(log, level, exception, item.Id, rule, FateOf(kind), item.Attempts, ShownText.Of(item.LastError, 500), omitted);
+                LogFailure(log, LevelOf(kind), exception, item.Id, rule, FateOf(kind), item.Attempts, ShownText.Of(item.LastError, 500));
             }
 
             if (log.IsEnabled(LogLevel.Debug))
@@ -45,6 +45,19 @@ internal sealed partial class WorkLog(ILogger log, TimeProvider time)
         }
     }
 
+    public void Dispose()
+    {
+        Sort[] open;
+        lock (_windows)
+        {
+            open = [.. _windows.Keys];
+        }
+
+        Array.ForEach(open, Close);
+    }
+
+    private static LogLevel LevelOf(WorkFailureKind kind) => kind == WorkFailureKind.Retried ? LogLevel.Warning : LogLevel.Error;
+
     private static string FateOf(WorkFailureKind kind) => kind switch
     {
         WorkFailureKind.Retried => "has failed, and is tried again",
@@ -53,26 +66,55 @@ internal sealed partial class WorkLog(ILogger log, TimeProvider time)
         _ => "was dropped, because its key has too many dead letters",
     };
 
-    /// <summary>Returns the number of failures that were left out since the last entry; null if this one is left out, too.</summary>
-    private long? TryCount(WorkFailure failure)
+    /// <summary>Counts a failure, and tells whether it gets an entry. The first one of its sort begins a minute.</summary>
+    private bool IsDue(Sort sort)
     {
         lock (_windows)
         {
-            var (kind, now) = ((failure.Rule, failure.Kind, failure.Exception?.GetType()), time.GetTimestamp());
-            var window = _windows.GetValueOrDefault(kind);
-            window = window.Entries == 0 || time.GetElapsedTime(window.Start, now) >= Interval ? window with { Start = now, Entries = 0 } : window;
-            var isDue = window.Entries < MostEntries;
-            _windows[kind] = isDue ? window with { Entries = window.Entries + 1, Omitted = 0 } : window with { Omitted = window.Omitted + 1 };
-            return isDue ? window.Omitted : null;
+            if (!_windows.TryGetValue(sort, out var window))
+            {
+                // The count must not have the trace of this one item.
+                using var flow = ExecutionContext.SuppressFlow();
+                window = new(time.CreateTimer(_ => Close(sort), null, Interval, Timeout.InfiniteTimeSpan), 0);
+            }
+
+            _windows[sort] = window with { Failures = window.Failures + 1 };
+            return window.Failures < MostEntries;
         }
     }
 
-    [LoggerMessage(EventId = 1, Message = "Work {WorkId} of rule {Rule} {Fate} (attempts: {Attempts}; similar entries left out: {Omitted}): {Reason}")]
-    private static partial void LogFailure(
-        ILogger log, LogLevel level, Exception? exception, string workId, string rule, string fate, int attempts, string reason, long omitted);
+    private void Close(Sort sort)
+    {
+        Window window;
+        lock (_windows)
+        {
+            _windows.Remove(sort, out window);
+        }
+
+        window.Timer?.Dispose();
+        try
+        {
+            if (window.Failures > MostEntries)
+            {
+                LogOmitted(log, LevelOf(sort.Kind), sort.Rule, FateOf(sort.Kind), window.Failures - MostEntries, sort.Exception?.Name ?? "none");
+            }
+        }
+        catch (AggregateException)
+        {
+            // A provider of the log has failed. On a timer, that would end the process.
+        }
+    }
+
+    [LoggerMessage(EventId = 1, Message = "Work {WorkId} of rule {Rule} {Fate} (attempts: {Attempts}): {Reason}")]
+    private static partial void LogFailure(ILogger log, LogLevel level, Exception? exception, string workId, string rule, string fate, int attempts, string reason);
+
+    [LoggerMessage(EventId = 3, Message = "More work of rule {Rule} {Fate} (entries left out: {Omitted}; exception: {ExceptionType})")]
+    private static partial void LogOmitted(ILogger log, LogLevel level, string rule, string fate, long omitted, string exceptionType);
 
     [LoggerMessage(2, LogLevel.Debug, "Work {WorkId} of rule {Rule} and key {Key} {Fate}: {Reason}")]
     private static partial void LogDetail(ILogger log, Exception? exception, string workId, string rule, string key, string fate, string reason);
 
-    private readonly record struct Window(long Start, int Entries, long Omitted);
+    private readonly record struct Sort(string Rule, WorkFailureKind Kind, Type? Exception);
+
+    private readonly record struct Window(ITimer? Timer, long Failures);
 }

@@ -46,7 +46,7 @@ internal sealed class BucketContext(
     public QueueMemory Queues { get; } = services.GetRequiredService<QueueMemory>();
 
     /// <summary>Logs the failures of this work.</summary>
-    public WorkLog WorkLog { get; } = WorkLog.Of(services);
+    public WorkLog WorkLog { get; } = services.GetRequiredService<WorkLog>();
 
     /// <summary>Counts the results of this work.</summary>
     public ThrottleInstruments Instruments { get; } = instruments;

@@ -42,6 +42,7 @@ public sealed partial class LocalEngine : IEngine
         }
 
         var state = new LocalState();
+        var workLogOf = ThrottleServices.AddWorkLog(services);
         services.AddSingleton<INodeState>(state);
         services.AddSingleton(provider => RuleHistoryFile.Open(context.RuleFile, context.Clock, RulesLog(provider)))
             .AddSingleton<IRuleHistory>(provider => provider.GetRequiredService<RuleHistory>())
@@ -59,7 +60,7 @@ public sealed partial class LocalEngine : IEngine
             .AddSingleton(provider => provider.GetRequiredService<LocalThrottle>().InlineLimits)
             .AddSingleton<IWorkQueues>(provider => new LocalWorkQueues(provider.GetRequiredService<LocalThrottle>(), provider.GetRequiredService<IWorkProcessor>())
             {
-                OnFailure = ThrottleServices.WorkLogOf(provider),
+                OnFailure = workLogOf(provider),
             });
         return Task.CompletedTask;
     }

@@ -16,7 +16,7 @@ public sealed class WorkLogTests : ILogger, IWorkProcessor
     [Fact]
     public void Flood_OfOneKind_IsBoundedAndCounted_AndHidesNoOtherKind()
     {
-        var log = new WorkLog(this, _time);
+        using var log = new WorkLog(this, _time);
         var failure = new WorkFailure(WorkFailureKind.Retried, "mail", "42", new() { Id = "a", LastError = "two\nlines" }, new IOException());
         for (var i = 0; i < 1_000; i++)
         {
@@ -26,10 +26,27 @@ public sealed class WorkLogTests : ILogger, IWorkProcessor
         log.Write(failure with { Exception = new FormatException() });
         log.Write(failure with { Rule = "sms" });
         _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Contains("left out: 990; exception: IOException", _lines[^1], StringComparison.Ordinal);
         log.Write(failure);
 
-        Assert.Equal(WorkLog.MostEntries + 3, _lines.Count);
-        Assert.EndsWith("left out: 990): two\uFFFDlines", _lines[^1], StringComparison.Ordinal);
+        Assert.Equal(WorkLog.MostEntries + 4, _lines.Count);
+        Assert.EndsWith("): two\uFFFDlines", _lines[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Flood_JustBeforeTheStop_IsCountedOnce()
+    {
+        using (var log = new WorkLog(this, _time))
+        {
+            for (var i = 0; i < 52; i++)
+            {
+                log.Write(new(WorkFailureKind.Dropped, "mail", "42", new() { Id = $"{i}" }, null));
+            }
+        }
+
+        Assert.Contains("was dropped, because its key has too many dead letters (entries left out: 42;", _lines[^1], StringComparison.Ordinal);
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(WorkLog.MostEntries + 1, _lines.Count);
     }
 
     [Fact]
@@ -37,7 +54,8 @@ public sealed class WorkLogTests : ILogger, IWorkProcessor
     {
         var rule = new Rule { Id = "mail", Limit = new QueueSpec(1_000, Rate.Parse("100/s"), 2 * Ticks.PerSecond) };
         await using var throttle = new LocalThrottle(new LocalRules([rule]), new() { TimeProvider = _time });
-        using var queues = new LocalWorkQueues(throttle, this) { OnFailure = new WorkLog(this, _time).Write };
+        using var log = new WorkLog(this, _time);
+        using var queues = new LocalWorkQueues(throttle, this) { OnFailure = log.Write };
         await throttle.AcquireAsync(new Throttle.Core.ThrottleRequest([("any", "1")]));
         for (var i = 0; i < WorkLimits.MaxFailed + 2; i++)
         {
