@@ -116,6 +116,7 @@ public static class ThrottleSiloBuilderExtensions
         AddToLifecycle<RulesLifecycle>(services);
         WorkLog.AddTo(services);
         AddToLifecycle<WorkWaker>(services);
+        AddToLifecycle<ProcessorCheck>(services);
         AddToLifecycle<RegionReporter>(services);
     }
 

@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Orleans.TestingHost;
 using Throttle.Client;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Tests.Cluster.Applications;
+using Throttle.Tests.Cluster.Guest;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Queues;
@@ -93,6 +95,30 @@ public sealed class ProcessorTests
 
         ApprovedMessages.Expect("a URL in an own silo", thrown.Message);
         Assert.Equal(thrown.Message, (await Assert.ThrowsAsync<WorkQueueException>(async () => await cluster.Queues.EnqueueAsync("mail", "1", new("a", default)))).Message);
+    }
+
+    [Fact]
+    public async Task Silo_ThatJoinsWithoutAProcessor_WarnsOnceOfEachRuleWithAUrl()
+    {
+        var hook = Mail with { Deliver = new() { Url = "http://127.0.0.1:1/" } };
+        await using var cluster = new ApplicationCluster(hook, LimitBy.Queue("turns", 5, "1/s"));
+        var first = await cluster.StartAsync(cluster.AddThrottle);
+        Assert.Empty(Warnings());
+
+        await cluster.StartAsync(silo =>
+        {
+            cluster.AddThrottle(silo);
+            silo.Services.RemoveAll<IWorkProcessor>();
+        });
+        await ApplicationCluster.GrainsOf(first).GetRules().SetAsync(hook with { Id = "sms" });
+
+        await Eventually.IsTrueAsync(() => Task.FromResult(Warnings().Length >= 2), "the new rule is checked");
+        Assert.Collection(
+            Warnings(),
+            line => Assert.Contains("'mail' has a deliver URL", line, StringComparison.Ordinal),
+            line => Assert.Contains("'sms' has a deliver URL", line, StringComparison.Ordinal));
+
+        string[] Warnings() => [.. cluster.Warnings.Where(line => line.Contains("Queues on this silo", StringComparison.Ordinal))];
     }
 
     private void AddTo(IServiceCollection services) =>
