@@ -18,7 +18,7 @@ internal static class ClientExamples
     public static void AddClient(HostApplicationBuilder builder)
     {
         // snippet: cluster client
-        // using Orleans.Configuration; using Throttle.Client;
+        // using Microsoft.Extensions.Hosting; using Orleans.Configuration; using Throttle.Client;
         builder.UseOrleansClient(orleans => orleans
             .UseRedisClustering("10.0.0.5:6379")
             .Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = ("throttle", "throttle")));

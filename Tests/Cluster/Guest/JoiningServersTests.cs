@@ -89,7 +89,8 @@ public sealed class JoiningServersTests : IDisposable
     private static void JoinServers(ISiloBuilder silo, string redis)
     {
         // snippet: join servers
-        // using Orleans.Configuration; using Orleans.Serialization; using Orleans.Storage; using StackExchange.Redis; using Throttle.Grains;
+        // using Microsoft.Extensions.Hosting; using Orleans.Configuration; using Orleans.Serialization; using Orleans.Storage;
+        // using StackExchange.Redis; using Throttle.Grains;
         silo.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = ("throttle", "throttle"));
         silo.UseRedisClustering(redis);
         silo.AddRedisGrainStorage(ThrottleProviders.Storage, storage => storage.Configure<Serializer>((options, serializer) =>

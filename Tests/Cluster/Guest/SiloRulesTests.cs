@@ -41,6 +41,7 @@ public sealed class SiloRulesTests
             cluster.AddThrottle(silo);
 
             // snippet: silo rules from configuration
+            // using Microsoft.Extensions.DependencyInjection;
             silo.Services.AddThrottleSiloRules(configuration.GetSection("Throttle"));
 
             // end snippet
