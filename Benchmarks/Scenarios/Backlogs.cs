@@ -46,7 +46,8 @@ internal static class Backlogs
 
         await done.CancelAsync();
         using var process = Process.GetProcessById(server.ProcessId);
-        return [$"{ids.Count:N0}", $"{deliveries - ids.Count:N0}", $"{Stopwatch.GetElapsedTime(began).TotalSeconds:0} s", $"{process.PeakWorkingSet64 / 1e6:0} MB", await charging];
+        var (seconds, megabytes) = (Stopwatch.GetElapsedTime(began).TotalSeconds, process.PeakWorkingSet64 / 1e6);
+        return [$"{ids.Count:N0}", $"{deliveries - ids.Count:N0}", $"{seconds:0} s", $"{megabytes:0} MB", await charging];
     }
 
     /// <summary>Charges ten new balances a second, and counts those that fail.</summary>

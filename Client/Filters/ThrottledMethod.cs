@@ -23,7 +23,8 @@ internal sealed class ThrottledMethod
         var fault = string.IsNullOrWhiteSpace(attribute.Rule) ? "the rule is empty; give the id of a rule."
             : attribute.Cost is < 1 or > Limits.MaxPermits ? $"Cost is {attribute.Cost}; use 1 to {Limits.MaxPermits}."
             : new[] { attribute.Key, attribute.KeyParameter, attribute.KeyContext }.Count(source => source is not null) > 1 ? "use only one of Key, KeyParameter and KeyContext."
-            : attribute.AttributeParameters.Concat(attribute.KeyParameter is { } key ? [key] : []).Select(name => FaultOf(parameters, name)).FirstOrDefault(f => f is not null)
+            : attribute.AttributeParameters.Concat(attribute.KeyParameter is { } key ? [key] : [])
+                .Select(name => FaultOf(parameters, name)).FirstOrDefault(f => f is not null)
                 ?? FaultOfAttributes(attribute);
         try
         {

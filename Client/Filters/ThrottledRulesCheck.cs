@@ -16,7 +16,8 @@ internal sealed partial class ThrottledRulesCheck(IOptions<GrainTypeOptions> gra
         if (rules is not (null or ClusterRules { Ready.IsCompleted: false }))
         {
             var set = rules.Current;
-            foreach (var method in grains.Value.Classes.SelectMany(ThrottledMethod.AllOf).Where(method => set.IndexOf(method.Rule) < 0).DistinctBy(method => method.Rule))
+            var methods = grains.Value.Classes.SelectMany(ThrottledMethod.AllOf);
+            foreach (var method in methods.Where(method => set.IndexOf(method.Rule) < 0).DistinctBy(method => method.Rule))
             {
                 LogUnknown(log, method.Name, new UnknownRuleException(method.Rule, set).Message);
             }

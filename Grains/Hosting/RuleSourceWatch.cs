@@ -80,6 +80,7 @@ internal sealed partial class RuleSourceWatch(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "The rules of this silo's configuration or file are not in force yet. The cluster keeps version {Version}, and the silo tries again")]
+    [LoggerMessage(
+        1, LogLevel.Warning, "The rules of this silo's configuration or file are not in force yet. The cluster keeps version {Version}, and the silo tries again")]
     private static partial void LogNotApplied(ILogger log, Exception reason, long version);
 }

@@ -215,6 +215,7 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
         LogFull(log, _budget.MaxBytes, rule);
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "Queued work has used up its share of the memory, {Max} bytes. New work of rule {Rule} is refused until the backlog is smaller")]
+    [LoggerMessage(
+        1, LogLevel.Warning, "Queued work has used up its share of the memory, {Max} bytes. New work of rule {Rule} is refused until the backlog is smaller")]
     private static partial void LogFull(ILogger log, long max, string rule);
 }

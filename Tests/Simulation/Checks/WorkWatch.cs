@@ -90,7 +90,8 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
     /// </summary>
     private IEnumerable<string> OutOfOrder()
     {
-        var begun = _accepted.Select(accepted => (accepted.Work, accepted.SentAt, accepted.AnsweredAt, Delivery: Array.Find(Deliveries, delivery => IsOf(delivery, accepted.Work))))
+        var begun = _accepted
+            .Select(accepted => (accepted.Work, accepted.SentAt, accepted.AnsweredAt, Delivery: Array.Find(Deliveries, delivery => IsOf(delivery, accepted.Work))))
             .Where(work => work.Delivery is not null).ToArray();
         return from early in begun
                from late in begun

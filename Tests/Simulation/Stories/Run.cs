@@ -28,7 +28,8 @@ internal sealed class Run
         Array.ForEach(story.CallLimits, limit => Cluster.Limits.Add(RuleChoice.InCalls, limit));
         (Observer, Ledger, Slots) = (new([.. story.Rules.Rules, RuleChoice.OfCalls(story.CallLimits[0])], Cluster), new(), new(story.Rules, Cluster));
         var mayLose = story.Steps.Any(step => step is Fault and not (StopSilo or BreakStorage));
-        Work = story.Rules.Rules.Where(rule => rule.Limit is QueueSpec).ToDictionary(rule => rule.Id, rule => new WorkWatch(rule, Cluster, mayLose), StringComparer.Ordinal);
+        Work = story.Rules.Rules.Where(rule => rule.Limit is QueueSpec)
+            .ToDictionary(rule => rule.Id, rule => new WorkWatch(rule, Cluster, mayLose), StringComparer.Ordinal);
     }
 
     public Cluster Cluster { get; }
