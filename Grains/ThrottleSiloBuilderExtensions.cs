@@ -100,6 +100,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton(CreateInstruments);
         services.AddOwnership();
         services.TryAddSingleton(CreateOverHosts<SiloContext>);
+        services.TryAddSingleton<IOverrideFollowers, OverrideFollowers>();
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<RuleRollout>(provider, provider.GetService<ContactClock>()?.Time ?? TimeProvider.System));
         services.TryAddSingleton<IStorageProbe, StorageProbe>();
         services.TryAddSingleton<QueueMemory>();

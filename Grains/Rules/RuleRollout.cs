@@ -1,13 +1,12 @@
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Throttle.Core.Rules;
-using Throttle.Grains.Membership;
 
 namespace Throttle.Grains.Rules;
 
 /// <summary>Holds back the answer to an edit until the silos have the new rules. A caller of the grains sends no version that would make them catch up.</summary>
 internal sealed class RuleRollout(
-    IRuleVersions silos, SiloAgents agents, SiloDrain drain, IOptions<SiloMessagingOptions> messaging, TimeProvider time)
+    IRuleVersions silos, IOverrideFollowers followers, SiloDrain drain, IOptions<SiloMessagingOptions> messaging, TimeProvider time)
 {
     // A silo that fails to answer this often has probably crashed, and must not delay every edit for long.
     private const int MostSilences = 3;
@@ -38,12 +37,7 @@ internal sealed class RuleRollout(
     {
         using var patience = NewPatience();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, drain.Token);
-        var behind = agents.ActiveSilos;
-        for (var round = 0; round < MostSilences && behind.Length > 0 && !ending.IsCancellationRequested; round++)
-        {
-            var answers = await agents.AskAsync(behind, agent => agent.EnsureOverridesAsync(version), ending.Token);
-            behind = [.. behind.Where((_, i) => !answers[i])];
-        }
+        await followers.EnsureAsync(version, MostSilences, ending.Token);
     }
 
     private CancellationTokenSource NewPatience() => new(TimeSpan.FromTicks(Math.Min(Longest.Ticks, messaging.Value.ResponseTimeout.Ticks / 2)), time);
