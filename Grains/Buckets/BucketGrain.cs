@@ -335,7 +335,13 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
     /// <summary>Checks the number of key values for a caller that does not know the rules, and so could not.</summary>
     protected void CheckKey(long callersVersion)
     {
-        if (callersVersion == 0 && (Rule is not { Key.Count: 1 } || !Binding.IsPresent(0)) && Context.Silo.Rules is { Ready.IsCompleted: true, Current: var set }
+        // Any text is the key of a single attribute.
+        if (callersVersion != 0 || (Rule is { Key.Count: 1 } && Binding.IsPresent(0)))
+        {
+            return;
+        }
+
+        if (Context.Silo.Rules is { Ready.IsCompleted: true, Current: var set }
             && BucketGrainKey.Parse(GrainKey) is var (id, key) && set.IndexOfBuckets(id) is >= 0 and var index)
         {
             KeyValues.Check(set.Rules[index], key);

@@ -23,7 +23,8 @@ internal sealed class DeadLetterGrain(IGrainContext grainContext, SiloContext co
     public async Task<string[]> ListKeysAsync(string? after)
     {
         var (rule, rules) = (grainContext.GrainId.Key.ToString()!, context.Rules.Current);
-        var inMemory = await agents.AskAsync<string[]>(agents.ActiveSilos, async agent => await agent.ListDeadLetterKeysAsync(rule, after), CancellationToken.None);
+        var inMemory = await agents.AskAsync<string[]>(
+            agents.ActiveSilos, async agent => await agent.ListDeadLetterKeysAsync(rule, after), CancellationToken.None);
         if (Array.Exists(inMemory, keys => keys is null) && !(rules.IndexOfBuckets(rule) is >= 0 and var index && rules.Rules[index].IsPersisted()))
         {
             throw new FailureException(Failure.Of(FailureReason.OwnerUnreachable));

@@ -70,7 +70,12 @@ internal sealed partial class WorkStorage(SiloContext context, IStoredWork owner
         if (missing > 0)
         {
             // Another activation may have dropped the page a moment ago.
-            LogMissing(context.Log, (await _record.ReadAsync())?.Stamp == record.Stamp ? missing : throw new IOException("The record has changed."), owner.GrainId);
+            if ((await _record.ReadAsync())?.Stamp != record.Stamp)
+            {
+                throw new IOException("The record has changed.");
+            }
+
+            LogMissing(context.Log, missing, owner.GrainId);
         }
 
         return record.ToSaved(paged);

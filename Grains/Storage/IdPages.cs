@@ -80,7 +80,8 @@ internal sealed partial class IdPages(SiloContext context, GrainId owner)
         Compact(ids, unpaged);
         foreach (var some in unpaged.Values.ToArray().Chunk(PageSize).Where(notes => notes.Length == PageSize).Chunk(AtOnce))
         {
-            var numbers = await _store.WriteAsync(Array.ConvertAll(some, notes => new IdPageRecord { Notes = BucketFormat.WritePage(notes), WrittenAt = now }), now);
+            var records = Array.ConvertAll(some, notes => new IdPageRecord { Notes = BucketFormat.WritePage(notes), WrittenAt = now });
+            var numbers = await _store.WriteAsync(records, now);
             Array.ForEach([.. numbers.Zip(some)], _pages.Enqueue);
             foreach (var note in some.SelectMany(notes => notes).Where(note => ReferenceEquals(unpaged[note.Id], note)))
             {

@@ -108,7 +108,8 @@ internal sealed class RecordFile : IRecords, IDisposable
             bytes += records[^1].Value.Length;
         }
 
-        return new RecordPage(records.FindAll(RecordNames.IsThrottles), records.Count < count && bytes < RecordPage.FullBytes ? null : KeyRange.CursorAfter(key));
+        var isLast = records.Count < count && bytes < RecordPage.FullBytes;
+        return new RecordPage(records.FindAll(RecordNames.IsThrottles), isLast ? null : KeyRange.CursorAfter(key));
     }));
 
     public Task<bool> ScrubAsync() => Task.Run(() => Use(_writingGate, () => Use(_readingGate, () => Ask(_writing, "PRAGMA wal_checkpoint(TRUNCATE)"))) is 0L);
