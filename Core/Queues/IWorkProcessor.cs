@@ -4,7 +4,8 @@ namespace Throttle.Core.Queues;
 
 /// <summary>Does queued work. A host can register several processors; the first one that accepts a rule is used.</summary>
 /// <remarks>
-/// Each item is delivered at least once. After a crash or a lost answer, it is delivered again with the same id. The items of one key are
+/// Each item is delivered at least once, unless it expires or is cancelled first.
+/// After a crash or a lost answer, it is delivered again with the same id. The items of one key are
 /// delivered in order, one at a time. Items of different keys are delivered concurrently.
 /// </remarks>
 public interface IWorkProcessor

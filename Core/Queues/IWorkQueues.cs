@@ -11,7 +11,7 @@ namespace Throttle.Core.Queues;
 /// <exception cref="ArgumentException">The work or an id is out of range.</exception>
 public interface IWorkQueues
 {
-    /// <summary>Adds work to a queue. It is delivered at least once, after all earlier work of the same queue.</summary>
+    /// <summary>Adds work to a queue. After all earlier work of that queue, it is delivered at least once, or becomes a dead letter.</summary>
     ValueTask<WorkAnswer> EnqueueAsync(string ruleId, string key, Work work, CancellationToken cancellationToken = default);
 
     /// <summary>Shows the state of a queue. An unused queue is empty.</summary>

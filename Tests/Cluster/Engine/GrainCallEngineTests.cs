@@ -13,7 +13,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Engine;
 
 /// <summary>
-/// What every engine must do, with each request for one bucket decided by a plain grain call. The call tells neither the version of the rules
+/// Runs the engine contract, and decides each request for one bucket by a plain grain call. The call tells neither the version of the rules
 /// nor the key's limit, so the grain must find overrides, plans, blocks and lockouts by itself.
 /// </summary>
 public sealed class GrainCallEngineTests(GrainCallEngineTests.Grains shared) : EngineContract, IClassFixture<GrainCallEngineTests.Grains>
