@@ -247,9 +247,15 @@ public sealed class HandlerTests : IAsyncDisposable
         using var client = Client(o => o.Ask = _ => new([]) { Rule = "spaced" });
         var calls = new[] { client.GetAsync("/1"), client.GetAsync("/2"), client.GetAsync("/3") };
 
-        await AdvanceUntilAsync(Task.WhenAll(calls));
+        // The clock stands still until a call is answered, or the API would note a later instant than that of its start.
+        for (var i = 0; i < calls.Length; i++)
+        {
+            Assert.Equal(HttpStatusCode.OK, (await calls[i]).StatusCode);
+            Assert.Equal(i + 1, _api.Calls.Count);
+            _clock.Advance(3 * Second);
+        }
 
-        Assert.All(_api.Calls.Zip(_api.Calls.Skip(1)), pair => Assert.True(pair.Second.At - pair.First.At >= 3 * Second, $"{pair.First.At:O} to {pair.Second.At:O}"));
+        Assert.Equal([("/1", TestApp.Start), ("/2", TestApp.Start + (3 * Second)), ("/3", TestApp.Start + (6 * Second))], _api.Calls);
     }
 
     [Fact]
@@ -352,7 +358,7 @@ public sealed class HandlerTests : IAsyncDisposable
     private Task WaitingAsync(int callers) =>
         Eventually.IsTrueAsync(() => _throttle.WaiterCount == callers, $"{callers} calls that wait for their turn");
 
-    /// <summary>Moves the clock, a tenth of a second at a time, until something is done.</summary>
+    /// <summary>Moves the clock, a tenth of a second at a time, until something is done. It may pass the instant at which that was due.</summary>
     private Task AdvanceUntilAsync(Task task) => Eventually.IsTrueAsync(
         () =>
         {
