@@ -33,8 +33,8 @@ internal sealed class FailedWorkEndpoint(IWorkQueues queues, IRules rules)
 
     /// <summary>Lists the dead letters of a whole rule</summary>
     /// <remarks>
-    /// The answer lists the work of all keys that has failed for good or has expired, in pages, ordered by key. With key in the query, it has only
-    /// that key. So it has for a rule without key attributes, unless the query has limit.
+    /// The answer lists the work of all keys that has failed for good or has expired, in pages, ordered by key. With key in the query, it lists only
+    /// that key. For a rule without key attributes, it lists the rule's one queue, unless the query has limit.
     /// </remarks>
     /// <param name="context">The request.</param>
     /// <param name="rule">The rule's id.</param>
