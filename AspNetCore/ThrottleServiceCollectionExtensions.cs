@@ -17,7 +17,9 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <remarks>A method with a twin in one of Throttle's namespaces is generic, so that a call is not ambiguous if a program imports both.</remarks>
 public static class ThrottleServiceCollectionExtensions
 {
-    /// <summary>Adds an <see cref="IThrottle"/> in this process, and its <see cref="IRules"/> and <c>IWorkQueues</c>, unless there is a throttle already.</summary>
+    /// <summary>
+    /// Adds an <see cref="IThrottle"/> in this process, and its <see cref="IRules"/> and <c>IWorkQueues</c>, unless there is a throttle already.
+    /// </summary>
     /// <param name="services">The application's services. Its <see cref="TimeProvider"/> is used if there is one.</param>
     /// <param name="rules">One or more rules; see <see cref="LimitBy"/>.</param>
     /// <exception cref="ArgumentException">There is no rule, so nothing would be limited.</exception>

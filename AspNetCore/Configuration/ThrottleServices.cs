@@ -15,8 +15,8 @@ namespace Throttle.AspNetCore.Configuration;
 public static partial class ThrottleServices
 {
     /// <summary>
-    /// Adds <see cref="IThrottle"/>, <see cref="IRules"/> and <see cref="IWorkQueues"/> with the rules of a section: <c>Rules</c>, a list with the fields of rule
-    /// files, and the options <c>MaxBuckets</c> and <c>Unmatched</c>. When the configuration is reloaded, its rules come into force;
+    /// Adds <see cref="IThrottle"/>, <see cref="IRules"/> and <see cref="IWorkQueues"/> with the rules of a section: <c>Rules</c>, a list with the fields
+    /// of rule files, and the options <c>MaxBuckets</c> and <c>Unmatched</c>. When the configuration is reloaded, its rules come into force;
     /// faulty ones change nothing and are logged. The options are read once.
     /// </summary>
     /// <param name="services">The application's services. Its <see cref="TimeProvider"/> is used where there is one.</param>

@@ -106,7 +106,8 @@ internal sealed partial class WorkLog(ILogger log, TimeProvider time) : IDisposa
     }
 
     [LoggerMessage(EventId = 1, Message = "Work {WorkId} of rule {Rule} {Fate} (attempts: {Attempts}): {Reason}")]
-    private static partial void LogFailure(ILogger log, LogLevel level, Exception? exception, string workId, string rule, string fate, int attempts, string reason);
+    private static partial void LogFailure(
+        ILogger log, LogLevel level, Exception? exception, string workId, string rule, string fate, int attempts, string reason);
 
     [LoggerMessage(EventId = 3, Message = "More work of rule {Rule} {Fate} (entries left out: {Omitted}; exception: {ExceptionType})")]
     private static partial void LogOmitted(ILogger log, LogLevel level, string rule, string fate, long omitted, string exceptionType);

@@ -64,7 +64,8 @@ internal sealed class QueueServer : IDisposable
         _folder.Dispose();
     }
 
-    private Task<HttpResponseMessage> PostAsync(string path, HttpContent body) => _http.PostAsync(new Uri($"http://127.0.0.1:{_ports.HttpPort}/v1/{path}"), body);
+    private Task<HttpResponseMessage> PostAsync(string path, HttpContent body) =>
+        _http.PostAsync(new Uri($"http://127.0.0.1:{_ports.HttpPort}/v1/{path}"), body);
 
     private void Kill()
     {

@@ -32,8 +32,9 @@ internal static class BucketsCommand
                 failed += row.Error is null ? 0 : 1;
                 return row;
             });
-            await (result.GetValue(csv) ? Listing.WriteAsync(terminal, rows.Take(most ?? int.MaxValue).Select(row => row.ToCsv()), BucketRow.CsvHead, "", "")
-                : result.GetValue(json) ? Listing.WriteJsonAsync(terminal, rows.Take(most ?? int.MaxValue).Select(row => JsonSerializer.Serialize(row, JsonSerializerOptions.Web)))
+            var listed = rows.Take(most ?? int.MaxValue);
+            await (result.GetValue(csv) ? Listing.WriteAsync(terminal, listed.Select(row => row.ToCsv()), BucketRow.CsvHead, "", "")
+                : result.GetValue(json) ? Listing.WriteJsonAsync(terminal, listed.Select(row => JsonSerializer.Serialize(row, JsonSerializerOptions.Web)))
                 : ShowAsync(terminal, rows, most ?? TableRows)).ConfigureAwait(false);
             return failed == 0 ? ExitCodes.Success : ExitCodes.No;
         });

@@ -17,7 +17,10 @@ internal static class FailedCommand
         var limit = CommonOptions.Number("--limit", 1, int.MaxValue - 1, null, $"The most items to show; {TableRows} in a table, and otherwise all.", "-n");
         var json = CommonOptions.Json("Write a JSON array, with the payloads.");
         var server = new ServerArguments(terminal, ServerArguments.TokenToRead);
-        var command = new Command("failed", "List the dead letters of all keys of a queue: work that has failed for good, or has expired.") { rule, limit, json };
+        var command = new Command("failed", "List the dead letters of all keys of a queue: work that has failed for good, or has expired.")
+        {
+            rule, limit, json,
+        };
         server.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {

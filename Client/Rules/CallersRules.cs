@@ -13,7 +13,8 @@ internal static class CallersRules
 
     /// <summary>Returns the clock that the host's grains and throttle use.</summary>
     public static TimeProvider ClockOf(IAddressable grain) =>
-        (grain is GrainReference reference ? CodecsOf(reference).Services.GetKeyedService<TimeProvider>(TimeProviderNames.Grains) : null) ?? TimeProvider.System;
+        (grain is GrainReference reference ? CodecsOf(reference).Services.GetKeyedService<TimeProvider>(TimeProviderNames.Grains) : null)
+        ?? TimeProvider.System;
 
     // This protected property, which generated proxies use, is a reference's only way to the services of its host.
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CodecProvider")]

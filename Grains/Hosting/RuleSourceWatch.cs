@@ -81,6 +81,8 @@ internal sealed partial class RuleSourceWatch(
     }
 
     [LoggerMessage(
-        1, LogLevel.Warning, "The rules of this silo's configuration or file are not in force yet. The cluster keeps version {Version}, and the silo tries again")]
+        1,
+        LogLevel.Warning,
+        "The rules of this silo's configuration or file are not in force yet. The cluster keeps version {Version}, and the silo tries again")]
     private static partial void LogNotApplied(ILogger log, Exception reason, long version);
 }

@@ -58,7 +58,8 @@ public sealed partial class LocalEngine : IEngine
             // There is no such service if the server does not remember decisions.
             .AddSingleton(provider => provider.GetRequiredService<LocalThrottle>().Recent!)
             .AddSingleton(provider => provider.GetRequiredService<LocalThrottle>().InlineLimits)
-            .AddSingleton<IWorkQueues>(provider => new LocalWorkQueues(provider.GetRequiredService<LocalThrottle>(), provider.GetRequiredService<IWorkProcessor>())
+            .AddSingleton<IWorkQueues>(provider => new LocalWorkQueues(
+                provider.GetRequiredService<LocalThrottle>(), provider.GetRequiredService<IWorkProcessor>())
             {
                 OnFailure = workLogOf(provider),
             });
