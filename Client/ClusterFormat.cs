@@ -22,7 +22,9 @@ internal sealed partial class ClusterFormat(
     /// <summary>Adds resting limits, pages of ids, receipts and the secrets of holds, with their operations and rule fields.</summary>
     public const int Ledger = 2;
 
-    /// <summary>Adds refunds that end a request, the calls that hold a repeated request, and marks of records that earlier limits have left.</summary>
+    /// <summary>
+    /// Adds refunds that end a request, the calls that hold a repeated request, marks of records that earlier limits have left, and pauses.
+    /// </summary>
     public const int RequestLife = 3;
 
     /// <summary>The newest format that this version reads.</summary>

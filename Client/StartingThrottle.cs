@@ -66,6 +66,9 @@ internal sealed class StartingThrottle(IThrottle engine, Task ready, ThrottleCli
         [.. LeaseText.Parse(hold).Select(part => new SettledRule(RuleOf(part.RuleId), part.Key, null, 0, NotConnected))],
         cancellationToken);
 
+    public ValueTask<Decision> PauseAsync(ThrottleRequest request, TimeSpan duration, CancellationToken cancellationToken = default) =>
+        AskAsync(token => engine.PauseAsync(request, duration, token), Decide(request), cancellationToken);
+
     public ValueTask<bool> EndLeaseAsync(string lease, CancellationToken cancellationToken = default) =>
         AskAsync(token => engine.EndLeaseAsync(lease, token), false, cancellationToken);
 

@@ -45,7 +45,8 @@ public sealed class CallPermit : IAsyncDisposable
     /// has expired stays so, and a started permit stays started.
     /// </summary>
     /// <returns>
-    /// <see cref="PermitOutcome.Started"/>: make the call now. <see cref="PermitOutcome.Expired"/>: it is too late, so do not make it.
+    /// <see cref="PermitOutcome.Started"/>: make the call now. <see cref="PermitOutcome.Expired"/>: it is too late, or a pause has
+    /// begun, so do not make it.
     /// <see cref="PermitOutcome.Refused"/> or <see cref="PermitOutcome.Unavailable"/>: there is no permit.
     /// </returns>
     /// <exception cref="OperationCanceledException">Cancelled. The call must not be made; disposing returns the permit.</exception>
@@ -71,7 +72,8 @@ public sealed class CallPermit : IAsyncDisposable
     }
 
     /// <summary>
-    /// Returns the permit if the call was not made: because the permit was not started, has expired, or could not be started.
+    /// Returns the permit if the call was not made: because the permit was not started, has expired, or could not be started. If
+    /// the throttle does not take it back, it stays taken, and nothing is thrown.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -79,11 +81,13 @@ public sealed class CallPermit : IAsyncDisposable
         {
             _isDisposed = true;
             Outcome = Outcome == PermitOutcome.Granted ? PermitOutcome.Returned : Outcome;
-            await _throttle.ReturnAsync(Decision).ConfigureAwait(false);
+            await ReturnAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await _telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    private async Task ReturnAsync() => await _throttle.ReturnAsync(Decision).ConfigureAwait(false);
 
     private void End(StartDecision begin, long asked)
     {

@@ -7,7 +7,7 @@ namespace Throttle.Core;
 /// <summary>
 /// A throttle that passes every call on to another one. Derive from it and override single methods, for example to count or to log.
 /// </summary>
-public abstract class DelegatingThrottle : IThrottle, IClockedThrottle
+public abstract class DelegatingThrottle : IThrottle, IClockedThrottle, IRemoteThrottle
 {
     /// <inheritdoc/>
     public virtual bool AnswersAtOnce => Inner.AnswersAtOnce;
@@ -16,6 +16,8 @@ public abstract class DelegatingThrottle : IThrottle, IClockedThrottle
     public virtual ICallSpacing Spacing => Inner.Spacing;
 
     TimeProvider? IClockedThrottle.Time => (Inner as IClockedThrottle)?.Time;
+
+    bool IRemoteThrottle.IsRemote => Inner is IRemoteThrottle { IsRemote: true };
 
     /// <summary>The throttle that receives the calls.</summary>
     protected abstract IThrottle Inner { get; }
@@ -54,6 +56,10 @@ public abstract class DelegatingThrottle : IThrottle, IClockedThrottle
     public virtual ValueTask<IReadOnlyList<SettledRule>> SettleAsync(
         string hold, long? cost = null, Attributes attributes = default, CancellationToken cancellationToken = default) =>
         Inner.SettleAsync(hold, cost, attributes, cancellationToken);
+
+    /// <inheritdoc/>
+    public virtual ValueTask<Decision> PauseAsync(ThrottleRequest request, TimeSpan duration, CancellationToken cancellationToken = default) =>
+        Inner.PauseAsync(request, duration, cancellationToken);
 
     /// <inheritdoc/>
     public virtual ValueTask<bool> EndLeaseAsync(string lease, CancellationToken cancellationToken = default) =>

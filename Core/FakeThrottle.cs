@@ -4,8 +4,8 @@ using Throttle.Core.Buckets;
 namespace Throttle.Core;
 
 /// <summary>
-/// A throttle for unit tests, which answers as you say and records the requests. It has no rules or buckets, so there is nothing to inspect, renew or
-/// settle, and every return succeeds. Safe from any number of threads.
+/// A throttle for unit tests, which answers as you say and records the requests. It has no rules or buckets, so there is nothing to inspect, renew,
+/// pause or settle, and every return succeeds. Safe from any number of threads.
 /// </summary>
 /// <param name="decide">Answers a request, for example with <see cref="Decision.Allowed"/> or <see cref="Decision.Refused"/>.</param>
 public sealed class FakeThrottle(Func<ThrottleRequest, Decision> decide) : IThrottle, ICallSpacing
@@ -38,6 +38,8 @@ public sealed class FakeThrottle(Func<ThrottleRequest, Decision> decide) : IThro
 
     ValueTask<IReadOnlyList<SettledRule>> IThrottle.SettleAsync(string hold, long? cost, Attributes attributes, CancellationToken cancellationToken) =>
         new(Array.Empty<SettledRule>());
+
+    ValueTask<Decision> IThrottle.PauseAsync(ThrottleRequest request, TimeSpan duration, CancellationToken cancellationToken) => new(Decision.Allowed());
 
     ValueTask<bool> IThrottle.EndLeaseAsync(string lease, CancellationToken cancellationToken) => new(true);
 

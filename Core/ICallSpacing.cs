@@ -6,7 +6,7 @@ namespace Throttle.Core;
 /// Keeps calls under rules of the algorithm <c>spacing</c> an interval apart by the instants at which they run, not only by those
 /// at which they were granted. <see cref="PermitExtensions"/> does all of this for you.
 /// </summary>
-/// <remarks>Other rules do not limit when a granted call starts. Safe from any number of threads.</remarks>
+/// <remarks>Under other rules, only a pause keeps a granted call from starting. Safe from any number of threads.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICallSpacing
 {

@@ -100,6 +100,25 @@ public interface IThrottle
     ValueTask<IReadOnlyList<SettledRule>> SettleAsync(
         string hold, long? cost = null, Attributes attributes = default, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Pauses the buckets of a request for all callers, for example because the API behind them has answered with <c>Retry-After</c>. The pause takes
+    /// no permits. Callers that may wait long enough then resume at the rate of their rules, and others are refused until the end.
+    /// </summary>
+    /// <remarks>
+    /// If some enforced rules of the request have the attribute <c>host</c> in their key or conditions, only their buckets pause. Of two pauses,
+    /// the one that ends later counts. A reset of the bucket ends it.
+    /// </remarks>
+    /// <param name="request">Chooses the buckets. Its cost, wait and id do not matter.</param>
+    /// <param name="duration">The length, zero or more. More than one hour counts as one hour, and zero only reads the present pause.</param>
+    /// <param name="cancellationToken">Stops waiting for the answer. The pause may still begin.</param>
+    /// <returns>
+    /// The answer of each of these buckets: a refusal until its pause ends, or the error that kept it from pausing. It has no rules if the request
+    /// has no bucket.
+    /// </returns>
+    /// <exception cref="NotSupportedException">The throttle is your own, and does not implement this method.</exception>
+    ValueTask<Decision> PauseAsync(ThrottleRequest request, TimeSpan duration, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot pause; implement {nameof(PauseAsync)}, or derive from {nameof(DelegatingThrottle)}.");
+
     /// <summary>Ends a lease and frees its permits.</summary>
     /// <returns>Whether the lease was still held.</returns>
     /// <exception cref="FormatException">The text is not a lease.</exception>

@@ -36,7 +36,7 @@ public static class PermitExtensions
         this IThrottle throttle, ThrottleRequest request, TimeProvider? time = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(throttle);
-        var decision = await throttle.AcquireAsync(request, cancellationToken).ConfigureAwait(false);
+        var decision = await throttle.AcquireAsync(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false);
         return new(throttle, decision, time ?? (throttle as IClockedThrottle)?.Time ?? TimeProvider.System);
     }
 }

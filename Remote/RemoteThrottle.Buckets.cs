@@ -22,6 +22,18 @@ public sealed partial class RemoteThrottle
     }
 
     /// <inheritdoc/>
+    /// <remarks>A token with the scope <c>ask</c> is enough. A server older than version 0.3.0 cannot pause, and the answer then has an error.</remarks>
+    public async ValueTask<Decision> PauseAsync(ThrottleRequest request, TimeSpan duration, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
+        request = request with { Id = null };
+        var length = MessageTime.Write(new TimeSpan(Math.Min(duration.Ticks, Pause.LongestTicks))) ?? new();
+        var message = new Wire.PauseRequest { Request = RequestMessages.Write(request), Duration = length };
+        var (answer, failure) = await TryCallAsync((server, call) => server.PauseAsync(message, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        return answer is null ? _rules.Decide(request, failure!) : AnswerMessages.Read(request, answer);
+    }
+
+    /// <inheritdoc/>
     /// <remarks>
     /// The token needs the scope <c>edit</c> to reset a bucket or set its factor, <c>refund</c> for credits and debits, and otherwise <c>read</c>. An
     /// operation on a grant also needs the scope of the method with its name, such as <see cref="RenewLeaseAsync"/>.

@@ -23,7 +23,7 @@ namespace Throttle.Remote;
 /// <see cref="InspectAsync"/> throws a <see cref="FailureException"/>. Methods without a decision throw an <see cref="UnauthorizedAccessException"/> if
 /// the token does not allow them.</para>
 /// </remarks>
-public sealed partial class RemoteThrottle : IThrottle, IDisposable
+public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDisposable
 {
     internal const string HttpPortHint = "answers HTTP/1.1, but not gRPC; use the server's gRPC port, which is 8081 by default.";
 
@@ -65,6 +65,8 @@ public sealed partial class RemoteThrottle : IThrottle, IDisposable
 
     /// <inheritdoc/>
     public ICallSpacing Spacing { get; }
+
+    bool IRemoteThrottle.IsRemote => true;
 
     internal ConnectionString Servers { get; }
 

@@ -8,7 +8,7 @@ public abstract partial class Bucket
     /// <summary>Whether the present limit is a prepaid balance.</summary>
     internal bool IsBalance => Spec is CreditsSpec;
 
-    /// <summary>The ids and the resting limits; null if there are none.</summary>
+    /// <summary>The ids, the resting limits and the pause; null if there are none.</summary>
     internal Ledger? Ledger { get => field is { IsEmpty: false } ? field : null; set; }
 
     /// <inheritdoc cref="Ledger.Ids"/>
@@ -16,6 +16,9 @@ public abstract partial class Bucket
 
     /// <inheritdoc cref="Ledger.Resting"/>
     internal RestingLimits? Resting => Ledger?.Resting;
+
+    /// <inheritdoc cref="Ledger.Pause"/>
+    internal Pause? Pause { get => Ledger?.Pause; set => Ledger = Ledger.Of(Ids, Resting, value); }
 
     /// <summary>The key's balance, whether it rests or not; null if it has none.</summary>
     internal long? Balance => ((Resting?.Balance?.Bucket ?? this) as Bucket<CreditsState>)?.State.Balance;
@@ -54,15 +57,28 @@ public abstract partial class Bucket
     /// </summary>
     internal abstract bool IsStoredClosely(long now);
 
-    /// <summary>Takes as many of the permits as are left.</summary>
+    /// <summary>Takes as many of the permits as are left. They were used elsewhere, so a pause does not hold them back.</summary>
     /// <returns>The permits that were taken.</returns>
-    internal long TakeUpTo(long permits, long now) => Acquire(Math.Clamp(permits, 0, Peek(0, now).Remaining), now).Grant.Permits;
+    internal long TakeUpTo(long permits, long now)
+    {
+        if (Pause is not { } pause)
+        {
+            return Acquire(Math.Clamp(permits, 0, Peek(0, now).Remaining), now).Grant.Permits;
+        }
+
+        Pause = null;
+        var taken = TakeUpTo(permits, now);
+        Pause = pause;
+        return taken;
+    }
 
     /// <summary>Returns a copy that shows what the key has under any limit. It lacks the ids, which can be many.</summary>
     internal Bucket CopyToLookAt(long now)
     {
         Peek(0, now);
-        return Resting is null ? CopyState() : Restore(Spec, BucketFormat.Write(CopyState().Save(), null, Resting));
+        var copy = Resting is null ? CopyState() : Restore(Spec, BucketFormat.Write(CopyState().Save(), null, Resting));
+        copy.Pause = Pause;
+        return copy;
     }
 
     /// <summary>Moves everything but the waiting callers to a new object.</summary>

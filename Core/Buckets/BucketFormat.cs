@@ -6,14 +6,15 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Buckets;
 
 /// <summary>
-/// The saved form of a bucket. Most buckets are only the state of their limiter. Ids and resting limits stand before it, after a first byte that no
-/// limiter uses.
+/// The saved form of a bucket. Most buckets are only the state of their limiter. Ids and resting limits stand before it, and a pause before
+/// those, each after a first byte that no limiter uses.
 /// </summary>
 internal static class BucketFormat
 {
     private static readonly StateKind First = new(200, "bucket with ids");
     private static readonly StateKind Second = new(201, "bucket with ids and resting limits");
     private static readonly StateKind Page = new(202, "page of ids");
+    private static readonly StateKind Paused = new(203, "paused bucket");
 
     /// <summary>Saves a bucket.</summary>
     /// <param name="state">The saved state of the limiter.</param>
@@ -40,6 +41,10 @@ internal static class BucketFormat
         return [.. writer.ToArray(), .. state];
     }
 
+    /// <summary>Adds a pause, if there is one, to a saved bucket.</summary>
+    public static byte[] WithPause(byte[] saved, Pause? pause) =>
+        pause is null ? saved : [.. new StateWriter(Paused).Add(pause.Until).Add(pause.NextAt).Add(pause.IntervalTicks).ToArray(), .. saved];
+
     /// <summary>Saves the part of a bucket that version 0.1.0 knows, in its format.</summary>
     public static byte[] WriteFirst(byte[] state, RememberedIds? ids)
     {
@@ -58,21 +63,22 @@ internal static class BucketFormat
         return entries;
     }
 
-    /// <summary>Reads what stands before the state of the limiter, in either format.</summary>
+    /// <summary>Reads what stands before the state of the limiter, in any format.</summary>
     /// <param name="saved">The saved bucket; afterwards, the state of its limiter.</param>
     /// <param name="spec">The limit of the bucket.</param>
     /// <param name="paged">The ids from the bucket's pages, the oldest first; null if it has none.</param>
     /// <exception cref="FormatException">The bytes are not a saved bucket.</exception>
     public static Ledger? Split(ref ReadOnlySpan<byte> saved, LimiterSpec spec, IEnumerable<LedgerEntry>? paged)
     {
+        var pause = SplitPause(ref saved);
         if (!HasMore(saved))
         {
-            return null;
+            return Ledger.Of(null, null, pause);
         }
 
         if (saved[0] == First.Number)
         {
-            return Ledger.Of(SplitFirst(ref saved, spec), null);
+            return Ledger.Of(SplitFirst(ref saved, spec), null, pause);
         }
 
         var reader = new StateReader(saved, Second);
@@ -87,7 +93,21 @@ internal static class BucketFormat
         }
 
         saved = reader.Rest;
-        return Ledger.Of(ids, resting);
+        return Ledger.Of(ids, resting, pause);
+    }
+
+    private static Pause? SplitPause(ref ReadOnlySpan<byte> saved)
+    {
+        if (saved.IsEmpty || saved[0] != Paused.Number)
+        {
+            return null;
+        }
+
+        var reader = new StateReader(saved, Paused);
+        var until = reader.Long(0, Ticks.Never);
+        var pause = new Pause(until, reader.Long(until, Ticks.Never), reader.Long(0, TimeSpan.TicksPerMinute));
+        saved = reader.Rest;
+        return pause;
     }
 
     private static bool HasMore(ReadOnlySpan<byte> saved) => !saved.IsEmpty && (saved[0] == First.Number || saved[0] == Second.Number);
@@ -142,7 +162,7 @@ internal static class BucketFormat
         }
 
         var state = reader.Bytes();
-        return HasMore(state)
+        return HasMore(state) || (!state.IsEmpty && state[0] == Paused.Number)
             ? throw new FormatException("A resting limit of the saved state holds more than the state of a limiter.")
             : Bucket.Restore(RuleFields.UnpackLimit(algorithm, numbers, texts), state);
     }

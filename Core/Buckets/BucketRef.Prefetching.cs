@@ -24,8 +24,8 @@ public ref partial struct BucketRef<TState>
             Return(new Grant(returned, Now));
         }
 
-        // While callers wait, nothing is granted, and earlier permits are not renewed.
-        var isWaitedFor = waiting.Reservations?.HasAny(Now) == true;
+        // While callers wait or the bucket pauses, nothing is granted, and earlier permits are not renewed.
+        var isWaitedFor = waiting.Reservations?.HasAny(Now) == true || TicksToTurn > 0;
         expiresAt = isWaitedFor ? expiresAt : Ticks.Add(Now, life);
 
         // A client gets half of what is free. So several clients end up with equal shares, and something is left for other callers.
@@ -41,6 +41,6 @@ public ref partial struct BucketRef<TState>
             (_waiting, waiting.Prefetched) = (waiting, prefetched);
         }
 
-        return new(decision, kept, Math.Max(0, expiresAt - Now), Limiter.Peek(_state, 1, Now).RetryAfterTicks);
+        return new(decision, kept, Math.Max(0, expiresAt - Now), Peek(1).RetryAfterTicks);
     }
 }

@@ -160,9 +160,9 @@ public ref partial struct BucketRef<TState>
     /// <summary>Returns the answer to a request that already has its permits.</summary>
     private readonly LimiterDecision Again(in Grant grant)
     {
-        // After the clock was set back, the bucket has seen a later instant than the present one.
+        // After the clock was set back, the bucket has seen a later instant than the present one. Under a pause, that instant is yet to come.
         var present = Peek(0);
-        var delay = Math.Max(0, grant.ValidAt - Math.Max(Now, present.Grant.ValidAt));
+        var delay = Math.Max(0, grant.ValidAt - (Pause is null ? Math.Max(Now, present.Grant.ValidAt) : Now));
         return LimiterDecision.Allowed(present.Limit, present.Remaining, delay, present.ResetAfterTicks, grant);
     }
 

@@ -21,7 +21,7 @@ public ref partial struct BucketRef<TState>
         var waiter = new BucketWaiter(permits, Ticks.Add(Now, Math.Max(0, maxWaitTicks)));
         var decision = Acquire(permits, maxWaitTicks, waiter);
         waiter.Decision = decision;
-        if (IsLeased && maxWaitTicks > 0 && decision.RetryAfterTicks > 0)
+        if (IsLeased && maxWaitTicks > 0 && maxWaitTicks >= TicksToTurn && decision.RetryAfterTicks > 0)
         {
             var waiting = _waiting ??= new();
             var line = waiting.Line ??= new();
@@ -48,6 +48,7 @@ public ref partial struct BucketRef<TState>
         if (hasLeft)
         {
             waiter.TryCancel(cancellationToken);
+            FreeTurn(waiter.Decision.Grant);
             _ = CountsUse && ReturnToResting(waiter.Decision.Grant);
             if (!waiter.IsInLine && _waiting?.Detached?.Remove(waiter) != true)
             {

@@ -23,7 +23,7 @@ public ref partial struct BucketRef<TState>
         _state = ref state;
         (Limiter, _waiting, _ledger, Now) = (limiter, waiting, ledger, now);
         waiting?.Prefetched?.Settle(ref state, limiter, now);
-        ledger?.Resting?.ForgetQuotas(now);
+        ledger?.ForgetEnded(now);
         if (ledger?.Ids is { } ids)
         {
             Expire(ids);
@@ -44,7 +44,7 @@ public ref partial struct BucketRef<TState>
     public readonly bool IsLeased => Limiter is ILeaseLimiter<TState>;
 
     /// <summary>Whether the bucket will always answer like an unused one, has no waiting callers, no reservations, no prefetched permits,
-    /// no ids to remember, and no state of another limit.</summary>
+    /// no ids to remember, no pause, and no state of another limit.</summary>
     public readonly bool IsFresh => IsUnused && Ledger is null && _waiting is null or { Detached: null, Line: null };
 
     /// <inheritdoc cref="Bucket.IsUnused"/>
@@ -53,7 +53,7 @@ public ref partial struct BucketRef<TState>
     /// <summary>The limit of a bucket that has its own; null in a table whose buckets share one.</summary>
     internal LimiterSpec? Spec { get; set; }
 
-    /// <summary>The ids and the resting limits; null when there are none. The bucket's owner keeps them next to the state.</summary>
+    /// <summary>The ids, the resting limits and the pause; null when there are none. The bucket's owner keeps them next to the state.</summary>
     internal readonly Ledger? Ledger => _ledger is { IsEmpty: false } ? _ledger : null;
 
     /// <summary>The facts that the owner tells the operation.</summary>
@@ -72,7 +72,7 @@ public ref partial struct BucketRef<TState>
     public readonly LimiterDecision Peek(long permits, long maxWaitTicks = 0)
     {
         CheckWait(maxWaitTicks);
-        var decision = Limiter.Peek(_state, permits, Now, maxWaitTicks);
+        var decision = IsHeldBack(permits, maxWaitTicks) ? PeekAtTurn(permits, maxWaitTicks) : Limiter.Peek(_state, permits, Now, maxWaitTicks);
         return IsBehindLine(permits) ? LeaseLine.Behind(decision) : decision;
     }
 
@@ -128,6 +128,7 @@ public ref partial struct BucketRef<TState>
             return false;
         }
 
+        FreeTurn(grant);
         var isReturned = _waiting?.Reservations is { } reservations
             ? reservations.Return(grant, ref _state, Limiter, Now)
             : Limiter.Return(ref _state, grant, Now);
@@ -175,10 +176,10 @@ public ref partial struct BucketRef<TState>
     /// <returns>Whether there was anything to forget.</returns>
     public bool Reset()
     {
-        var wasUsed = !Limiter.IsFresh(_state, Now) || _ledger?.Resting is not null;
+        var wasUsed = !Limiter.IsFresh(_state, Now) || _ledger?.Resting is not null || Pause is not null;
 
-        // The limiter creates the state, because it keeps the latest instant that it has seen.
-        _state = Limiter.CarryOver(_state, Limiter, OnChange.Reset, Now);
+        // The limiter keeps the latest instant that it has seen. Under a pause, that instant may lie ahead, and nothing would refill until then.
+        _state = Pause is null ? Limiter.CarryOver(_state, Limiter, OnChange.Reset, Now) : Limiter.Create(Now);
         _waiting?.ForgetReservations(Now);
         _ledger = null;
         ServeLine();
@@ -203,6 +204,11 @@ public ref partial struct BucketRef<TState>
         if (IsBehindLine(permits))
         {
             return Peek(permits, maxWaitTicks);
+        }
+
+        if (IsHeldBack(permits, maxWaitTicks))
+        {
+            return CountInResting(AcquireAtTurn(permits, maxWaitTicks, waiter));
         }
 
         if (maxWaitTicks == 0)

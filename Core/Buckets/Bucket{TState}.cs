@@ -197,7 +197,7 @@ internal sealed class Bucket<TState> : Bucket
         return this;
     }
 
-    public override byte[] Save() => BucketFormat.Write(Limiter.Save(StateToSave()), Ids, Resting);
+    public override byte[] Save() => BucketFormat.WithPause(BucketFormat.Write(Limiter.Save(StateToSave()), Ids, Resting), Pause);
 
     internal override byte[] SaveInFirstFormat(SavedBucket? ahead = null)
     {
@@ -216,7 +216,7 @@ internal sealed class Bucket<TState> : Bucket
 
         // Without a report, nobody knows whether the previous write reached storage.
         _stored = _pending is null ? _stored : null;
-        _pending = Snapshot(BucketFormat.Write(saved, Ids, Resting, ahead, isPaged), saved, ahead);
+        _pending = Snapshot(BucketFormat.WithPause(BucketFormat.Write(saved, Ids, Resting, ahead, isPaged), Pause), saved, ahead);
         return _pending;
     }
 
@@ -270,11 +270,13 @@ internal sealed class Bucket<TState> : Bucket
             Resting = Resting?.Version,
             Counted = (Resting?.Counted ?? 0) + Math.Min(ahead, Limits.MaxPermits),
             Ahead = ahead,
+            PausedUntil = Pause?.Until ?? 0,
         };
 
     private bool IsAtLeastAsStrict(SavedBucket? saved, long now) =>
         saved?.State is TState stored
         && saved.Ids == (Ids, Ids?.Version)
+        && saved.PausedUntil >= (Pause?.Until ?? 0)
         && (Resting is not { } resting || (ReferenceEquals(saved.Resting, resting.Version) && resting.Counted <= saved.Counted))
         && Limiter.IsAtLeastAsStrict(stored, _state, now);
 }

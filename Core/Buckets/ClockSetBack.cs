@@ -6,7 +6,7 @@ namespace Throttle.Core.Buckets;
 
 /// <summary>Continues a bucket that was stored at a later instant than the clock shows now, because the clock was set back meanwhile.</summary>
 /// <remarks>
-/// Levels and lockouts are durations, so they go on as if no time had passed. Windows, holds and receipts end at instants, which stay. Only a
+/// Levels, lockouts and pauses are durations, so they go on as if no time had passed. Windows, holds and receipts end at instants, which stay. Only a
 /// window that lies more than its own length ahead is moved to the present, because it would block its key for that long.
 /// </remarks>
 internal static class ClockSetBack
@@ -27,7 +27,8 @@ internal static class ClockSetBack
 
         var moved = Move(stored.CopyState(), writtenAt, now);
         var bucket = moved ?? stored.CopyState();
-        bucket.Ledger = Ledger.Of(ids is null ? null : Move(ids, moved is null ? now : writtenAt, now), resting);
+        var pause = stored.Pause is { } paused && paused.Until - writtenAt is > 0 and var left ? paused with { Until = now + left, NextAt = now + left } : null;
+        bucket.Ledger = Ledger.Of(ids is null ? null : Move(ids, moved is null ? now : writtenAt, now), resting, pause);
         return bucket;
     }
 

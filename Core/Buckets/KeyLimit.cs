@@ -112,7 +112,7 @@ internal static class KeyLimit
             ids.Set(entry);
         }
 
-        bucket.Ledger = Ledger.Of(ids, merged.Resting);
+        bucket.Ledger = Ledger.Of(ids, merged.Resting, bucket.Pause ?? merged.Pause);
     }
 
     /// <summary>Ends the state that a later purge or edit has ended.</summary>

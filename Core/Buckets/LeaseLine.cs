@@ -47,7 +47,7 @@ internal sealed class LeaseLine
         NextLeaseAt = Ticks.Never;
         while (_waiters.First is { } first)
         {
-            var decision = bucket.Limiter.Acquire(ref bucket.State, first.Value.Permits, bucket.Now);
+            var decision = bucket.AcquireInLine(first.Value.Permits);
             if (decision is { IsAllowed: false, NeverFits: false })
             {
                 NextLeaseAt = Ticks.Add(bucket.Now, decision.RetryAfterTicks);
@@ -66,7 +66,7 @@ internal sealed class LeaseLine
         while (_byDeadline.Min is { } late && late.DeadlineAt <= bucket.Now)
         {
             Remove(late);
-            late.TryAnswer(new(Behind(bucket.Limiter.Peek(bucket.State, late.Permits, bucket.Now))));
+            late.TryAnswer(new(Behind(bucket.Peek(late.Permits))));
             Serve(ref bucket);
         }
     }

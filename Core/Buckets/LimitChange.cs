@@ -35,11 +35,11 @@ internal static class LimitChange
 
         var (from, isUnused) = (bucket.Spec, bucket.IsUnused(now));
         var balance = isUnused && bucket.IsBalance ? null : bucket.Balance;
-        var (ids, resting) = (bucket.Ids, bucket.Resting);
+        var (ids, resting, pause) = (bucket.Ids, bucket.Resting, bucket.Pause);
         var resumable = resting is null ? null : FindResumable(resting, from, limit);
 
-        // A bucket that only exists for its ids or resting limits would have been forgotten without them.
-        startsAnew |= isUnused && (bucket.IsBalance || ids is not null || resting is not null);
+        // A bucket that only exists for its ids, resting limits or pause would have been forgotten without them.
+        startsAnew |= isUnused && (bucket.IsBalance || bucket.Ledger is not null);
         bucket = Convert(bucket, limit, startsAnew ? null : onChange, isStay, ref resting, now);
         if (resumable is not null)
         {
@@ -48,7 +48,7 @@ internal static class LimitChange
 
         // The ids of a short limit end with its buckets.
         var isLasting = IsQuota(from) || from is CreditsSpec || !from.HasBuckets || resting is { All.Count: > 0 } || ids is { HasReceipts: true };
-        bucket.Ledger = Ledger.Of(isLasting || (limit.HasBuckets && limit is not QueueSpec) ? ids : null, resting);
+        bucket.Ledger = Ledger.Of(isLasting || (limit.HasBuckets && limit is not QueueSpec) ? ids : null, resting, pause);
         Debug.Assert(balance is null || bucket.Balance == balance || bucket.IsUnused(now), "No change of the limit moves a balance.");
         return bucket;
     }
@@ -62,7 +62,7 @@ internal static class LimitChange
         {
             var (ids, resting) = (bucket.Ids, bucket.Resting);
             bucket.Run(new ResetOp(), now);
-            bucket.Ledger = Ledger.Of(resting is null ? bucket.Ids : ids, resting);
+            bucket.Ledger = Ledger.Of(resting is null ? bucket.Ids : ids, resting, pause: null);
         }
     }
 

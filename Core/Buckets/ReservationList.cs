@@ -80,6 +80,13 @@ internal sealed class ReservationList<TState>
         return decision;
     }
 
+    /// <summary>Remembers a reservation that a pause has delayed. Asking the limiter again would not give the same instant.</summary>
+    public void AddFixed(in Grant grant, in TState before, GrantWaiter? waiter)
+    {
+        waiter?.MoveUp(grant.ValidAt);
+        Add(new(grant, before, waiter) { IsFixed = true, IsBeforeValid = false });
+    }
+
     /// <summary>Returns a grant, whether or not its instant has come.</summary>
     /// <returns>Whether the permits could be returned.</returns>
     public bool Return(in Grant grant, ref TState state, ILimiter<TState> limiter, long now)

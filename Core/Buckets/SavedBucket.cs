@@ -28,4 +28,7 @@ public sealed class SavedBucket
 
     /// <summary>The permits that the state has spent ahead.</summary>
     internal long Ahead { get; init; }
+
+    /// <summary>The <see cref="Pause.Until"/> that the bytes hold; 0 without a pause.</summary>
+    internal long PausedUntil { get; init; }
 }

@@ -50,7 +50,7 @@ internal abstract class SharedLimiter
                 this,
                 onChange == OnChange.Reset ? Limiter.Create(now) : Limiter.CreateWith(present.CarriedTo(Limiter.Limit, onChange), now),
                 Waiting<TState>.Of(waiters),
-                Ledger.Of(ids, null));
+                Ledger.Of(ids, null, null));
 
         public override Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<LedgerEntry>? paged = null)
         {

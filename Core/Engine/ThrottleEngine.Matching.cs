@@ -8,10 +8,12 @@ namespace Throttle.Core.Engine;
 /// <content>Finds the buckets for a request, and combines their answers.</content>
 public sealed partial class ThrottleEngine
 {
-    private BucketCall CallFor(RuleSet set, int index, in ThrottleRequest request)
+    private BucketCall CallFor(RuleSet set, int index, in ThrottleRequest request) =>
+        CallFor(set, index, request, set.Rules[index].CostOf(request.Attributes, request.Cost));
+
+    private BucketCall CallFor(RuleSet set, int index, in ThrottleRequest request, long permits)
     {
-        var rule = set.Rules[index];
-        BucketCall call = new(set, index, KeyOf(rule, request), rule.CostOf(request.Attributes, request.Cost));
+        BucketCall call = new(set, index, KeyOf(set.Rules[index], request), permits);
         return (set.HasVariants(index) ? AsItHolds(call, request) : call).With(_overrides, _clock);
     }
 

@@ -4,7 +4,6 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
 
@@ -60,22 +59,23 @@ public sealed partial class ThrottleEngine
     private async ValueTask<Decision> AskSeveralAsync(
         ThrottleRequest request, BucketCall[] calls, bool waitUntilDue, CancellationToken cancellationToken)
     {
-        var deadline = Ticks.Add(_clock.Now, request.MaxWait.Ticks);
+        var askedAt = _clock.Now;
         var once = request.Id is null ? null : new OnceBuckets(_buckets, _clock, RequestNote.Of(request));
         var buckets = once ?? _buckets;
         var enforced = Array.TrueForAll(calls, c => c.Rule.Mode == RuleMode.Enforce) ? calls : Array.FindAll(calls, c => c.Rule.Mode == RuleMode.Enforce);
         var enforcedAnswers = enforced.Length == 0
             ? []
             : await buckets.AcquireAllAsync(enforced, request.MaxWait.Ticks, waitUntilDue, cancellationToken).ConfigureAwait(false);
-        if (Array.Exists(enforcedAnswers, a => a.IsStale))
-        {
-            return await AskAnyAsync(LeftOf(request, deadline), waitUntilDue, cancellationToken).ConfigureAwait(false);
-        }
-
         var isTaken = true;
         for (var i = 0; i < enforced.Length; i++)
         {
             isTaken &= Passes(enforced[i], enforcedAnswers[i]);
+        }
+
+        if (Array.Exists(enforcedAnswers, a => a.IsStale)
+            || (isTaken && HasWaited(request, waitUntilDue, askedAt) && await GiveBackIfPausedAsync(buckets, enforced, enforcedAnswers).ConfigureAwait(false)))
+        {
+            return await AskAnyAsync(LeftOf(request, askedAt), waitUntilDue, cancellationToken).ConfigureAwait(false);
         }
 
         var answers = enforced.Length == calls.Length ? enforcedAnswers : new Answer<LimiterDecision>[calls.Length];

@@ -4,7 +4,7 @@ using Throttle.Core.Rules;
 
 namespace Throttle.Core.Engine;
 
-/// <content>Starts granted calls under rules that space them.</content>
+/// <content>Starts granted calls, unless a pause or a rule that spaces them keeps them back.</content>
 public sealed partial class ThrottleEngine : ICallSpacing
 {
     /// <inheritdoc/>
@@ -12,24 +12,24 @@ public sealed partial class ThrottleEngine : ICallSpacing
 
     /// <inheritdoc/>
     public ValueTask<StartDecision> StartAsync(Decision decision, CancellationToken cancellationToken = default) =>
-        StartAsync(Spaced(decision), cancellationToken);
+        StartAsync(Granted(decision), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<StartDecision> StartAsync(
         ThrottleRequest request, DateTimeOffset at, CancellationToken cancellationToken = default) =>
-        StartAsync(Spaced(request, at), cancellationToken);
+        StartAsync(Granted(request, at), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<bool> ReportStartedAsync(Decision decision, TimeSpan ago, CancellationToken cancellationToken = default) =>
-        ReportStartedAsync(Spaced(decision), ago, cancellationToken);
+        ReportStartedAsync(Granted(decision), ago, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<bool> ReportStartedAsync(
         ThrottleRequest request, DateTimeOffset at, TimeSpan ago, CancellationToken cancellationToken = default) =>
-        ReportStartedAsync(Spaced(request, at), ago, cancellationToken);
+        ReportStartedAsync(Granted(request, at), ago, cancellationToken);
 
-    /// <summary>Returns the grants of a decision under rules that space calls.</summary>
-    private List<SpacedCall> Spaced(Decision decision)
+    /// <summary>Returns the grants of a decision.</summary>
+    private List<CallGrant> Granted(Decision decision)
     {
         ArgumentNullException.ThrowIfNull(decision);
         if (!decision.IsAllowed)
@@ -37,41 +37,45 @@ public sealed partial class ThrottleEngine : ICallSpacing
             throw new ArgumentException("The decision is a refusal: it granted nothing that could begin.", nameof(decision));
         }
 
-        var spaced = new List<SpacedCall>();
+        var granted = new List<CallGrant>();
         foreach (var answered in decision.Rules)
         {
             // If the key attributes changed, the same key means another bucket.
             if (answered.Limiter.Grant.Permits > 0
                 && CallForGrant(answered.Rule.BucketsId, answered.Key) is { } call
-                && IsSpaced(call.Rule)
                 && call.Rule.Key == answered.Rule.Key)
             {
                 var grant = answered.Limiter.Grant;
-                spaced.Add(new(call, grant, Math.Max(0, decision.At.UtcTicks - grant.ValidAt)));
+                granted.Add(new(call, grant, Math.Max(0, decision.At.UtcTicks - grant.ValidAt)));
             }
         }
 
-        return spaced;
+        return granted;
     }
 
-    private List<SpacedCall> Spaced(in ThrottleRequest request, DateTimeOffset at)
+    private List<CallGrant> Granted(in ThrottleRequest request, DateTimeOffset at)
     {
         Check(request);
         var grant = new Grant(1, at.UtcTicks);
-        return [.. Match(request).Where(call => IsSpaced(call.Rule)).Select(call => new SpacedCall(call, grant, 0))];
+        return [.. Match(request).Select(call => new CallGrant(call, grant, 0))];
     }
 
-    private static bool IsSpaced(Rule rule) => rule is { Mode: RuleMode.Enforce, Limit: SpacingSpec };
+    private static bool IsSpaced(CallGrant granted) => granted.Call.Rule is { Mode: RuleMode.Enforce, Limit: SpacingSpec };
 
     /// <summary>
     /// Asks each rule in order whether the call may start. If a later rule makes the call wait, all rules are asked again afterwards, which
     /// is safe until the call is made.
     /// </summary>
-    private async ValueTask<StartDecision> StartAsync(List<SpacedCall> spaced, CancellationToken cancellationToken)
+    private async ValueTask<StartDecision> StartAsync(List<CallGrant> granted, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        if (await IsPausedAsync(granted.Select(each => each.Call), cancellationToken).ConfigureAwait(false))
+        {
+            return StartDecision.Of(StartAnswer.Expired);
+        }
+
         var all = StartDecision.Free;
-        foreach (var (call, grant, lagTicks) in spaced)
+        foreach (var (call, grant, lagTicks) in granted.Where(IsSpaced))
         {
             var begin = await _buckets.RunAsync(call, new StartOp(grant, lagTicks), cancellationToken).ConfigureAwait(false);
             all = all.And(begin.Error is { } error
@@ -87,7 +91,7 @@ public sealed partial class ThrottleEngine : ICallSpacing
     }
 
     private async ValueTask<bool> ReportStartedAsync(
-        List<SpacedCall> spaced, TimeSpan ago, CancellationToken cancellationToken)
+        List<CallGrant> granted, TimeSpan ago, CancellationToken cancellationToken)
     {
         if (ago < TimeSpan.Zero)
         {
@@ -95,7 +99,7 @@ public sealed partial class ThrottleEngine : ICallSpacing
         }
 
         var isOfUse = false;
-        foreach (var (call, grant, _) in spaced)
+        foreach (var (call, grant, _) in granted.Where(IsSpaced))
         {
             isOfUse |= (await _buckets.RunAsync(call, new ReportStartedOp(grant, ago.Ticks), cancellationToken).ConfigureAwait(false)).Value;
         }
@@ -103,9 +107,9 @@ public sealed partial class ThrottleEngine : ICallSpacing
         return isOfUse;
     }
 
-    /// <summary>A grant of a rule that spaces calls.</summary>
+    /// <summary>The grant of one rule for a call.</summary>
     /// <param name="Call">The bucket.</param>
     /// <param name="Grant">The grant.</param>
     /// <param name="LagTicks">How much later than this grant the call is due, because other rules granted a later instant.</param>
-    private readonly record struct SpacedCall(BucketCall Call, Grant Grant, long LagTicks);
+    private readonly record struct CallGrant(BucketCall Call, Grant Grant, long LagTicks);
 }

@@ -275,13 +275,13 @@ public sealed partial class ThrottleEngine : IThrottle
     private async ValueTask<Decision> AwaitOneAsync(
         ValueTask<Answer<LimiterDecision>> asking, ThrottleRequest request, BucketCall call, bool waitUntilDue, CancellationToken cancellationToken)
     {
-        var deadline = request.MaxWait == TimeSpan.Zero ? 0 : Ticks.Add(_clock.Now, request.MaxWait.Ticks);
+        var askedAt = request.MaxWait == TimeSpan.Zero ? 0 : _clock.Now;
         var answer = await asking.ConfigureAwait(false);
-        return answer.IsStale
-            ? await AskAnyAsync(LeftOf(request, deadline), waitUntilDue, cancellationToken).ConfigureAwait(false)
+        return answer.IsStale || (HasWaited(request, waitUntilDue, askedAt) && await GiveBackIfPausedAsync(_buckets, [call], [answer]).ConfigureAwait(false))
+            ? await AskAnyAsync(LeftOf(request, askedAt), waitUntilDue, cancellationToken).ConfigureAwait(false)
             : One(call, answer);
     }
 
-    private ThrottleRequest LeftOf(in ThrottleRequest request, long deadline) =>
-        request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - _clock.Now)) };
+    private ThrottleRequest LeftOf(in ThrottleRequest request, long askedAt) =>
+        request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, Ticks.Add(askedAt, request.MaxWait.Ticks) - _clock.Now)) };
 }

@@ -225,7 +225,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         foreach (var (key, timed) in mapStripe.Waiting.ToArray())
         {
             timed.Waiting?.CompleteDue(now);
-            timed.Ledger?.Resting?.ForgetQuotas(now);
+            timed.Ledger?.ForgetEnded(now);
             KeepWaiting(mapStripe, key, timed, timed.Waiting, timed.Ledger);
         }
     }

@@ -184,6 +184,12 @@ internal static class OpRows
             static (returned, pack) => pack.Add(returned),
             static pack => pack.Number()),
         new OpRow<StandingOp, Standing>("standing", static (_, _) => { }, static _ => new(), PackedStanding.Write, PackedStanding.Read),
+        new OpRow<PauseOp, LimiterDecision>(
+            "pause",
+            static (op, pack) => pack.Add(op.Ticks, op.IntervalTicks),
+            static pack => new(pack.Length("pause"), Math.Min(pack.Length("interval"), TimeSpan.TicksPerMinute)),
+            static (decision, pack) => pack.Add(decision),
+            static pack => pack.Decision()),
     ];
 
     private static readonly FrozenDictionary<string, OpRow> ByName = All.ToFrozenDictionary(row => row.Name, StringComparer.Ordinal);
@@ -206,6 +212,7 @@ internal static class OpRows
         AcquireOnceOp once => once with { IsWithdrawable = false },
         WithdrawOp withdraw => withdraw.Cause == WithdrawCause.Refused ? null : withdraw with { Cause = WithdrawCause.NotSaid },
         RefundOp refund => refund.NeedsRequest ? null : refund with { Request = default },
+        PauseOp => null,
         _ => (object)op,
     });
 
@@ -216,7 +223,7 @@ internal static class OpRows
         CreditOp credit => credit with { Call = 0 },
         AcquireOnceOp once => once with { Request = once.Request with { Secret = default, IsHold = false }, IsWithdrawable = false },
         SettleOp settle => settle with { NeedsSecret = false, HasUnusedAttributes = false, FixedPrice = null },
-        DebitOp or FindReceiptOp or RefundOp or ResetOnceOp or StandingOp or WithdrawOp => null,
+        DebitOp or FindReceiptOp or PauseOp or RefundOp or ResetOnceOp or StandingOp or WithdrawOp => null,
         _ => (object)op,
     });
 

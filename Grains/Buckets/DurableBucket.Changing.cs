@@ -83,7 +83,7 @@ internal sealed partial class DurableBucket
         if (Storage is null && grain.Region.IsPresumed
             && Bucket!.Peek(0, now).Remaining - CreateAfterLosses(Bucket.Spec).Peek(0, now).Remaining is > 0 and var excess)
         {
-            Bucket.Acquire(excess, now);
+            Bucket.TakeUpTo(excess, now);
         }
     }
 

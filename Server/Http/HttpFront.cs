@@ -35,6 +35,7 @@ internal sealed class HttpFront : IFront
         var permits = routes.MapGroup("").WithTags("Permits");
         AcquireEndpoint.Map(permits);
         ReturnEndpoint.Map(permits);
+        PauseEndpoint.Map(permits);
         StartEndpoint.Map(permits);
         HoldEndpoint.Map(permits);
         BucketEndpoint.Map(routes.MapGroup("").WithTags("Buckets"));

@@ -19,13 +19,14 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
     /// <param name="arguments">A command whose second argument is <c>ATTR</c>.</param>
     /// <param name="mayWait">Whether the command supports <c>WAIT</c>.</param>
     /// <param name="mayBePast">Whether the command supports <c>AT</c>.</param>
+    /// <param name="trailing">The number of arguments at the end that the command reads itself.</param>
     /// <exception cref="RedisException">The syntax is wrong, or a value is out of range.</exception>
-    public static AttributeArguments Read(RespParser arguments, bool mayWait, bool mayBePast)
+    public static AttributeArguments Read(RespParser arguments, bool mayWait, bool mayBePast, int trailing = 0)
     {
         var items = new List<(string Name, string Value)>();
         var read = new AttributeArguments(new ThrottleRequest(default), null);
         var isName = false;
-        for (var i = 1; i < arguments.Count;)
+        for (var i = 1; i < arguments.Count - trailing;)
         {
             if (!isName && Ascii.EqualsIgnoreCase(arguments[i], "ATTR"u8))
             {
@@ -33,7 +34,7 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
                 continue;
             }
 
-            if (i + 1 == arguments.Count)
+            if (i + 1 == arguments.Count - trailing)
             {
                 throw new RedisException($"ERR syntax error: '{RedisText.Shown(arguments[i])}' has no value.");
             }

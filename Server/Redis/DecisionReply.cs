@@ -141,7 +141,7 @@ internal static class DecisionReply
         }
     }
 
-    private static long MillisecondsUp(TimeSpan time) =>
+    public static long MillisecondsUp(TimeSpan time) =>
         (time.Ticks / TimeSpan.TicksPerMillisecond) + (time.Ticks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0);
 
     /// <summary>The fields that are left out if they are null or false.</summary>

@@ -31,6 +31,7 @@ internal static class RedisCommands
         new("throttle.acquire", 3, Any, "Takes permits by a rule and a key, or by attributes.", RuleCommands.AcquireAsync) { IsWrite = true, HasRule = true, Scope = AccessScopes.Ask },
         new("throttle.hold", 3, Any, "Takes permits for an estimated cost, which THROTTLE.SETTLE corrects.", RuleCommands.HoldAsync) { IsWrite = true, HasRule = true, Scope = AccessScopes.Ask },
         new("throttle.peek", 3, Any, "Returns the answer of THROTTLE.ACQUIRE without taking permits.", RuleCommands.PeekAsync) { HasRule = true, Scope = AccessScopes.Ask },
+        new("throttle.pause", 4, Any, "Pauses buckets for all callers.", RuleCommands.PauseAsync) { IsWrite = true, HasRule = true, Scope = AccessScopes.Ask },
         new("throttle.return", 3, Any, "Gives permits back.", RuleCommands.ReturnAsync) { IsWrite = true, HasRule = true, Scope = AccessScopes.Refund, HasProof = RuleCommands.NamesLease },
         new("throttle.reset", 3, 5, "Resets a bucket.", RuleCommands.ResetAsync) { IsWrite = true, HasRule = true, Scope = AccessScopes.Edit },
         new("throttle.settle", 3, 3, "Corrects a request with an id to its real cost.", RuleCommands.SettleAsync) { IsWrite = true, Scope = AccessScopes.Ask, HasProof = _ => true },

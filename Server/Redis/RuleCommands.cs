@@ -53,6 +53,19 @@ internal static class RuleCommands
         DecisionReply.Write(session.Writer, said ?? throw NoSuchRule(session, rule));
     }
 
+    /// <summary><c>THROTTLE.PAUSE rule key ms</c>, or <c>ATTR … ms</c>: returns the milliseconds until the pause ends, or 0 if nothing is paused.</summary>
+    public static async ValueTask PauseAsync(RedisSession session)
+    {
+        var count = session.Arguments.Count - 1;
+        var request = AttributeArguments.AreNamed(session.Arguments)
+            ? Checked(session, AttributeArguments.Read(session.Arguments, mayWait: false, mayBePast: false, trailing: 1)).Request
+            : count < MaxByKey ? ReadByKey(session, count)
+            : throw new RedisException(RedisCommands.Find(session.Arguments[0])!.WrongArity);
+        var duration = TimeSpan.FromMilliseconds(RedisNumber.Read(session.Arguments[count], "ms", 0, Limits.MaxPeriodTicks / TimeSpan.TicksPerMillisecond));
+        var state = await session.Front.Throttle.PauseAsync(request, duration, CancellationToken.None).ConfigureAwait(false);
+        session.Writer.Integer(CallOutcomes.FailureOf(state) is { } failure ? throw Failed(failure, id: null) : DecisionReply.MillisecondsUp(state.RetryAfter));
+    }
+
     /// <summary><c>THROTTLE.RETURN rule key [cost] [ID id]</c>, <c>ATTR … [COST n] [AT seconds] [ID id]</c>, or <c>LEASE lease</c>.</summary>
     public static async ValueTask ReturnAsync(RedisSession session)
     {
@@ -185,7 +198,11 @@ internal static class RuleCommands
             return new(ReadByKey(session, count) with { Id = id }, null);
         }
 
-        var read = AttributeArguments.Read(session.Arguments, mayWait: !isReturn, mayBePast: isReturn);
+        return Checked(session, AttributeArguments.Read(session.Arguments, mayWait: !isReturn, mayBePast: isReturn));
+    }
+
+    private static AttributeArguments Checked(RedisSession session, AttributeArguments read)
+    {
         KeyLength.Check(session.Front.Rules.Current, read.Request.Attributes, "");
         session.CheckRules(read.Request);
         return read;

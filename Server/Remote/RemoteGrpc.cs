@@ -88,6 +88,26 @@ internal sealed partial class RemoteGrpc(
 
     /// <inheritdoc/>
     [OwnIdempotency]
+    public override async Task<Wire.Decision> Pause(Wire.PauseRequest request, ServerCallContext context)
+    {
+        var (asked, duration) = (request.Request, MessageTime.Read(request.Duration));
+        if (asked is null || request.Duration is null || duration < TimeSpan.Zero)
+        {
+            throw new ApiProblemException(asked is null
+                ? ApiProblem.InvalidField("request", "missing", "its attributes, or a rule and a key")
+                : ApiProblem.InvalidField("duration", request.Duration is null ? "missing" : $"{duration}", "zero or more"));
+        }
+
+        var state = await Misuse.CatchAsync(
+            (paused, cancelled) => throttle.PauseAsync(paused, duration, cancelled), requests.Read(context.GetHttpContext(), asked), "", context.CancellationToken)
+            .ConfigureAwait(false);
+
+        // A caller that wants grants reads the error of each rule.
+        return RemoteAnswers.Write(asked.WithGrants ? state : state.OrThrow(), asked.WithGrants, id: null, isPeek: true);
+    }
+
+    /// <inheritdoc/>
+    [OwnIdempotency]
     public override async Task<Wire.StartResponse> Start(Wire.StartRequest request, ServerCallContext context)
     {
         var http = context.GetHttpContext();

@@ -13,7 +13,7 @@ public sealed class BookCoverageTests
     private static readonly string[] ChangeNoPermits =
     [
         "FactorOp", "FindReceiptOp", "HoldersOp", "MissingOp", "PeekOp", "StandingOp", "AdminBuckets.Dispose", "AdminBuckets.SetFactorAsync",
-        "IThrottle.CheckHealthAsync", "IThrottle.InspectAsync", "IThrottle.PeekAsync",
+        "IThrottle.CheckHealthAsync", "IThrottle.InspectAsync", "IThrottle.PeekAsync", "PauseOp", "IThrottle.PauseAsync",
     ];
 
     /// <summary>Leases, spacing, prefetch, inline limits and regions have no account. The stories check their bounds.</summary>

@@ -146,6 +146,30 @@ internal static partial class Bodies
     /// <param name="ExpiresAt">The new end of the lease, in seconds since 1970.</param>
     public sealed record RenewAnswer(bool Held, decimal ExpiresAt);
 
+    /// <summary>Pauses the buckets of a request.</summary>
+    /// <param name="Duration">The length of the pause: a number of seconds, or a duration such as 30s. More than 1 hour counts as 1 hour, and 0
+    /// only reads the present pause.</param>
+    /// <param name="Attributes">The attributes of the request. Required unless rule is present.</param>
+    /// <param name="Rule">The only rule to pause, whatever its conditions.</param>
+    /// <param name="Key">The key of the rule's bucket, at most 1 KiB. It replaces the attributes. Allowed only with rule.</param>
+    public sealed record PauseRequest(
+        [property: JsonConverter(typeof(DurationConverter))] TimeSpan Duration,
+        GivenAttributes? Attributes = null,
+        string? Rule = null,
+        string? Key = null);
+
+    /// <summary>The pause of a request's buckets.</summary>
+    /// <param name="Paused">Whether any bucket is paused. False if no enforced rule has a bucket for the request.</param>
+    /// <param name="RetryAfter">Seconds until the last pause ends.</param>
+    /// <param name="Rules">The buckets.</param>
+    public sealed record PauseAnswer(bool Paused, decimal RetryAfter, IEnumerable<PausedBucket> Rules);
+
+    /// <summary>The pause of one bucket.</summary>
+    /// <param name="Rule">The rule's id.</param>
+    /// <param name="Key">The key of the rule's bucket.</param>
+    /// <param name="RetryAfter">Seconds until the pause ends; 0 if there is none.</param>
+    public sealed record PausedBucket(string Rule, string Key, decimal RetryAfter);
+
     /// <summary>Asks whether a granted call may run now.</summary>
     /// <param name="Attributes">The attributes of the original request.</param>
     /// <param name="At">The field at of the original answer, in seconds since 1970 or as ISO 8601.</param>
@@ -155,8 +179,8 @@ internal static partial class Bodies
         [property: JsonConverter(typeof(InstantConverter))] DateTimeOffset At);
 
     /// <summary>Tells whether a granted call may run now.</summary>
-    /// <param name="Outcome">started: make the call now; wait: ask again later; expired: too late, do not make the call; unavailable: the
-    /// rule could not be asked.</param>
+    /// <param name="Outcome">started: make the call now; wait: ask again later; expired: too late or paused, do not make the call;
+    /// unavailable: the rule could not be asked.</param>
     /// <param name="Within">The time in seconds, counted from this request, within which the call must run; missing if no rule spaces the
     /// calls.</param>
     /// <param name="Wait">Seconds until the next request makes sense; 0 unless the outcome is wait.</param>

@@ -7,6 +7,8 @@ namespace Throttle.Server.Http;
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(Bodies.AcquireRequest))]
 [JsonSerializable(typeof(Bodies.Answer))]
+[JsonSerializable(typeof(Bodies.PauseAnswer))]
+[JsonSerializable(typeof(Bodies.PauseRequest))]
 [JsonSerializable(typeof(Bodies.StartAnswer))]
 [JsonSerializable(typeof(Bodies.StartRequest))]
 [JsonSerializable(typeof(Bodies.AuditPage))]

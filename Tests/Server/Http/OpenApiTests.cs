@@ -71,6 +71,7 @@ public sealed partial class OpenApiTests
     private static readonly string[] Open =
     [
         "post /v1/acquire", "post /v1/holds", "post /v1/holds/{hold}/settle", "delete /v1/holds/{hold}", "post /v1/return", "post /v1/renew",
+        "post /v1/pause",
         "post /v1/start", "post /v1/started", "get /v1/forward-auth", "post /v1/queues/{rule}", "post /v1/queues/{rule}/{key}", "post /json", "post /throttle",
         "post /v1/GetRateLimits", "get /v1/HealthCheck", "get /v1/LiveCheck", "get /health/live", "get /health/ready", "get /v1/clock",
     ];

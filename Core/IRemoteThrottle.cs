@@ -1,0 +1,21 @@
+namespace Throttle.Core;
+
+/// <summary>A throttle whose server may ask for a token. With the scope <c>ask</c>, it takes back only the permits of a request with an id.</summary>
+internal interface IRemoteThrottle
+{
+    /// <summary>Whether the buckets are in such a server.</summary>
+    bool IsRemote { get; }
+
+    /// <summary>Gives a request an id if its permits could not come back without one.</summary>
+    static ThrottleRequest Returnable(IThrottle throttle, in ThrottleRequest request)
+    {
+        if (request.Id is not null || throttle is not IRemoteThrottle { IsRemote: true })
+        {
+            return request;
+        }
+
+        // The id must outlast the wait.
+        var isLong = request.MaxWait > RequestId.DefaultLifetime / 2;
+        return request with { Id = new($"{Guid.NewGuid()}") { Lifetime = isLong ? RequestId.MaxLifetime : RequestId.DefaultLifetime } };
+    }
+}

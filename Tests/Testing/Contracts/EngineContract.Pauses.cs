@@ -1,0 +1,266 @@
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+
+namespace Throttle.Testing;
+
+public abstract partial class EngineContract
+{
+    private static readonly TimeSpan Ban = TimeSpan.FromSeconds(5);
+
+    // Each limit has 10 permits, and the number is the seconds between callers that resume.
+    private static readonly Dictionary<string, (LimiterSpec Limit, double Interval)> PausedLimits = new(StringComparer.Ordinal)
+    {
+        ["token bucket"] = (LimitBy.TokenBucket("a", 10, "2/s").Limit, 0.5),
+        ["token bucket that fills slowly"] = (LimitBy.TokenBucket("a", 10, "1/10s").Limit, 10),
+        ["gcra"] = (new GcraSpec(Rate.Parse("2/s"), 10), 0.5),
+        ["fixed window"] = (LimitBy.FixedWindow("a", 10, "1m").Limit, 6),
+        ["sliding window"] = (LimitBy.SlidingWindow("a", 10, "20s").Limit, 2),
+        ["sliding log"] = (LimitBy.SlidingLog("a", 10, "20s").Limit, 2),
+        ["lockout"] = (LimitBy.SlidingLog("a", 10, "20s").WithLockout(TimeSpan.FromHours(1)).Limit, 2),
+        ["bucket of a day"] = (LimitBy.TokenBucket("a", 10, "10/d").Limit, 0),
+        ["log of a day"] = (LimitBy.SlidingLog("a", 10, "1d").Limit, 0),
+        ["month"] = (new FixedWindowSpec(10, WindowTicks: 0, Calendar: CalendarUnit.Month), 0),
+        ["credits"] = (new CreditsSpec(10, 10), 0),
+    };
+
+    public static TheoryData<string> NamesOfPausedLimits => [.. PausedLimits.Keys];
+
+    [Theory]
+    [MemberData(nameof(NamesOfPausedLimits))]
+    public async Task Pause_UnderAnyLimit_RefusesUntilItsEndAndCostsNothing(string limit)
+    {
+        await using var engine = await StartAsync(PausedRule(limit));
+
+        var paused = await engine.Throttle.PauseAsync(Wait(0), Ban);
+
+        Assert.Equal((false, Ban, "a", "1"), (paused.IsAllowed, paused.RetryAfter, paused.Rule!.Id, paused.Key));
+        Assert.Equal(Ban, (await engine.Throttle.AcquireAsync(Wait(4))).RetryAfter);
+        Assert.Equal(Ban, (await engine.Throttle.PeekAsync(Wait(0))).RetryAfter);
+        Assert.True((await engine.Throttle.AcquireAsync([("user", "2")])).IsAllowed);
+        await engine.AdvanceAsync(Ban - TimeSpan.FromTicks(1));
+        Assert.Equal(TimeSpan.FromTicks(1), (await engine.Throttle.AcquireAsync(Wait(0))).RetryAfter);
+        await engine.AdvanceAsync(TimeSpan.FromTicks(1));
+        Assert.True((await engine.Throttle.AcquireAsync([("user", "1")], cost: 10)).IsAllowed);
+    }
+
+    [Theory]
+    [MemberData(nameof(NamesOfPausedLimits))]
+    public async Task Pause_CallersThatMayWait_ResumeAtTheRateOfTheirRule(string limit)
+    {
+        await using var engine = await StartAsync(PausedRule(limit));
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+
+        var delays = new List<double>();
+        for (var i = 0; i < 3; i++)
+        {
+            delays.Add((await engine.Throttle.ReserveAsync(Wait(60))).Delay.TotalSeconds);
+        }
+
+        var interval = PausedLimits[limit].Interval;
+        Assert.Equal([5, 5 + interval, 5 + (2 * interval)], delays);
+    }
+
+    [Theory]
+    [MemberData(nameof(NamesOfPausedLimits))]
+    public async Task Pause_LastReservationComesBack_FreesItsTurnAndItsPermit(string limit)
+    {
+        await using var engine = await StartAsync(PausedRule(limit));
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+
+        Assert.True(await engine.Throttle.ReturnAsync(await engine.Throttle.ReserveAsync(Wait(60))));
+
+        var next = await engine.Throttle.ReserveAsync(Wait(60));
+        Assert.Equal((Ban, 9), (next.Delay, next.Remaining));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Pause_WhileACallerWaits_KeepsItBackAndChargesItOnce(bool hasQuota, bool hasId)
+    {
+        var (rate, quota) = (LimitBy.TokenBucket("rate", 1, "1/s", "user"), PausedRule("month"));
+        await using var engine = await StartAsync(hasQuota ? [rate, quota] : [rate]);
+        await engine.Throttle.AcquireAsync(Wait(0));
+        var waiting = engine.Throttle.AcquireAsync(Wait(10) with { Id = hasId ? new("call") : null }).AsTask();
+        await engine.SettleAsync();
+        var end = engine.Now + Ban;
+
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        // The caller has the first turn once the next one would have to wait a second longer.
+        await Eventually.IsTrueAsync(async () => (await engine.Throttle.PeekAsync(Wait(60))).Delay == Ban, "the caller has asked again");
+        await engine.SettleAsync();
+        Assert.False(waiting.IsCompleted);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(4));
+        var served = await waiting.WaitAsync(Patience);
+        Assert.Equal((true, end), (served.IsAllowed, served.At));
+        Assert.Equal(hasQuota ? 8 : null, (await engine.Throttle.InspectAsync("a", "1"))?.Limiter.Remaining);
+    }
+
+    [Fact]
+    public async Task Pause_LongerThanAWaitingCallerMayWait_RefusesItAndGivesItsPermitsBack()
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("rate", 1, "1/s", "user"), PausedRule("credits"));
+        await engine.Throttle.AcquireAsync(Wait(0));
+        var waiting = engine.Throttle.AcquireAsync(Wait(2)).AsTask();
+        await engine.SettleAsync();
+
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        var refused = await waiting.WaitAsync(Patience);
+        Assert.Equal((false, TimeSpan.FromSeconds(4)), (refused.IsAllowed, refused.RetryAfter));
+        Assert.Equal(9, (await engine.Throttle.InspectAsync("a", "1"))?.Limiter.Remaining);
+    }
+
+    [Fact]
+    public async Task Pause_CallersArriveJustAfterItsEnd_AreSpreadButLaterOnesHaveTheBurst()
+    {
+        await using var engine = await StartAsync(PausedRule("token bucket"));
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+        await engine.AdvanceAsync(Ban);
+
+        Assert.Equal(TimeSpan.Zero, (await engine.Throttle.ReserveAsync(Wait(60))).Delay);
+        Assert.Equal(TimeSpan.FromSeconds(0.5), (await engine.Throttle.ReserveAsync(Wait(60))).Delay);
+
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+        Assert.Equal(TimeSpan.Zero, (await engine.Throttle.ReserveAsync(Wait(60))).Delay);
+        Assert.Equal(TimeSpan.Zero, (await engine.Throttle.ReserveAsync(Wait(60) with { Cost = 9 })).Delay);
+    }
+
+    [Fact]
+    public async Task Pause_OfLeases_LetsTheLineWaitUntilItsEnd()
+    {
+        await using var engine = await StartAsync(LimitBy.Concurrency("a", 2, "1m", "user"));
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+
+        Assert.Equal(Ban, (await engine.Throttle.AcquireAsync(Wait(4))).RetryAfter);
+        var waiting = engine.Throttle.AcquireAsync(Wait(10)).AsTask();
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(4));
+        Assert.False(waiting.IsCompleted);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        var served = await waiting.WaitAsync(Patience);
+        Assert.Equal((true, engine.Now, 1), (served.IsAllowed, served.At, served.Remaining));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Pause_AfterAPermitWasGranted_KeepsItFromStarting(bool isSpaced)
+    {
+        await using var engine = await StartAsync(isSpaced ? LimitBy.Spacing("a", "1s", 5, "user") : PausedRule("month"));
+        var permit = await engine.Throttle.PermitAsync(Wait(0));
+
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+
+        Assert.Equal(PermitOutcome.Expired, await permit.StartAsync());
+        await permit.DisposeAsync();
+        var next = await engine.Throttle.ReserveAsync(Wait(60));
+        Assert.Equal(Ban, next.Delay);
+        Assert.True(isSpaced || next.Remaining == 9);
+        await engine.AdvanceAsync(Ban);
+        Assert.Equal(PermitOutcome.Started, (await engine.Throttle.Spacing.StartAsync(next)).Outcome);
+    }
+
+    [Fact]
+    public async Task Pause_RepeatedRequest_IsToldTheRestOfItsDelay()
+    {
+        await using var engine = await StartAsync(PausedRule("token bucket"));
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+        var request = Wait(60) with { Id = new("call") };
+        await engine.Throttle.ReserveAsync(request);
+
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(TimeSpan.FromSeconds(4), (await engine.Throttle.ReserveAsync(request)).Delay);
+    }
+
+    [Fact]
+    public async Task Pause_Several_TheLatestEndCountsUpToAnHour()
+    {
+        await using var engine = await StartAsync(PausedRule("token bucket"));
+
+        Assert.True((await engine.Throttle.PauseAsync(Wait(0), TimeSpan.Zero)).IsAllowed);
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+        Assert.Equal(Ban, (await engine.Throttle.PauseAsync(Wait(0), TimeSpan.FromSeconds(1))).RetryAfter);
+        Assert.Equal(TimeSpan.FromHours(1), (await engine.Throttle.PauseAsync(Wait(0), TimeSpan.MaxValue)).RetryAfter);
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await engine.Throttle.PauseAsync(Wait(0), -Ban));
+        await Assert.ThrowsAnyAsync<ArgumentException>(async () => await engine.Throttle.PauseAsync(new() { Rule = "none" }, Ban));
+    }
+
+    [Fact]
+    public async Task Pause_ThenReset_EndsAndTheBucketRefills()
+    {
+        await using var engine = await StartAsync(PausedRule("token bucket"));
+        await engine.Throttle.PauseAsync(Wait(0), TimeSpan.FromMinutes(10));
+        await engine.Throttle.ReserveAsync(Wait(3000));
+
+        Assert.True(await engine.Throttle.ResetAsync("a", "1"));
+
+        Assert.True((await engine.Throttle.AcquireAsync([("user", "1")], cost: 10)).IsAllowed);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+        Assert.Equal(1, (await engine.Throttle.AcquireAsync(Wait(0))).Remaining);
+    }
+
+    [Theory]
+    [InlineData("token bucket", "token bucket that fills slowly")]
+    [InlineData("token bucket", "month")]
+    [InlineData("month", "credits")]
+    [InlineData("credits", "lockout")]
+    public async Task Pause_ThenAnotherLimit_Lasts(string from, string to)
+    {
+        await using var engine = await StartAsync(PausedRule(from));
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+
+        await engine.Rules.ReplaceAsync([PausedRule(to)]);
+
+        Assert.Equal(Ban, (await engine.Throttle.AcquireAsync(Wait(0))).RetryAfter);
+        await engine.AdvanceAsync(Ban);
+        Assert.Equal(9, (await engine.Throttle.AcquireAsync(Wait(0))).Remaining);
+    }
+
+    [Fact]
+    public async Task Pause_ByACallerOfOnePlan_HoldsTheKeyUnderAnother()
+    {
+        await using var engine = await StartAsync(PausedRule("token bucket") with { Plans = new("plan", [new("pro", PausedLimits["month"].Limit)]) });
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+        Attributes pro = [("user", "1"), ("plan", "pro")];
+
+        Assert.Equal(Ban, (await engine.Throttle.PeekAsync(new(pro))).RetryAfter);
+        Assert.Equal(Ban, (await engine.Throttle.AcquireAsync(pro)).RetryAfter);
+    }
+
+    [Fact]
+    public async Task Pause_RulesOfAHostBesideOthers_StopsOnlyThatHost()
+    {
+        await using var engine = await StartAsync(
+            LimitBy.TokenBucket("all", 10, "1/s"),
+            LimitBy.TokenBucket("per-host", 10, "1/s", "host"),
+            LimitBy.TokenBucket("of-one", 10, "1/s") with { Match = [new("host", ["one.test"])] },
+            LimitBy.TokenBucket("shadow", 10, "1/s", "host") with { Mode = RuleMode.Shadow },
+            LimitBy.Unlimited("free", "host"));
+
+        var paused = await engine.Throttle.PauseAsync(new([("host", "one.test")]), Ban);
+
+        Assert.Equal(["per-host", "of-one"], paused.Rules.Select(rule => rule.Rule.Id));
+        Assert.True((await engine.Throttle.AcquireAsync([("host", "two.test")])).IsAllowed);
+        Assert.Equal("all", Assert.Single((await engine.Throttle.PauseAsync(new([]), Ban)).Rules).Rule.Id);
+        Assert.Empty((await engine.Throttle.PauseAsync(new() { Rule = "free" }, Ban)).Rules);
+    }
+
+    [Fact]
+    public async Task Pause_ByRuleAndKey_NeedsNoAttributeOfTheCost()
+    {
+        await using var engine = await StartAsync(PausedRule("token bucket") with { Cost = Cost.Parse("tokens") });
+
+        await engine.Throttle.PauseAsync(new() { Rule = "a", Key = "1" }, Ban);
+
+        Assert.Equal(Ban, (await engine.Throttle.AcquireAsync([("user", "1"), ("tokens", "3")])).RetryAfter);
+    }
+
+    private static Rule PausedRule(string limit) => LimitBy.Unlimited("a", "user") with { Limit = PausedLimits[limit].Limit };
+}
