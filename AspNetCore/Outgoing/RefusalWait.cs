@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Text.RegularExpressions;
 using Throttle.AspNetCore.Answers;
 using Throttle.Core.Time;
 
@@ -9,12 +10,12 @@ namespace Throttle.AspNetCore.Outgoing;
 /// <summary>Reads from a refusal how long the API wants no further calls.</summary>
 /// <remarks>
 /// In this order: of a gRPC answer <c>google.rpc.RetryInfo</c> in <c>grpc-status-details-bin</c>, and <c>grpc-retry-pushback-ms</c>;
-/// <c>Retry-After</c>; <c>RateLimit</c>, the newer form <c>"x";r=0;t=60</c> and the older <c>limit=10, remaining=0, reset=60</c>;
-/// <c>RateLimit-Reset</c>; <c>X-RateLimit-Reset</c>. What cannot be read is as if it were not there, and so is a limit that has something left:
-/// it is not what refused. Parts of a second are rounded up, except those of a gRPC answer; a number that is too large is the longest time
-/// there is.
+/// <c>retry-after-ms</c> and <c>Retry-After</c>; <c>RateLimit</c>, the newer form <c>"x";r=0;t=60</c> and the older <c>limit=10, remaining=0, reset=60</c>;
+/// <c>RateLimit-Reset</c>, <c>X-RateLimit-Reset</c> and the like fields of vendors. A field that cannot be read is ignored, and so is a limit that has
+/// something left. An instant is compared with the answer's <c>Date</c>, because the API's clock may differ. Parts of a second are rounded up, except
+/// in fields that count milliseconds; a number that is too large is the longest time there is.
 /// </remarks>
-public static class RefusalWait
+public static partial class RefusalWait
 {
     /// <summary>A number of seconds from here on is an instant since 1970: as a duration it would be 31 years.</summary>
     private const decimal FirstUnixTime = 1_000_000_000;
@@ -22,17 +23,30 @@ public static class RefusalWait
     /// <summary>From here on an instant is in milliseconds.</summary>
     private const decimal FirstUnixMilliseconds = 100_000_000_000;
 
+    private static readonly string[] InstantForms = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "r"];
+
+    /// <summary>The fields that tell what is left of a limit, and when it resets. The limits of a group apply together, and the first group with a time counts.</summary>
+    private static readonly (string Remaining, string Reset)[][] Resets =
+    [
+        [("RateLimit-Remaining", "RateLimit-Reset")],
+        [("X-RateLimit-Remaining", "X-RateLimit-Reset-After")],
+        [("X-RateLimit-Remaining", "X-RateLimit-Reset")],
+        [("X-Rate-Limit-Remaining", "X-Rate-Limit-Reset")],
+        [.. from unit in new[] { "requests", "tokens" } select ($"x-ratelimit-remaining-{unit}", $"x-ratelimit-reset-{unit}")],
+        [
+            .. from unit in new[] { "requests", "tokens", "input-tokens", "output-tokens" }
+            select ($"anthropic-ratelimit-{unit}-remaining", $"anthropic-ratelimit-{unit}-reset"),
+        ],
+    ];
+
     /// <summary>How long to wait; null where the answer does not say.</summary>
     public static TimeSpan? Of(HttpResponseMessage answer, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(answer);
         ArgumentNullException.ThrowIfNull(time);
-        var now = time.GetUtcNow();
         return (GrpcStatusOf(answer) is null ? null : GrpcWaitOf(answer.Headers))
-            ?? Longest(answer.Headers, "Retry-After", value => RetryAfterOf(value, now))
-            ?? Longest(answer.Headers, "RateLimit", RateLimitOf)
-            ?? (HasSomethingLeft(answer.Headers, "RateLimit-Remaining") ? null : Longest(answer.Headers, "RateLimit-Reset", value => ResetOf(value, now)))
-            ?? (HasSomethingLeft(answer.Headers, "X-RateLimit-Remaining") ? null : Longest(answer.Headers, "X-RateLimit-Reset", value => ResetOf(value, now)));
+            ?? OfRetryAfter(answer, time)
+            ?? OfLimits(answer.Headers, time, remaining => remaining is null or 0);
     }
 
     /// <summary>
@@ -47,21 +61,44 @@ public static class RefusalWait
             ? status
             : null;
 
+    /// <summary>Reads only the fields that ask for a wait.</summary>
+    internal static TimeSpan? OfRetryAfter(HttpResponseMessage answer, TimeProvider time) =>
+        Longest(answer.Headers, "retry-after-ms", MillisecondsOf)
+        ?? Longest(answer.Headers, "x-ms-retry-after-ms", MillisecondsOf)
+        ?? Longest(answer.Headers, "Retry-After", value => RetryAfterOf(value, NowOf(answer.Headers, time)));
+
+    /// <summary>Reads the reset time of a limit of which the answer says that nothing is left; null if there is none.</summary>
+    internal static TimeSpan? OfSpentLimit(HttpResponseMessage answer, TimeProvider time) => OfLimits(answer.Headers, time, remaining => remaining == 0);
+
+    private static TimeSpan? OfLimits(HttpResponseHeaders headers, TimeProvider time, Func<decimal?, bool> isSpent)
+    {
+        var now = NowOf(headers, time);
+        return Longest(headers, "RateLimit", RateLimitOf) ?? Resets.Select(group => group.Max(WaitOf)).FirstOrDefault(wait => wait is not null);
+
+        TimeSpan? WaitOf((string Remaining, string Reset) limit) =>
+            isSpent(headers.NonValidated.TryGetValues(limit.Remaining, out var values) ? values.Max(SecondsOf) : null)
+                ? Longest(headers, limit.Reset, value => ResetOf(value, now) ?? WrittenResetOf(value.Trim(), now))
+                : null;
+    }
+
+    /// <summary>Returns the present by the API's clock. A cache keeps the date of an answer, and tells its age.</summary>
+    private static DateTimeOffset NowOf(HttpResponseHeaders headers, TimeProvider time) => headers.Date is { } date
+        ? Ticks.ToInstant(Math.Min(Ticks.MaxInstant, date.UtcTicks + (headers.Age?.Ticks ?? 0)))
+        : time.GetUtcNow();
+
     private static TimeSpan? GrpcWaitOf(HttpResponseHeaders headers) =>
         Longest(headers, GrpcAnswer.DetailsField, values => values.Split(',').Max(GrpcDetails.ReadRetryDelay))
-        ?? Longest(headers, GrpcAnswer.PushbackField, value => SecondsOf(value) is { } milliseconds ? Milliseconds(milliseconds) : null);
+        ?? Longest(headers, GrpcAnswer.PushbackField, MillisecondsOf);
+
+    private static TimeSpan? MillisecondsOf(string value) => SecondsOf(value) is { } milliseconds ? Milliseconds(milliseconds) : null;
 
     private static TimeSpan? Longest(HttpResponseHeaders headers, string name, Func<string, TimeSpan?> read) =>
         headers.NonValidated.TryGetValues(name, out var values) ? values.Max(read) : null;
 
-    private static bool HasSomethingLeft(HttpResponseHeaders headers, string name) =>
-        headers.NonValidated.TryGetValues(name, out var values) && values.Any(value => SecondsOf(value) > 0);
-
-    private static TimeSpan? RetryAfterOf(string value, DateTimeOffset now) =>
-        SecondsOf(value) is { } seconds ? Duration(seconds)
-        : RetryConditionHeaderValue.TryParse(LeapSecond.Fold(value, out var fraction), out var field) && field.Date is { } date
+    private static TimeSpan? RetryAfterOf(string value, DateTimeOffset now) => ResetOf(value, now)
+        ?? (RetryConditionHeaderValue.TryParse(LeapSecond.Fold(value, out var fraction), out var field) && field.Date is { } date
             ? AtLeastZero(date - now + fraction)
-            : null;
+            : null);
 
     private static TimeSpan? ResetOf(string value, DateTimeOffset now) => SecondsOf(value) switch
     {
@@ -70,6 +107,31 @@ public static class RefusalWait
         < FirstUnixMilliseconds and var instant => Duration(instant - Ticks.ToUnixSeconds(now.UtcTicks)),
         var instant => Duration((instant.Value / 1000) - Ticks.ToUnixSeconds(now.UtcTicks)),
     };
+
+    /// <summary>Reads a duration such as <c>6m0s</c>, or an instant such as <c>2026-01-01T12:00:00Z</c>.</summary>
+    private static TimeSpan? WrittenResetOf(string value, DateTimeOffset now)
+    {
+        if (DateTimeOffset.TryParseExact(value, InstantForms, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var instant))
+        {
+            return AtLeastZero(instant - now);
+        }
+
+        long total = 0;
+        foreach (var part in AfterUnit().Split(value))
+        {
+            if (!Durations.TryParse(part, out var ticks, out _))
+            {
+                return null;
+            }
+
+            total = Ticks.Add(total, ticks);
+        }
+
+        return Ticks.ToTimeSpan(total);
+    }
+
+    [GeneratedRegex("(?<=[a-z])(?=[0-9])", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex AfterUnit();
 
     /// <summary>The longest wait of the members that have nothing left.</summary>
     private static TimeSpan? RateLimitOf(string value)

@@ -10,9 +10,7 @@ namespace Throttle.AspNetCore.Outgoing;
 
 /// <summary>
 /// Makes calls to an API wait for permits. When the API still refuses a call (429 or 503, or RESOURCE_EXHAUSTED or UNAVAILABLE by gRPC) and
-/// says for how long, the handler holds back further calls until then. It reads <c>Retry-After</c>, <c>RateLimit</c>,
-/// <c>RateLimit-Reset</c> and <c>X-RateLimit-Reset</c> (seconds, or an instant since 1970), and of a gRPC server also
-/// <c>google.rpc.RetryInfo</c> and <c>grpc-retry-pushback-ms</c>.
+/// says for how long, the handler pauses the call's buckets for every process; see <see cref="IThrottle.PauseAsync"/> and <see cref="RefusalWait"/>.
 /// </summary>
 /// <remarks>
 /// <para>A call that would wait longer than <see cref="ThrottleHandlerOptions.MaxWait"/> is not sent. It gets 429 with <c>Retry-After</c>, the
@@ -20,8 +18,7 @@ namespace Throttle.AspNetCore.Outgoing;
 /// gets the status RESOURCE_EXHAUSTED or UNAVAILABLE. The caller gets every answer of the API unchanged. The handler never repeats a call.</para>
 /// <para>Cancelling ends the wait and gives the permits back. A <c>spacing</c> rule keeps calls an interval apart, counted from when they are
 /// sent. A place of a <c>concurrency</c> rule is held until the headers of the answer have come.</para>
-/// <para>Only this process holds back its calls. To slow down others that use the throttle, it borrows the permits that refill during the pause, and
-/// they come back at its end. It borrows nothing from a quota, a balance, or a limit with a lockout.</para>
+/// <para>This process also holds back its calls to the whole API, whichever buckets they have, and even if the throttle does not answer.</para>
 /// </remarks>
 public sealed class ThrottleHandler : DelegatingHandler
 {
@@ -88,7 +85,7 @@ public sealed class ThrottleHandler : DelegatingHandler
         }
 
         // The API may have refused another call in the meantime. Disposing the permit then gives this call's permits back.
-        if (_holds.LeftOf(api, _clock.Now) > 0)
+        if (HoldOf(api, _clock.Now) > 0)
         {
             return null;
         }
@@ -112,7 +109,7 @@ public sealed class ThrottleHandler : DelegatingHandler
     private async ValueTask<long> WaitForHoldAsync(string api, long deadline, CancellationToken cancellationToken)
     {
         // The time may have been extended during the wait.
-        while (_clock.Now is var now && _holds.LeftOf(api, now) is > 0 and var left)
+        while (_clock.Now is var now && HoldOf(api, now) is > 0 and var left)
         {
             if (Ticks.Add(now, left) > deadline)
             {
@@ -125,52 +122,41 @@ public sealed class ThrottleHandler : DelegatingHandler
         return 0;
     }
 
-    /// <summary>Holds back further calls as a refusal demands.</summary>
+    /// <summary>Returns how long calls are held back. Another client may have met the refusal, and this one may want no holds at all.</summary>
+    private long HoldOf(string api, long now) => _options.MaxHold == TimeSpan.Zero ? 0 : _holds.LeftOf(api, now);
+
+    /// <summary>Holds back further calls as an answer demands. It never fails, because the caller must get that answer.</summary>
     private async ValueTask HeedAsync(HttpResponseMessage answer, string api, ThrottleRequest asked)
     {
-        if (_options.RetryAfter(answer) is { } own)
-        {
-            await HoldAsync(api, asked, own).ConfigureAwait(false);
-        }
-        else if (IsRefusal(answer))
-        {
-            if (RefusalWait.Of(answer, _options.TimeProvider) is { } wait)
-            {
-                await HoldAsync(api, asked, wait).ConfigureAwait(false);
-            }
-            else if (answer.StatusCode == HttpStatusCode.TooManyRequests)
-            {
-                // Without a time, the quota may not be used up, so the buckets keep their permits. A gRPC status without a time holds back
-                // nothing: RESOURCE_EXHAUSTED is also the answer to a message that is too long.
-                Hold(api, _options.DefaultHold);
-            }
-        }
-    }
-
-    private static bool IsRefusal(HttpResponseMessage answer) =>
-        answer.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable
-        || RefusalWait.GrpcStatusOf(answer) is GrpcAnswer.ResourceExhausted or GrpcAnswer.Unavailable;
-
-    private async ValueTask HoldAsync(string api, ThrottleRequest asked, TimeSpan wait)
-    {
-        if (Hold(api, wait) is > 0 and var ticks)
-        {
-            await new SharedPause(_throttle, asked, ticks).BeginAsync().ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Holds further calls back, where there is something to hold them for.</summary>
-    /// <returns>The length of the pause in ticks; 0 or less for none.</returns>
-    private long Hold(string api, TimeSpan wait)
-    {
-        var ticks = Math.Min(wait.Ticks, _options.MaxHold.Ticks);
+        var ticks = Math.Min(PauseOf(answer)?.Ticks ?? 0, _options.MaxHold.Ticks);
         if (ticks > 0)
         {
             var now = _clock.Now;
             _holds.Hold(api, now, Ticks.Add(now, ticks));
+            await PauseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return ticks;
+        async Task PauseAsync() => await _throttle.PauseAsync(asked, new(ticks), CancellationToken.None).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns how long the API wants no calls; null if it asks for no pause.</summary>
+    private TimeSpan? PauseOf(HttpResponseMessage answer)
+    {
+        if (_options.RetryAfter(answer) is { } own)
+        {
+            return own;
+        }
+
+        // A gRPC status without a time holds back nothing: RESOURCE_EXHAUSTED is also the answer to a message that is too long.
+        var time = _options.TimeProvider;
+        return answer.StatusCode switch
+        {
+            HttpStatusCode.TooManyRequests => RefusalWait.Of(answer, time) ?? _options.DefaultHold,
+            HttpStatusCode.ServiceUnavailable => RefusalWait.Of(answer, time),
+            HttpStatusCode.Forbidden => RefusalWait.OfRetryAfter(answer, time) ?? RefusalWait.OfSpentLimit(answer, time),
+            _ when RefusalWait.GrpcStatusOf(answer) is GrpcAnswer.ResourceExhausted or GrpcAnswer.Unavailable => RefusalWait.Of(answer, time),
+            _ => _options.PausesWhenSpent ? RefusalWait.OfSpentLimit(answer, time) : null,
+        };
     }
 
     private static HttpResponseMessage Refuse(HttpRequestMessage request, ApiProblem problem)

@@ -27,9 +27,15 @@ public sealed class ThrottleHandlerOptions
 
     /// <summary>
     /// How long calls are held back after a 429 that does not say how long to wait, zero to <see cref="LongestWait"/>, and never longer than <see cref="MaxHold"/>;
-    /// 1 s by default. No permits are borrowed then.
+    /// 1 s by default.
     /// </summary>
     public TimeSpan DefaultHold { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Whether a successful answer that shows nothing left, such as one with <c>X-RateLimit-Remaining: 0</c>, pauses calls until its reset time;
+    /// false by default.
+    /// </summary>
+    public bool PausesWhenSpent { get; set; }
 
     /// <summary>
     /// Reads the wait from an answer of any status, for APIs with a form of their own. Null, the default result, uses the usual fields. Zero holds

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Throttle.Core;
 
 namespace Throttle.AspNetCore.Outgoing;
@@ -12,20 +13,20 @@ namespace Throttle.AspNetCore.Outgoing;
 public static class ThrottleHttpClients
 {
     /// <summary>
-    /// Adds a <see cref="ThrottleHandler"/> that asks the <see cref="IThrottle"/> among the services. A refusal of the API applies to all handlers of
-    /// this client, also to those that the factory makes later.
+    /// Adds a <see cref="ThrottleHandler"/> that asks the <see cref="IThrottle"/> among the services. A refusal of the API applies to all such
+    /// handlers of the application. Add it after a handler that retries, so that each attempt takes a permit.
     /// </summary>
     /// <param name="client">The client.</param>
     /// <param name="configure">Changes the options; null for the defaults.</param>
     public static IHttpClientBuilder AddThrottle(this IHttpClientBuilder client, Action<ThrottleHandlerOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(client);
-        var holds = new Holds();
+        client.Services.TryAddSingleton<Holds>();
         return client.AddHttpMessageHandler(services =>
         {
             var options = new ThrottleHandlerOptions();
             configure?.Invoke(options);
-            return new ThrottleHandler(services.GetRequiredService<IThrottle>(), options, holds);
+            return new ThrottleHandler(services.GetRequiredService<IThrottle>(), options, services.GetRequiredService<Holds>());
         });
     }
 }

@@ -22,8 +22,8 @@ internal sealed class WrappedThrottle(IThrottle inner) : DelegatingThrottle
     /// <summary>What was asked, in order.</summary>
     public ConcurrentQueue<ThrottleRequest> Asked { get; } = [];
 
-    /// <summary>What happens elsewhere just before a reservation arrives.</summary>
-    public Func<Task> BeforeReserving { get; set; } = () => Task.CompletedTask;
+    /// <summary>Whether a pause works, or throws.</summary>
+    public bool CanPause { get; init; } = true;
 
     /// <summary>Leases renewed so far.</summary>
     public int Renewed { get; private set; }
@@ -54,9 +54,11 @@ internal sealed class WrappedThrottle(IThrottle inner) : DelegatingThrottle
     public override async ValueTask<Decision> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken = default)
     {
         Asked.Enqueue(request);
-        await BeforeReserving();
         return await ElsewhereAsync(() => inner.ReserveAsync(request, cancellationToken));
     }
+
+    public override ValueTask<Decision> PauseAsync(ThrottleRequest request, TimeSpan duration, CancellationToken cancellationToken = default) =>
+        CanPause ? inner.PauseAsync(request, duration, cancellationToken) : throw new InvalidOperationException("Nobody answers.");
 
     public override bool TryReserve(in ThrottleRequest request, [NotNullWhen(true)] out Decision? decision)
     {

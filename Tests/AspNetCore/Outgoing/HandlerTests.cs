@@ -28,7 +28,6 @@ public sealed class HandlerTests : IAsyncDisposable
                 LimitBy.TokenBucket("wide", 10, "1/s") with { Match = [new("path", ["/only/by/name"])] },
                 LimitBy.Spacing("spaced", "3s", 5) with { Match = [new("path", ["/only/by/name"])] },
                 LimitBy.Concurrency("places", 1, "1m") with { Match = [new("path", ["/only/by/name"])] },
-                LimitBy.TokenBucket("priced", 10, "1/s") with { Match = [new("path", ["/only/by/name"])], Cost = new Cost(4) },
             ]),
             new LocalThrottleOptions { TimeProvider = _clock });
     }
@@ -82,7 +81,7 @@ public sealed class HandlerTests : IAsyncDisposable
         _api.Answers.Enqueue((status, isDate ? new(TestApp.Start + (5 * Second)) : new(5 * Second)));
         using var refused = await client.GetAsync("/1");
         Assert.Equal(status, refused.StatusCode);
-        Assert.Equal(0, (await _throttle.PeekAsync(new([("host", "api.test")], 0))).Remaining);
+        Assert.Equal(5 * Second, (await _throttle.PeekAsync(new([("host", "api.test")]))).RetryAfter);
 
         var held = client.GetAsync("/2");
         _clock.Advance((5 * Second) - TimeSpan.FromTicks(1));
@@ -269,37 +268,9 @@ public sealed class HandlerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Refusal_UnderARuleWithAPrice_TakesWhatWholeCallsAreLeft()
+    public async Task Refusal_ThatCannotPauseTheBucket_IsAnsweredAllTheSame()
     {
-        using var client = Client(o => o.Ask = _ => new([]) { Rule = "priced" });
-        _api.Answers.Enqueue((HttpStatusCode.TooManyRequests, new(10 * Second)));
-
-        await client.GetAsync("/1");
-
-        Assert.Equal(2, (await _throttle.InspectAsync("priced", ""))!.Value.Limiter.Remaining);
-    }
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    public async Task Refusal_WhileOthersTakeFromTheBucket_TakesTheRest(int others)
-    {
-        var elsewhere = new WrappedThrottle(_throttle)
-        {
-            BeforeReserving = async () => _ = others-- > 0 && (await _throttle.ReserveAsync(new([], 2) { Rule = "wide" })).IsAllowed,
-        };
-        using var client = Client(o => o.Ask = _ => new([]) { Rule = "wide" }, elsewhere);
-        _api.Answers.Enqueue((HttpStatusCode.TooManyRequests, new(10 * Second)));
-
-        await client.GetAsync("/1");
-
-        Assert.Equal(0, (await _throttle.InspectAsync("wide", ""))!.Value.Limiter.Remaining);
-    }
-
-    [Fact]
-    public async Task Refusal_ThatCannotEmptyTheBucket_IsAnsweredAllTheSame()
-    {
-        var elsewhere = new WrappedThrottle(_throttle) { BeforeReserving = () => throw new InvalidOperationException("Nobody answers.") };
+        var elsewhere = new WrappedThrottle(_throttle) { CanPause = false };
         using var client = Client(o => o.MaxWait = Second, elsewhere);
         _api.Answers.Enqueue((HttpStatusCode.TooManyRequests, new(5 * Second)));
 
