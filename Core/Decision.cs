@@ -164,7 +164,8 @@ public sealed partial class Decision
 
     /// <summary><c>allowed by 'per-user', 9 of 10 left</c>, <c>refused by 'per-user', retry after 1500ms</c>. Waits are rounded up.</summary>
     public override string ToString() =>
-        Rule is null ? IsAllowed ? "allowed, no rule matches" : Rules.Count > 0 ? "refused" : "refused, no rule matches"
+        Rule is null && Rules.Count == 0 ? $"{(IsAllowed ? "allowed" : "refused")}, no rule matches"
+        : Rule is null ? IsAllowed ? "allowed, no enforced rule matches" : "refused"
         : Error is { } error ? $"{(IsAllowed ? "allowed" : "refused")} by the on-error of '{Rule.Id}': {error}"
         : Rule.Limit is BlockSpec && !IsAllowed ? $"blocked by '{Rule.Id}'{(Reason is null ? "" : $": {Reason}")}"
         : Rule.Limit is UnlimitedSpec ? $"allowed by '{Rule.Id}', which has no limit"

@@ -15,6 +15,13 @@ public sealed partial class ThrottleEngine
 
     private bool IsDispatched(in ThrottleRequest request) => _distant is not null && request is { Id: null, MaxWait.Ticks: 0 };
 
+    /// <summary>Answers a request that has not exactly one enforced rule; null if a bucket needs a message.</summary>
+    private Decision? TryAnswerSeveral(in ThrottleRequest request) => Match(request) switch
+    {
+        [] => Counted(DecideUnmatched(request)),
+        var calls => _distant is null ? null : TryAnswerAll(calls),
+    };
+
     private Decision? TryAnswerAll(BucketCall[] calls)
     {
         var few = default(InlineArray4<Answer<LimiterDecision>>);

@@ -92,7 +92,6 @@ public sealed partial class ThrottleEngine : IThrottle
     }
 
     /// <inheritdoc/>
-    /// <remarks>Only for requests that match one rule.</remarks>
     public bool TryReserve(in ThrottleRequest request, [NotNullWhen(true)] out Decision? decision)
     {
         decision = null;
@@ -103,7 +102,7 @@ public sealed partial class ThrottleEngine : IThrottle
 
         using var span = ThrottleTraces.StartDecision();
         long? startedAt = _monitor is { IsTimingDue: true } ? _monitor.StartTiming() : null;
-        if (!TryAnswer(request, out _, out decision))
+        if (!TryAnswer(request, out var only, out decision) && (only.Set is not null || (decision = TryAnswerSeveral(request)) is null))
         {
             return false;
         }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Throttle.Core.Engine;
 using Throttle.Core.Inline;
@@ -123,6 +124,21 @@ public sealed class LocalThrottle : DelegatingThrottle, IClockedThrottle, IBucke
 
     /// <inheritdoc/>
     public override bool AnswersAtOnce => true;
+
+    /// <inheritdoc/>
+    public override bool TryReserve(in ThrottleRequest request, [NotNullWhen(true)] out Decision? decision)
+    {
+        if (request.MaxWait != TimeSpan.Zero)
+        {
+            decision = null;
+            return false;
+        }
+
+        // Buckets in this process have answered when the call returns.
+        var asking = _engine.ReserveAsync(request);
+        decision = asking.IsCompleted ? asking.Result : asking.AsTask().GetAwaiter().GetResult();
+        return true;
+    }
 
     /// <inheritdoc/>
     protected override IThrottle Inner => _engine;
