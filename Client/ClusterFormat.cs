@@ -23,7 +23,8 @@ internal sealed partial class ClusterFormat(
     public const int Ledger = 2;
 
     /// <summary>
-    /// Adds refunds that end a request, the calls that hold a repeated request, marks of records that earlier limits have left, and pauses.
+    /// Adds refunds that end a request, the calls that hold a repeated request, marks of records that earlier limits have left, pauses, and
+    /// rules that apply only by name.
     /// </summary>
     public const int RequestLife = 3;
 

@@ -24,6 +24,12 @@ public sealed record Rule
     public ValueList<Condition> Match { get; init; } = [];
 
     /// <summary>
+    /// Whether the rule matches no request, and applies only where it is named: by <see cref="ThrottleRequest.Rule"/>, an endpoint, an attribute or
+    /// a grain call. Such a rule has no <see cref="Match"/> and no <see cref="InsteadOf"/>.
+    /// </summary>
+    public bool OnlyByName { get; init; }
+
+    /// <summary>
     /// The attributes whose values determine the bucket, in order. Without any, there is one bucket for all requests. A request that lacks
     /// one of them does not match.
     /// </summary>

@@ -30,7 +30,11 @@ public static class RuleFields
         new Field<Rule, ValueList<string>>("instead-of", new RuleIdsKind(), r => r.InsteadOf, (r, v) => r with { InsteadOf = v }, "Rules that do not apply where this one matches."),
         new Field<Rule, Prefetch>("prefetch", new PrefetchKind(), r => r.Prefetch, (r, v) => r with { Prefetch = v }, "Whether clients take permits ahead for keys that they ask often, and how many."),
         new Field<Rule, long>("percent", new NumberKind(0, 100), r => r.Percent, (r, v) => r with { Percent = (int)Math.Clamp(v, -1, 101) }, "The share of keys for which the rule refuses. For the others it only counts."),
-        new Field<Rule, string?>("buckets", new TextKind("id", "old-name", IdFaultOf), r => r.Buckets, (r, v) => r with { Buckets = v }, "The id under which the buckets are kept: the first id of a renamed rule.") { IsExtension = true })
+        new Field<Rule, string?>("buckets", new TextKind("id", "old-name", IdFaultOf), r => r.Buckets, (r, v) => r with { Buckets = v }, "The id under which the buckets are kept: the first id of a renamed rule.") { IsExtension = true },
+        new Field<Rule, bool>("only-by-name", Kinds.Flag, r => r.OnlyByName, (r, v) => r with { OnlyByName = v }, "Whether the rule applies only where it is named.")
+        {
+            IsExtension = true,
+        })
     {
         ChecksTogether = CheckTogether,
     };
@@ -247,6 +251,7 @@ public static class RuleFields
     private static void CheckTogether(Rule rule, Action<string, string> add)
     {
         CheckAbsent(rule, add);
+        CheckNamed(rule, add);
         CheckCallers(rule, add);
         Billing.Check(rule, add);
         if (rule is { Deliver: not null, Limit: not (QueueSpec or null) })
@@ -285,6 +290,14 @@ public static class RuleFields
         : rule.AcrossRegions ? "across-regions"
         : rule.IsPersisted() ? "buckets in storage, where buckets that need over a minute to refill are by default"
         : null;
+
+    private static void CheckNamed(Rule rule, Action<string, string> add)
+    {
+        if (rule.OnlyByName && (rule.Match?.Count > 0 ? "match" : rule.InsteadOf?.Count > 0 ? "instead-of" : null) is { } unused)
+        {
+            add("only-by-name", $"only-by-name is true, so {unused} would have no effect; leave one of them out");
+        }
+    }
 
     private static void CheckAbsent(Rule rule, Action<string, string> add)
     {

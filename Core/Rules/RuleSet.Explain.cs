@@ -44,6 +44,7 @@ public sealed partial class RuleSet
         for (var i = 0; i < Math.Min(compiled.Length, MostRules); i++)
         {
             var holding = compiled[i].CountHolding(attributes, out var missing);
+            (holding, missing) = Rules[i].OnlyByName ? (0, null) : (holding, missing);
             if (holding > most && Rules[i].Mode != RuleMode.Off && compiled[i].FindObstacle(attributes) is { } reason)
             {
                 most = holding;

@@ -24,6 +24,7 @@ internal static class RuleTerms
         var shown = rule with
         {
             Match = [],
+            OnlyByName = false,
             InsteadOf = [],
             Plans = null,
             Deliver = null,
@@ -37,7 +38,12 @@ internal static class RuleTerms
     });
 
     /// <summary>Returns a rule with its conditions and plans, for a caller that may read rules.</summary>
-    public static string WriteWhole(Rule rule) => new JsonArray([.. PartsOf(RuleFields.Pack(rule with { Deliver = null })), null]).ToJsonString();
+    public static string WriteWhole(Rule rule)
+    {
+        // Clients of release 0.2.0 cannot read the field. A condition that no request meets has the same effect.
+        var match = rule.OnlyByName ? [Condition.Present("only-by-name")] : rule.Match;
+        return new JsonArray([.. PartsOf(RuleFields.Pack(rule with { Deliver = null, OnlyByName = false, Match = match })), null]).ToJsonString();
+    }
 
     /// <summary>Reads what <see cref="Write"/> wrote. Equal terms are one rule.</summary>
     /// <exception cref="FormatException">The terms are those of another version.</exception>

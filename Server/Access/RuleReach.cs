@@ -8,12 +8,12 @@ namespace Throttle.Server.Access;
 internal static class RuleReach
 {
     /// <summary>Whether a rule stays within the conditions of another one. A rule without conditions reaches the requests that have its key attributes.</summary>
-    public static bool IsWithin(Rule inner, Rule outer) => (outer.Match.Count > 0 ? outer.Match : ConditionsOf(outer))
+    public static bool IsWithin(Rule inner, Rule outer) => !outer.OnlyByName && (outer.Match.Count > 0 ? outer.Match : ConditionsOf(outer))
         .All(wide => ConditionsOf(inner).Any(narrow => narrow.Attribute == wide.Attribute && Implies(narrow, wide)));
 
     /// <summary>Whether no request matches both rules.</summary>
-    public static bool AreDisjoint(Rule first, Rule second) =>
-        ConditionsOf(first).Any(a => ConditionsOf(second).Any(b => a.Attribute == b.Attribute && (Excludes(a, b) || Excludes(b, a))));
+    public static bool AreDisjoint(Rule first, Rule second) => first.OnlyByName || second.OnlyByName
+        || ConditionsOf(first).Any(a => ConditionsOf(second).Any(b => a.Attribute == b.Attribute && (Excludes(a, b) || Excludes(b, a))));
 
     private static IEnumerable<Condition> ConditionsOf(Rule rule) => rule.Match.Concat(rule.Key.Select(part => Condition.Present(part.Attribute)));
 

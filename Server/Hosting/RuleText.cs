@@ -28,7 +28,7 @@ public static class RuleText
     {
         ArgumentNullException.ThrowIfNull(rule);
         return rule.Match.Count == 0
-            ? ["everything"]
+            ? [rule.OnlyByName ? "only by name" : "everything"]
             : rule.Match.Select(condition => condition.ToString());
     }
 

@@ -60,7 +60,7 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
         {
             Rule = rule.Id,
             Terms = RuleTerms.Write(rule),
-            Conditional = rule.Match.Count > 0 || exceptions.Contains(rule.Id) || DecidingAttributes(rule).Any(),
+            Conditional = rule.Match.Count > 0 || rule.OnlyByName || exceptions.Contains(rule.Id) || DecidingAttributes(rule).Any(),
             Attributes = { exceptions[rule.Id].Prepend(rule).SelectMany(DecidingAttributes).Distinct(StringComparer.Ordinal) },
         }));
     }

@@ -8,7 +8,7 @@ internal sealed class CompiledRule
     // The conditions that exclude requests: those of the kinds not and absent. Most rules have none.
     private readonly CompiledCondition[] _exclusions;
 
-    // Whether the rule is on and excludes nothing, so that one check completes most matches.
+    // Whether the rule can match and excludes nothing, so that one check completes most matches.
     private readonly bool _isPlain;
 
     public CompiledRule(Rule rule)
@@ -16,7 +16,7 @@ internal sealed class CompiledRule
         _rule = rule;
         Conditions = Compile(rule, ConditionKind.Matches);
         _exclusions = [.. Compile(rule, ConditionKind.Not), .. Compile(rule, ConditionKind.Absent)];
-        _isPlain = !IsOff && _exclusions.Length == 0;
+        _isPlain = CanMatch && _exclusions.Length == 0;
         var needed = rule.Match.Where(condition => condition.Kind == ConditionKind.Present).Select(condition => condition.Attribute)
             .Concat(rule.Key.Select(part => part.Attribute))
             .Concat((rule.Cost.Terms ?? []).Select(term => term.Attribute));
@@ -33,7 +33,7 @@ internal sealed class CompiledRule
     /// <summary>Whether one unit costs one permit, which is nearly always true.</summary>
     public bool CostsOne { get; }
 
-    public bool IsOff => _rule.Mode == RuleMode.Off;
+    public bool CanMatch => _rule is { Mode: not RuleMode.Off, OnlyByName: false };
 
     public bool IsMatch(in Attributes attributes)
     {
@@ -53,7 +53,7 @@ internal sealed class CompiledRule
             }
         }
 
-        return _isPlain || (!IsOff && !IsExcluded(attributes));
+        return _isPlain || (CanMatch && !IsExcluded(attributes));
     }
 
     /// <summary>Counts the conditions and required attributes that hold before the first one that does not.</summary>
@@ -85,9 +85,9 @@ internal sealed class CompiledRule
     /// <summary>Describes the first reason why the rule does not match, or returns null when it matches.</summary>
     public string? FindObstacle(in Attributes attributes)
     {
-        if (IsOff)
+        if (!CanMatch)
         {
-            return "mode is off";
+            return _rule.Mode == RuleMode.Off ? "mode is off" : "it applies only by name";
         }
 
         for (var i = 0; i < Conditions.Length; i++)

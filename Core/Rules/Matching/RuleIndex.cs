@@ -26,7 +26,7 @@ internal sealed class RuleIndex
         var index = new RuleIndex();
         for (var i = 0; i < rules.Length; i++)
         {
-            if (!rules[i].IsOff)
+            if (rules[i].CanMatch)
             {
                 index.File(i, rules[i], sharers);
             }
@@ -79,7 +79,7 @@ internal sealed class RuleIndex
     private static Dictionary<IndexKey, int> CountSharers(CompiledRule[] rules)
     {
         var sharers = new Dictionary<IndexKey, int>();
-        foreach (var rule in rules.Where(rule => !rule.IsOff))
+        foreach (var rule in rules.Where(rule => rule.CanMatch))
         {
             foreach (var key in Choices(rule).SelectMany(choice => choice))
             {

@@ -31,7 +31,7 @@ export async function rules(main, _, { signal, editsRules }) {
     const isShadow = rule.mode === 'shadow';
     const refused = lists && lists[isShadow ? 'shadowRefused' : 'refused'];
     const [yes, no] = lists ? [last(lists.allowed, 60), last(refused, 60)] : [0, 0];
-    return row(link(rule.id, 'rule', rule.id), [mode(rule), 'spare'], [matchText(rule.match), 'spare'], [rule.key?.join(', ') || 'one bucket', 'spare'], [limitText(rule.limit), 'long spare'],
+    return row(link(rule.id, 'rule', rule.id), [mode(rule), 'spare'], [rule['only-by-name'] ? 'only by name' : matchText(rule.match), 'spare'], [rule.key?.join(', ') || 'one bucket', 'spare'], [limitText(rule.limit), 'long spare'],
       [recent ? rate(yes / 60) : '–', 'number'], [recent ? rate(isShadow ? 0 : no / 60) : '–', 'number'],
       [`${isShadow && no > 0 ? 'would refuse ' : ''}${share(no, yes + no)}`, isShadow ? 'number would' : 'number'],
       [lists ? sparkline(lists.allowed, refused) : '', isShadow ? 'would' : null]);

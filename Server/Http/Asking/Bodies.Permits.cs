@@ -173,10 +173,14 @@ internal static partial class Bodies
     /// <summary>Asks whether a granted call may run now.</summary>
     /// <param name="Attributes">The attributes of the original request.</param>
     /// <param name="At">The field at of the original answer, in seconds since 1970 or as ISO 8601.</param>
+    /// <param name="Rule">The rule that the original request named, if any.</param>
+    /// <param name="Key">The key that the original request named, if any.</param>
     [OwnIdempotency]
     public sealed record StartRequest(
         GivenAttributes Attributes,
-        [property: JsonConverter(typeof(InstantConverter))] DateTimeOffset At);
+        [property: JsonConverter(typeof(InstantConverter))] DateTimeOffset At,
+        string? Rule = null,
+        string? Key = null);
 
     /// <summary>Tells whether a granted call may run now.</summary>
     /// <param name="Outcome">started: make the call now; wait: ask again later; expired: too late or paused, do not make the call;
@@ -195,10 +199,14 @@ internal static partial class Bodies
     /// <param name="Attributes">The attributes of the original request.</param>
     /// <param name="At">The field at of the original answer, in seconds since 1970 or as ISO 8601.</param>
     /// <param name="Ago">The time since the call ran: a number of seconds, or a duration such as 12ms; at most 400 days.</param>
+    /// <param name="Rule">The rule that the original request named, if any.</param>
+    /// <param name="Key">The key that the original request named, if any.</param>
     public sealed record ReportStartedRequest(
         GivenAttributes Attributes,
         [property: JsonConverter(typeof(InstantConverter))] DateTimeOffset At,
-        [property: JsonConverter(typeof(DurationConverter))] TimeSpan Ago);
+        [property: JsonConverter(typeof(DurationConverter))] TimeSpan Ago,
+        string? Rule = null,
+        string? Key = null);
 
     /// <summary>The result of the report.</summary>
     /// <param name="Useful">Whether any rule used the report.</param>

@@ -29,9 +29,7 @@ internal sealed class StartEndpoint(IThrottle throttle, IRules rules)
     public async Task<JsonHttpResult<Bodies.StartAnswer>> StartAsync(HttpContext context, Body<Bodies.StartRequest> body)
     {
         var call = body.Value;
-        KeyLength.Check(rules.Current, call.Attributes.Value, "");
-        var granted = new ThrottleRequest(call.Attributes.Value);
-        context.CheckRules(rules.Current, granted);
+        var granted = Checked(context, new(call.Attributes.Value) { Rule = call.Rule, Key = call.Key });
         var start = await Misuse.CatchAsync(
             (request, cancellationToken) => throttle.Spacing.StartAsync(request, call.At, cancellationToken),
             granted,
@@ -57,13 +55,19 @@ internal sealed class StartEndpoint(IThrottle throttle, IRules rules)
     public async Task<Ok<Bodies.ReportStartedAnswer>> ReportStartedAsync(HttpContext context, Body<Bodies.ReportStartedRequest> body)
     {
         var call = body.Value;
-        KeyLength.Check(rules.Current, call.Attributes.Value, "");
-        var started = new ThrottleRequest(call.Attributes.Value);
-        context.CheckRules(rules.Current, started);
+        var started = Checked(context, new(call.Attributes.Value) { Rule = call.Rule, Key = call.Key });
         return TypedResults.Ok(new Bodies.ReportStartedAnswer(await Misuse.CatchAsync(
             (request, cancelled) => throttle.Spacing.ReportStartedAsync(request, call.At, call.Ago, cancelled),
             started,
             "",
             context.RequestAborted).ConfigureAwait(false)));
+    }
+
+    private ThrottleRequest Checked(HttpContext context, ThrottleRequest request)
+    {
+        KeyLength.Check(rules.Current, request.Attributes, "");
+        KeyLength.Check(request.Key ?? "", "key");
+        context.CheckRules(rules.Current, request);
+        return request;
     }
 }

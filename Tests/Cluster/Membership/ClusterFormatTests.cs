@@ -48,4 +48,17 @@ public sealed class ClusterFormatTests
             return (record.State!.State![0], record.State.Pages is not null);
         }
     }
+
+    [Fact]
+    public async Task OnlyByName_WithASiloOfTheSecondFormat_IsRefused()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(
+            new() { Silos = 1, Services = services => services.AddSingleton(new SiloFormat(ClusterFormat.Ledger)) });
+        var (rules, logins) = (ThrottleCluster.RulesOf(cluster.Silos[0]), LimitBy.SlidingLog("logins", 5, "1m").WithLockout(TimeSpan.FromHours(1)));
+        await rules.ReplaceAsync([logins]);
+
+        var refused = await Assert.ThrowsAsync<InvalidRulesException>(async () => await rules.ReplaceAsync([logins with { OnlyByName = true }]));
+
+        Assert.Contains("only-by-name needs version 0.3.0", refused.Message, StringComparison.Ordinal);
+    }
 }

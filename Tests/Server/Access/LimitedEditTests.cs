@@ -84,5 +84,15 @@ public sealed class LimitedEditTests
         Assert.Equal(status, answer.Status);
     }
 
+    [Fact]
+    public void Edit_OfARuleThatAppliesOnlyByName_ReachesNoRequestsAndGivesNoReach()
+    {
+        var named = RuleOf("a-named", "only-by-name: true, key: [ip]");
+        RuleSet rules = new([RuleOf("everyone", "key: [ip]"), named]);
+
+        Assert.Null(Token.FaultOfEdit(rules, named));
+        Assert.NotNull(Token.FaultOfEdit(rules, named with { OnlyByName = false }));
+    }
+
     private static Rule RuleOf(string id, string fields) => RuleFileReader.ReadRule($"{{ {fields}, limit: {{ algorithm: credits, max: 1 }} }}", id);
 }

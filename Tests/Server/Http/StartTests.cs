@@ -6,6 +6,7 @@ public sealed class StartTests
         version: 1
         rules:
           - { id: permits, key: api, limit: { algorithm: spacing, interval: 3s, reservations: 2 } }
+          - { id: named, only-by-name: true, key: api, limit: { algorithm: spacing, interval: 3s, reservations: 2 } }
           - { id: level, key: user, limit: { algorithm: leaky-bucket, capacity: 10, leak: 1/h, adaptive: { settable: true } } }
           - { id: fixed, key: name, limit: { algorithm: leaky-bucket, capacity: 10, leak: 1/h, adaptive: { } } }
         """;
@@ -25,10 +26,22 @@ public sealed class StartTests
         Assert.Equal((200, """{"outcome":"expired","wait":0}"""), await StartAsync(node, "\"2026-01-01T00:00:03Z\""));
     }
 
+    [Fact]
+    public async Task Begin_UnderANamedRule_IsSpacedByIt()
+    {
+        await using var node = await TestNode.StartAsync(Permits);
+        await node.AskAsync("""{"rule":"named","key":"x"}""");
+
+        var started = await node.AskAsync("""{"attributes":{},"rule":"named","key":"x","at":1767225600}""", "/v1/start");
+        var reported = await node.AskAsync("""{"attributes":{"api":"x"},"rule":"named","at":1767225600,"ago":0}""", "/v1/started");
+
+        Assert.Equal(((200, """{"outcome":"started","within":0.3,"wait":0}"""), (200, """{"useful":true}""")), (started, reported));
+    }
+
     [Theory]
     [InlineData("/v1/start", "{\"attributes\":{}}", "at is missing")]
     [InlineData("/v1/start", "{\"at\":1}", "attributes is missing")]
-    [InlineData("/v1/start", "{\"attributes\":{},\"at\":1,\"ago\":1}", "ago is not known; use attributes, at.")]
+    [InlineData("/v1/start", "{\"attributes\":{},\"at\":1,\"ago\":1}", "ago is not known; use attributes, at, rule, key.")]
     [InlineData("/v1/start", "{\"attributes\":{},\"at\":\"soon\"}", "at is 'soon'; use seconds since 1970")]
     [InlineData("/v1/started", "{\"attributes\":{},\"at\":1}", "ago is missing")]
     [InlineData("/v1/started", "{\"attributes\":{},\"at\":1,\"ago\":-1}", "ago is -1; use a duration")]

@@ -18,6 +18,7 @@ public sealed class RemoteFailClosedTests
           - { id: cards, key: [card], on-error: deny, limit: { algorithm: gcra, rate: 1/h, burst: 9 } }
           - { id: login, match: { path: [/login, /hidden/**] }, key: [ip], on-error: deny, limit: { algorithm: gcra, rate: 1/h, burst: 9 } }
           - { id: staff, match: { role: staff }, instead-of: [login, open], limit: { algorithm: unlimited } }
+          - { id: named, only-by-name: true, key: [shop], on-error: deny, limit: { algorithm: gcra, rate: 1/h, burst: 9 } }
           - { id: trial, key: [shop], mode: shadow, on-error: deny, limit: { algorithm: gcra, rate: 1/h, burst: 9 } }
           - id: plans
             key: [tenant]
@@ -48,6 +49,7 @@ public sealed class RemoteFailClosedTests
             (new([("ip", "2"), ("path", "/hidden/a")]), mayRead ? "login" : null),
             (new([("tenant", "2"), ("plan", "free")]), "plans"),
             (new([("tenant", "2"), ("plan", "gold")]), null),
+            (new([("shop", "2")]) { Rule = "named" }, "named"),
             (new() { Rule = "login", Key = "2" }, "login"),
             (new([("card", "2")]) { Rule = "open" }, null),
         ];

@@ -23,6 +23,38 @@ public abstract partial class EngineContract
         Assert.Equal(["named", "named", "all"], each.Select(d => d.Rule!.Id));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(8)]
+    public async Task OnlyByName_Rule_LimitsOnlyRequestsThatNameIt(int others)
+    {
+        var named = LimitBy.TokenBucket("named", 1, "1/h", "user") with { OnlyByName = true };
+        await using var engine = await StartAsync([named, .. Enumerable.Range(0, others).Select(i => LimitBy.TokenBucket($"all-{i}", 5, "1/h", "user"))]);
+        ThrottleRequest request = new([("user", "1")]);
+
+        Assert.True((await engine.Throttle.AcquireAsync(request with { Rule = "named" })).IsAllowed);
+        Assert.False((await engine.Throttle.AcquireAsync(request with { Rule = "named" })).IsAllowed);
+
+        var unnamed = await engine.Throttle.AcquireAsync(request);
+        Assert.Equal((true, others, 4L), (unnamed.IsAllowed, unnamed.Rules.Count, unnamed.Remaining));
+        Assert.Equal("it applies only by name", engine.Rules.Current.Explain(request.Attributes)[0].Reason);
+    }
+
+    [Fact]
+    public async Task OnlyByName_TurnedOn_KeepsTheCountAndRefusesConditions()
+    {
+        var rule = LimitBy.TokenBucket("named", 3, "1/h", "user");
+        await using var engine = await StartAsync(rule);
+        await engine.Throttle.AcquireAsync([("user", "1")]);
+
+        await engine.Rules.ReplaceAsync([rule with { OnlyByName = true }]);
+
+        Assert.Equal(1, (await engine.Throttle.AcquireAsync(new ThrottleRequest([("user", "1")]) { Rule = "named" })).Remaining);
+        var fault = await Assert.ThrowsAsync<InvalidRulesException>(
+            async () => await engine.Rules.ReplaceAsync([rule with { OnlyByName = true, Match = [new("path", ["/login"])] }]));
+        Assert.Contains("only-by-name is true, so match would have no effect", fault.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Named_WithoutAKeyAttribute_SharesTheBucketOfTheEmptyValue()
     {
