@@ -1,14 +1,10 @@
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Throttle.AspNetCore;
 using Throttle.AspNetCore.Configuration;
 using Throttle.AspNetCore.Outgoing;
-using Throttle.AspNetCore.Queues;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
-using Throttle.Core.Local;
-using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -18,7 +14,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class ThrottleServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds an <see cref="IThrottle"/> in this process, and its <see cref="IRules"/> and <c>IWorkQueues</c>, unless there is a throttle already.
+    /// Adds an <see cref="IThrottle"/> in this process, and its <see cref="IRules"/> and <c>IWorkQueues</c>, unless there is another throttle already.
+    /// Further calls add their rules; of two rules with one id, the first stays.
     /// </summary>
     /// <param name="services">The application's services. Its <see cref="TimeProvider"/> is used if there is one.</param>
     /// <param name="rules">One or more rules; see <see cref="LimitBy"/>.</param>
@@ -28,11 +25,8 @@ public static class ThrottleServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(rules);
-        var local = rules.Count > 0 ? new LocalRules(rules) : throw new ArgumentException("There are no rules; pass at least one, or a configuration section.", nameof(rules));
-        services.TryAddSingleton<IRules>(_ => local);
-        services.TryAddSingleton<IThrottle>(provider => new LocalThrottle(
-            local, new() { TimeProvider = provider.GetService<TimeProvider>() ?? TimeProvider.System, RegionCounts = provider.GetService<RegionCounts>() }));
-        HostedWork.TryAddLocalQueues(services);
+        var valid = rules.Count > 0 ? new RuleSet(rules) : throw new ArgumentException("There are no rules; pass at least one, or a configuration section.", nameof(rules));
+        LocalEngine.Of(services).Add(valid.Rules);
         return services;
     }
 

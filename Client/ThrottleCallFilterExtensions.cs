@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Throttle.Client.Filters;
+using Throttle.Remote.Hosting;
 
 namespace Orleans.Hosting;
 
@@ -16,6 +17,7 @@ public static class ThrottleCallFilterExtensions
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, ThrottleCallFilter>());
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, ThrottleCallFilter>());
         silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ThrottledRulesCheck>());
+        StartChecks.AddAttributes(silo.Services);
         return silo;
     }
 }

@@ -75,7 +75,7 @@ public static class ThrottleClientServices
         services.AddSingleton<ClusterHistory>();
         services.TryAddSingleton<IRuleHistory>(provider => provider.GetRequiredService<ClusterHistory>());
         services.TryAddSingleton<IAuditLog>(provider => provider.GetRequiredService<ClusterHistory>());
-        EngineChoice.TryAdd(services, nameof(AddThrottleClient), provider => provider.GetRequiredService<ClusterThrottle>());
+        EngineChoice.TryAddShared(services, nameof(AddThrottleClient), provider => provider.GetRequiredService<ClusterThrottle>());
         services.AddSingleton<ClusterInlineLimits>();
         services.TryAddSingleton<IInlineLimits, StartingInlineLimits>();
         services.TryAddSingleton<IAnswerStore, ClusterAnswers>();

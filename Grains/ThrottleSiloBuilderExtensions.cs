@@ -24,6 +24,7 @@ using Throttle.Grains.Regions;
 using Throttle.Grains.Reports;
 using Throttle.Grains.Routing;
 using Throttle.Grains.Rules;
+using Throttle.Remote.Hosting;
 
 namespace Throttle.Grains;
 
@@ -87,7 +88,7 @@ public static class ThrottleSiloBuilderExtensions
         services.AddSingleton<IGrainDirectoryResolver>(provider => provider.GetRequiredService<ThrottleDirectory>());
         AddToLifecycle<RuleSourceWatch>(services);
         AddToLifecycle<FirstRulesCheck>(services);
-        AddToLifecycle<CallFilterCheck>(services);
+        StartChecks.AddAttributes(services);
     }
 
     private static void AddServices(IServiceCollection services)

@@ -5,6 +5,7 @@ using Throttle.Client;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains;
+using Throttle.Remote.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -35,7 +36,7 @@ public static class ThrottleSiloRulesExtensions
             services.Configure<ThrottleClientOptions>(client => client.Unmatched = options.Unmatched);
         }
 
-        return services.AddKeyedSingleton<IRules>(
-            SiloRules.ServiceKey, (provider, _) => new ConfiguredRules(section, rules, provider.GetRequiredService<ILogger<ConfiguredRules>>()));
+        return StartChecks.AddSiloRules(
+            services, nameof(AddThrottleSiloRules), provider => new ConfiguredRules(section, rules, provider.GetRequiredService<ILogger<ConfiguredRules>>()));
     }
 }

@@ -28,7 +28,7 @@ public static class ThrottleRemoteServices
         configure?.Invoke(options);
         options.Check();
         var given = ConnectionString.IsName(address) ? null : ConnectionString.Parse(address);
-        return EngineChoice.TryAdd(services, nameof(AddThrottleRemote), Create)
+        return EngineChoice.TryAddShared(services, nameof(AddThrottleRemote), Create)
             ? services.AddHostedService(provider => new RemoteStart(provider, options.Timeout))
             : services;
 

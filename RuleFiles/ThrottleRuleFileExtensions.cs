@@ -6,6 +6,7 @@ using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
+using Throttle.Remote.Hosting;
 using Throttle.Server.RuleFiles;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -30,7 +31,7 @@ public static partial class ThrottleRuleFileExtensions
         // A fault must stop the start, not the first request. The watch begins only when a service provider can end it.
         var first = Open(path, new() { IsWatched = false });
         services.TryAddSingleton<IRules>(provider => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
-        services.TryAddSingleton<IThrottle>(provider => Create(provider, options ?? new(), LogOf(provider)));
+        EngineChoice.TryAdd(services, nameof(AddThrottleRuleFile), provider => Create(provider, options ?? new(), LogOf(provider)));
         HostedWork.TryAddLocalQueues(services);
         return services;
     }
@@ -48,7 +49,7 @@ public static partial class ThrottleRuleFileExtensions
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
         var first = Open(path, new() { IsWatched = false });
-        return services.AddKeyedSingleton<IRules>(SiloRules.ServiceKey, (provider, _) => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
+        return StartChecks.AddSiloRules(services, nameof(AddThrottleSiloRuleFile), provider => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
     }
 
     private static RuleFile Open(string path, RuleFileOptions? options) => RuleFile.OpenAsync(path, options).GetAwaiter().GetResult();

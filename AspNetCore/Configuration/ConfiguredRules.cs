@@ -10,12 +10,18 @@ internal sealed partial class ConfiguredRules : IRules, IDisposable
 {
     private readonly LocalRules _rules;
     private readonly IConfiguration _section;
+    private readonly IReadOnlyList<Rule> _more;
     private readonly ILogger _log;
     private readonly IDisposable _reloading;
 
-    public ConfiguredRules(IConfiguration section, IReadOnlyList<Rule> rules, ILogger<ConfiguredRules> log)
+    /// <summary>Begins to follow a section.</summary>
+    /// <param name="section">The section.</param>
+    /// <param name="rules">The first rules, which include <paramref name="more"/>.</param>
+    /// <param name="log">Learns of each reload.</param>
+    /// <param name="more">Rules from the application's code, which stay at a reload; null for none.</param>
+    public ConfiguredRules(IConfiguration section, IReadOnlyList<Rule> rules, ILogger<ConfiguredRules> log, IReadOnlyList<Rule>? more = null)
     {
-        (_section, _rules, _log) = (section, new(rules), log);
+        (_section, _rules, _log, _more) = (section, new(rules), log, more ?? []);
         _reloading = ChangeToken.OnChange(section.GetReloadToken, Reload);
     }
 
@@ -56,7 +62,8 @@ internal sealed partial class ConfiguredRules : IRules, IDisposable
     {
         try
         {
-            var (rules, _) = ThrottleConfiguration.Read(_section);
+            var (configured, _) = ThrottleConfiguration.Read(_section);
+            List<Rule> rules = [.. configured.Where(rule => !_more.Any(own => own.Id == rule.Id)), .. _more];
             if (!rules.SequenceEqual(Current.Rules))
             {
                 LogInForce(_log, _rules.Replace(rules).Version, rules.Count);

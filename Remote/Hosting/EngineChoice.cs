@@ -1,6 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Throttle.Core;
 using Throttle.Core.Queues;
 
@@ -8,30 +6,43 @@ namespace Throttle.Remote.Hosting;
 
 /// <summary>
 /// Chooses among several registered engines. A shared engine replaces that of <c>AddThrottle</c>, because otherwise each replica would count alone.
-/// Any other throttle stays, such as the fake of a test. The remote client and the Orleans client both compile this file.
+/// Any other throttle stays, such as the fake of a test. If an engine goes unused, the host logs a warning at its start.
 /// </summary>
 internal static class EngineChoice
 {
-    /// <summary>Registers a shared engine as <see cref="IThrottle"/>. If one of two engines goes unused, the host logs a warning at its start.</summary>
+    /// <summary>Registers a shared engine as <see cref="IThrottle"/>.</summary>
     /// <param name="services">The services of the host.</param>
     /// <param name="method">The name of the method that the application has called.</param>
     /// <param name="create">Creates the throttle.</param>
     /// <returns>Whether the engine was registered.</returns>
-    public static bool TryAdd(IServiceCollection services, string method, Func<IServiceProvider, IThrottle> create)
+    public static bool TryAddShared(IServiceCollection services, string method, Func<IServiceProvider, IThrottle> create)
     {
         RemoveLocal<IWorkQueues>(services);
         if (RemoveLocal<IThrottle>(services))
         {
-            Warn(services, $"{method} replaces AddThrottle, whose rules limit nothing; remove one of the two calls.");
+            StartChecks.Warn(services, $"{method} replaces AddThrottle, whose rules limit nothing; remove one of the two calls.");
         }
 
+        return TryAdd(services, method, create);
+    }
+
+    /// <summary>Registers an engine as <see cref="IThrottle"/>, unless there is one.</summary>
+    /// <inheritdoc cref="TryAddShared"/>
+    public static bool TryAdd(IServiceCollection services, string method, Func<IServiceProvider, IThrottle> create)
+    {
+        StartChecks.AddAttributes(services);
         if (services.Any(Is<IThrottle>))
         {
-            Warn(services, $"{method} does not provide the IThrottle, because another one was registered before; remove one of the two.");
+            StartChecks.Warn(services, $"{method} does not provide the IThrottle, because another one was registered before; remove one of the two.");
             return false;
         }
 
-        services.AddSingleton(create);
+        var own = ServiceDescriptor.Singleton(create);
+        services.Add(own);
+        StartChecks.Warn(
+            services,
+            $"{method} does not provide the IThrottle, because another one was registered afterwards; remove one of the two.",
+            () => services.Contains(own) && services.Last(Is<IThrottle>) != own);
         return true;
     }
 
@@ -43,18 +54,4 @@ internal static class EngineChoice
         && services.Remove(local);
 
     private static bool Is<TService>(ServiceDescriptor service) => !service.IsKeyedService && service.ServiceType == typeof(TService);
-
-    private static void Warn(IServiceCollection services, string sentence) =>
-        services.AddSingleton<IHostedService>(provider => new Warning(provider.GetService<ILogger<IThrottle>>(), sentence));
-
-    private sealed class Warning(ILogger? log, string sentence) : IHostedService
-    {
-        public Task StartAsync(CancellationToken cancellationToken)
-        {
-            log?.LogWarning("{Sentence}", sentence);
-            return Task.CompletedTask;
-        }
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    }
 }

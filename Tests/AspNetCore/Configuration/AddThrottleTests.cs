@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Throttle.AspNetCore.Configuration;
 using Throttle.Core;
@@ -106,6 +107,29 @@ public sealed class AddThrottleTests
 
         Assert.Equal((2L, LimitBy.Gcra("a", "5/s", 9)), (rules.Current.Version, rules.Current.Rules.Single()));
         Assert.Contains(log.Lines, line => line.Contains("version 2 of the rules stays in force", StringComparison.Ordinal) && line.Contains("burst is 0", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Calls_WithRulesFromCodeAndFromASection_AddUpAndOutlastAReload(bool isCodeFirst)
+    {
+        var (builder, log) = (Host.CreateEmptyApplicationBuilder(null), new LoggedWarnings());
+        builder.Logging.AddProvider(log);
+        builder.Configuration.AddInMemoryCollection([new("T:Rules:0:id", "configured"), new("T:Rules:0:limit:algorithm", "block")]);
+        _ = isCodeFirst ? builder.Services : builder.Services.AddThrottle(builder.Configuration.GetSection("T"));
+        builder.Services.AddThrottle(LimitBy.Block("first")).AddThrottle(LimitBy.Block("second"), LimitBy.Unlimited("first"));
+        _ = isCodeFirst ? builder.Services.AddThrottle(builder.Configuration.GetSection("T")) : builder.Services;
+        using var host = builder.Build();
+        await host.StartAsync();
+        var throttle = host.Services.GetRequiredService<IThrottle>();
+
+        builder.Configuration["T:Rules:0:id"] = "renamed";
+        ((IConfigurationRoot)builder.Configuration).Reload();
+
+        Assert.Equal(["renamed: block", "first: block", "second: block"], (await throttle.AcquireAsync([("ip", "::1")])).Rules.Select(answer => $"{answer.Rule}"));
+        Assert.Equal(["The second rule 'first' of AddThrottle limits nothing; give it another id."], log.Lines);
+        await host.StopAsync();
     }
 
     private static IConfigurationRoot Json(string text) =>

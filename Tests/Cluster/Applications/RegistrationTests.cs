@@ -14,6 +14,7 @@ using Throttle.AspNetCore.Requests;
 using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Remote;
@@ -29,15 +30,28 @@ public sealed class RegistrationTests
     [Theory]
     [InlineData("configuration remote", nameof(RemoteThrottle), "AddThrottleRemote replaces AddThrottle")]
     [InlineData("code remote", nameof(RemoteThrottle), "AddThrottleRemote replaces AddThrottle")]
-    [InlineData("remote configuration", nameof(RemoteThrottle), null)]
+    [InlineData("remote configuration", nameof(RemoteThrottle), "AddThrottle does not provide")]
     [InlineData("configuration client", nameof(ClusterThrottle), "AddThrottleClient replaces AddThrottle")]
     [InlineData("code client", nameof(ClusterThrottle), "AddThrottleClient replaces AddThrottle")]
-    [InlineData("client code", nameof(ClusterThrottle), null)]
+    [InlineData("client code", nameof(ClusterThrottle), "AddThrottle does not provide")]
     [InlineData("remote client", nameof(RemoteThrottle), "AddThrottleClient does not provide")]
     [InlineData("client remote", nameof(ClusterThrottle), "AddThrottleRemote does not provide")]
     [InlineData("remote remote", nameof(RemoteThrottle), "AddThrottleRemote does not provide")]
     [InlineData("fake remote", nameof(FakeThrottle), "AddThrottleRemote does not provide")]
-    [InlineData("remote fake", nameof(FakeThrottle), null)]
+    [InlineData("remote fake", nameof(FakeThrottle), "AddThrottleRemote does not provide")]
+    [InlineData("code fake", nameof(FakeThrottle), "AddThrottle does not provide")]
+    [InlineData("fake code", nameof(FakeThrottle), "AddThrottle does not provide")]
+    [InlineData("client file", nameof(ClusterThrottle), "AddThrottleRuleFile does not provide")]
+    [InlineData("remote file", nameof(RemoteThrottle), "AddThrottleRuleFile does not provide")]
+    [InlineData("file client", nameof(ClusterThrottle), "AddThrottleClient replaces AddThrottle")]
+    [InlineData("code file", nameof(LocalThrottle), "AddThrottleRuleFile does not provide")]
+    [InlineData("file code", nameof(LocalThrottle), "AddThrottle does not provide")]
+    [InlineData("code code", nameof(LocalThrottle), null)]
+    [InlineData("code configuration", nameof(LocalThrottle), null)]
+    [InlineData("configuration configuration", nameof(LocalThrottle), null)]
+    [InlineData("client silo-file", nameof(ClusterThrottle), "AddThrottleSiloRuleFile limits nothing; call AddThrottleGrains")]
+    [InlineData("client silo-section", nameof(ClusterThrottle), "AddThrottleSiloRules limits nothing; call AddThrottleGrains")]
+    [InlineData("client silo-section silo-file", nameof(ClusterThrottle), "AddThrottleSiloRules limits nothing, because a later call")]
     public async Task Engines_InAnyOrder_NeverStayLocalSilently(string order, string expected, string? warning)
     {
         var (builder, log) = (Host.CreateEmptyApplicationBuilder(null), new LoggedWarnings());
@@ -108,10 +122,15 @@ public sealed class RegistrationTests
             new(Fake.Of<IGrainFactory>(_ => throw cause), new() { StartTimeout = patience }, TimeProvider.System, NullLogger<ClusterRules>.Instance);
     }
 
-    private static IServiceCollection Add(IServiceCollection services, string engine) => engine switch
+    private static IConfigurationSection Section() =>
+        new ConfigurationBuilder().AddInMemoryCollection([new("T:Rules:0:id", "no"), new("T:Rules:0:limit:algorithm", "block")]).Build().GetSection("T");
+
+    internal static IServiceCollection Add(IServiceCollection services, string engine) => engine switch
     {
-        "configuration" => services.AddThrottle(
-            new ConfigurationBuilder().AddInMemoryCollection([new("T:Rules:0:id", "no"), new("T:Rules:0:limit:algorithm", "block")]).Build().GetSection("T")),
+        "configuration" => services.AddThrottle(Section()),
+        "silo-section" => services.AddThrottleSiloRules(Section()),
+        "file" => services.AddThrottleRuleFile(Path.Combine(Repository.Root, "samples", "per-ip.yaml")),
+        "silo-file" => services.AddThrottleSiloRuleFile(Path.Combine(Repository.Root, "samples", "per-ip.yaml")),
         "code" => services.AddThrottle(LimitBy.Block("no")),
         "remote" => services.AddThrottleRemote($"http://127.0.0.1:{FreePorts.Take()}", options => options.Timeout = Shortest),
         "client" => services.AddOrleansClient(client => client.UseLocalhostClustering(FreePorts.Take()))

@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
-using Throttle.Tests.Cluster.Applications;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Queues;

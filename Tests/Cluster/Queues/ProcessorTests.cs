@@ -7,7 +7,6 @@ using Orleans.TestingHost;
 using Throttle.Client;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
-using Throttle.Tests.Cluster.Applications;
 using Throttle.Tests.Cluster.Guest;
 using Throttle.Tests.Cluster.Harness;
 

@@ -34,6 +34,9 @@ public sealed class SampleProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until the sample has printed a line with a text, and returns that line.</summary>
+    public Task<string> WaitForLineAsync(string text) => _process.WaitForLineAsync(text);
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {

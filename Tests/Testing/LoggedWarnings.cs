@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace Throttle.Tests.Cluster.Applications;
+namespace Throttle.Testing;
 
 /// <summary>Keeps the warnings and errors of a host.</summary>
-internal sealed class LoggedWarnings : ILoggerProvider, ILogger
+public sealed class LoggedWarnings : ILoggerProvider, ILogger
 {
     private readonly ConcurrentQueue<string> _lines = new();
+
+    public IReadOnlyCollection<string> Lines => _lines;
 
     public bool Contains(string text) => _lines.Any(line => line.Contains(text, StringComparison.Ordinal));
 
