@@ -20,6 +20,16 @@ public static class ThrottleBuilderExtensions
     /// <inheritdoc cref="ThrottleApplication.RequireThrottle"/>
     public static IEndpointConventionBuilder RequireThrottle(this IEndpointConventionBuilder endpoints, string rule) => ThrottleApplication.RequireThrottle(endpoints, rule);
 
+    /// <summary>Makes endpoints ask several rules in order, as <see cref="ThrottleAttribute"/> does. If one refuses, the others get their permits back.</summary>
+    /// <param name="endpoints">The endpoints.</param>
+    /// <param name="rules">The ids of one or more rules.</param>
+    /// <param name="keepMatching">See <see cref="ThrottleAttribute.KeepMatching"/>.</param>
+    /// <exception cref="ArgumentException">There is no rule, or an id is empty.</exception>
+    public static TBuilder RequireThrottle<TBuilder>(this TBuilder endpoints, IReadOnlyList<string> rules, bool keepMatching = false)
+        where TBuilder : IEndpointConventionBuilder => rules is [var first, ..]
+        ? ThrottleApplication.Require(endpoints, new(first, [.. rules.Skip(1)]) { KeepMatching = keepMatching, Builder = endpoints })
+        : throw new ArgumentException("There are no rules; name at least one.", nameof(rules));
+
     /// <inheritdoc cref="ThrottleApplication.DisableThrottle"/>
     public static RouteHandlerBuilder DisableThrottle(this RouteHandlerBuilder endpoints) => ThrottleApplication.DisableThrottle(endpoints);
 

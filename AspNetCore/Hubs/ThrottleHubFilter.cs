@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Options;
@@ -13,6 +14,8 @@ namespace Throttle.AspNetCore.Hubs;
 internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, TimeProvider? time = null) : IHubFilter
 {
     private readonly ConcurrentDictionary<(Type Hub, MethodInfo Method), (string Name, IThrottleMetadata? Limit)> _methods = new();
+    private readonly ConditionalWeakTable<HubCallerContext, ConcurrentDictionary<string, (string?[] Rules, long At)>> _naming = [];
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
 
     public async ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
     {
@@ -20,20 +23,55 @@ internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMid
         var (name, limit) = _methods.GetOrAdd(
             (hub, invocationContext.HubMethod),
             static called => (called.Method.GetCustomAttribute<HubMethodNameAttribute>()?.Name ?? called.Method.Name, LimitOf(called.Method) ?? LimitOf(called.Hub)));
-        if (limit is { Rule: null })
+        var rules = NamedRules.IsOfFramework(hub) ? await RulesThatNameAsync(caller, hub.Name, name).ConfigureAwait(false) : NamedRules.Of(limit);
+        if (rules.Length == 0)
         {
             return await next(invocationContext).ConfigureAwait(false);
         }
 
-        var request = new ThrottleRequest(AttributesOf(caller, hub.Name, name), 1, options.Value.MaxWait) { Rule = limit?.Rule };
-        var decision = await throttle.AcquireAsync(request, caller.ConnectionAborted).ConfigureAwait(false);
+        await using var admission = new Admission(throttle, _time);
+        var request = new ThrottleRequest(AttributesOf(caller, hub.Name, name), 1, options.Value.MaxWait);
+        var decision = await admission.AskAsync(request, rules, asked => throttle.AcquireAsync(asked, caller.ConnectionAborted)).ConfigureAwait(false);
         if (!decision.IsAllowed)
         {
-            throw new HubException(ApiProblem.Refused(decision).Detail);
+            throw new HubException(ApiProblem.Refused(decision).Detail, new ThrottleRefusedException(decision));
         }
 
-        await using var lease = HeldLease.Of(throttle, decision, time ?? TimeProvider.System);
+        await ReturnUncountedAsync(admission).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return await next(invocationContext).ConfigureAwait(false);
+    }
+
+    /// <summary>A hub call has no status. So a rule that counts only some statuses, and merely matches the call, gets its permit back.</summary>
+    private async Task ReturnUncountedAsync(Admission admission)
+    {
+        var counted = options.Value.CountedStatuses;
+        if (counted.Count > 0 && admission.Taken.First() is (null, var matched)
+            && Admission.PartOf(matched, answer => answer.Lease is null && counted.ContainsKey(answer.Rule.Id)) is { Rules.Count: > 0 } uncounted)
+        {
+            await throttle.ReturnAsync(uncounted, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Finds the rules that match a call only because of the hub's name. A server does not reveal the conditions of its rules, so they are found by
+    /// looking twice. A connection remembers them for a minute.
+    /// </summary>
+    private async ValueTask<string?[]> RulesThatNameAsync(HubCallerContext caller, string hub, string method)
+    {
+        var known = _naming.GetValue(caller, static _ => new(StringComparer.Ordinal));
+        if (!known.TryGetValue(method, out var found) || _time.GetElapsedTime(found.At) >= TimeSpan.FromMinutes(1))
+        {
+            var named = await MatchingAsync(hub).ConfigureAwait(false);
+            known[method] = found = ([.. named.Except(named.Length == 0 ? [] : await MatchingAsync("").ConfigureAwait(false), StringComparer.Ordinal)], _time.GetTimestamp());
+        }
+
+        return found.Rules;
+
+        async Task<string[]> MatchingAsync(string name) =>
+        [
+            .. (await throttle.PeekAsync(new(AttributesOf(caller, name, method), 0), caller.ConnectionAborted).ConfigureAwait(false)).Rules
+                .Where(answer => answer.Error is null || name.Length == 0).Select(answer => answer.Rule.Id),
+        ];
     }
 
     /// <summary>Returns the nearest attribute of a hub or a method. Inherited ones come last.</summary>

@@ -13,13 +13,24 @@ public static class ThrottleSignalRExtensions
     /// </summary>
     /// <remarks>
     /// Rules see <c>hub</c>, <c>hub-method</c>, <c>connection</c>, and the middleware's attributes of the request that opened the connection.
+    /// The hubs of ASP.NET Core itself, such as Blazor's, are limited only by rules whose conditions name them.
     /// </remarks>
     public static ISignalRServerBuilder AddThrottle(this ISignalRServerBuilder signalR)
     {
         ArgumentNullException.ThrowIfNull(signalR);
-        if (!signalR.Services.Any(service => service.ServiceType == typeof(ThrottleHubFilter)))
+        var services = signalR.Services;
+        if (services.Any(service => service.ServiceType == typeof(ThrottleHubFilter)))
         {
-            ThrottleApplication.AddThrottleMiddleware(signalR.Services).AddSingleton<ThrottleHubFilter>().Configure<HubOptions>(hubs => hubs.AddFilter<ThrottleHubFilter>());
+            return signalR;
+        }
+
+        ThrottleApplication.AddThrottleMiddleware(services).AddSingleton<ThrottleHubFilter>().Configure<HubOptions>(hubs => hubs.AddFilter<ThrottleHubFilter>());
+        RegisteredParts.Of(services).HasHubFilter = true;
+
+        // A handler of the application's own stays.
+        if (services.LastOrDefault(service => service.ServiceType == typeof(HubConnectionHandler<>))?.ImplementationType == typeof(HubConnectionHandler<>))
+        {
+            services.AddSingleton(typeof(HubConnectionHandler<>), typeof(QuietHubHandler<>));
         }
 
         return signalR;

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -8,7 +9,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Throttle.AspNetCore.Configuration;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
@@ -39,7 +39,9 @@ internal sealed partial class EndpointRules(
     private void Check(IReadOnlyList<Endpoint> endpoints)
     {
         var named = endpoints
-            .Select(endpoint => (Endpoint: endpoint.DisplayName ?? "without a name", endpoint.Metadata.GetMetadata<IThrottleMetadata>()?.Rule))
+            .SelectMany(
+                endpoint => NamedRules.Of(endpoint.Metadata.GetMetadata<IThrottleMetadata>()),
+                (endpoint, rule) => (Endpoint: endpoint.DisplayName ?? "without a name", Rule: rule))
             .Concat(endpoints.Select(endpoint => endpoint.Metadata.GetMetadata<HubMetadata>()?.HubType).OfType<Type>().Distinct().SelectMany(RulesOfHub))
             .Concat(options.Value.CountedStatuses.Keys.Select(rule => (Endpoint: "options.CountedStatuses", Rule: (string?)rule)))
             .Where(pair => pair.Rule is not null)
@@ -54,8 +56,7 @@ internal sealed partial class EndpointRules(
             ThrowIfMissing(throttle, named);
         }
 
-        // Beside a remote throttle, the rules of AddThrottle are not in force.
-        if (services.GetService<IRules>() is { } rules && (throttle.AnswersAtOnce || rules is not (LocalRules or ConfiguredRules)))
+        if (RulesInForce.SourceOf(services) is { } rules)
         {
             Follow(rules, named);
         }
@@ -90,8 +91,9 @@ internal sealed partial class EndpointRules(
         }
     }
 
-    private static IEnumerable<(string Endpoint, string? Rule)> RulesOfHub(Type hub) =>
-        hub.GetMethods().Select(method => ($"{hub.Name}.{method.Name}", method.GetCustomAttribute<ThrottleAttribute>()?.Rule));
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "SignalR keeps the public methods of its hubs.")]
+    private static IEnumerable<(string Endpoint, string? Rule)> RulesOfHub(Type hub) => hub.GetMethods()
+        .SelectMany(method => NamedRules.Of(method.GetCustomAttribute<ThrottleAttribute>()), (method, rule) => ($"{hub.Name}.{method.Name}", rule));
 
     private static void ThrowIfMissing(IThrottle throttle, ILookup<string, string> named)
     {

@@ -11,12 +11,35 @@ public static class RequestAttributes
 {
     /// <summary>Those of a request.</summary>
     /// <exception cref="BadHttpRequestException">A value is longer than <see cref="AttributeNames.MaxValueLength"/>.</exception>
-    public static Attributes Of(HttpContext context, ThrottleMiddlewareOptions options)
+    public static Attributes Of(HttpContext context, ThrottleMiddlewareOptions options) => Of(context, options, hasOwn: true);
+
+    /// <summary>Those of a request that was denied; null if a value is too long, so that it would get 400 with any credentials.</summary>
+    internal static Attributes? OfDenied(HttpContext context, ThrottleMiddlewareOptions options)
+    {
+        try
+        {
+            try
+            {
+                return Of(context, options);
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                // The application's own code may expect a user, because only authorized requests have reached it otherwise.
+                return Of(context, options, hasOwn: false);
+            }
+        }
+        catch (BadHttpRequestException)
+        {
+            return null;
+        }
+    }
+
+    private static Attributes Of(HttpContext context, ThrottleMiddlewareOptions options, bool hasOwn)
     {
         var all = new List<(string Name, string Value)>(6 + options.Headers.Count);
-        if (options.Attributes is { } more)
+        foreach (var (name, value) in (hasOwn ? options.Attributes?.Invoke(context) : null) ?? [])
         {
-            all.AddRange(more(context));
+            Add(all, name ?? throw new InvalidOperationException("options.Attributes has returned an attribute without a name."), value);
         }
 
         var request = context.Request;
@@ -24,7 +47,7 @@ public static class RequestAttributes
         all.Add((AttributeNames.Method, NormalForm.MethodOf(request.Method) ?? request.Method));
         all.Add((AttributeNames.Path, NormalForm.PathOf(request.PathBase.Add(request.Path))));
         Add(all, AttributeNames.Host, HostOf(request));
-        Add(all, AttributeNames.User, options.User(context));
+        Add(all, AttributeNames.User, hasOwn ? options.User(context) : null);
         Add(all, AttributeNames.Route, RouteOf(context.GetEndpoint()));
         foreach (var header in options.Headers)
         {

@@ -35,9 +35,11 @@ public static class ThrottleApplication
         }
 
         services.AddMetrics().TryAddSingleton<ThrottleGate>();
+        RegisteredParts.Of(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ThrottleMiddlewareOptions>, ThrottleMiddlewareOptionsValidator>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ThrottleEndpointPolicy>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EndpointRules>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EarlyDenials>());
         return services;
     }
 
@@ -51,15 +53,19 @@ public static class ThrottleApplication
     {
         ArgumentNullException.ThrowIfNull(app);
         Check(app.ApplicationServices);
+        app.ApplicationServices.GetRequiredService<RegisteredParts>().HasMiddleware = true;
         return app.UseMiddleware<ThrottleMiddleware>();
     }
 
     /// <summary>As <see cref="ThrottleAttribute"/>, for endpoints that are mapped.</summary>
     public static TBuilder RequireThrottle<TBuilder>(this TBuilder endpoints, string rule)
+        where TBuilder : IEndpointConventionBuilder => Require(endpoints, new(rule) { Builder = endpoints });
+
+    /// <summary>Adds the rules that endpoints name.</summary>
+    internal static TBuilder Require<TBuilder>(TBuilder endpoints, ThrottleAttribute attribute)
         where TBuilder : IEndpointConventionBuilder
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        var attribute = new ThrottleAttribute(rule);
         endpoints.Add(endpoint =>
         {
             // Some builders have no services; those that have would show the gate.

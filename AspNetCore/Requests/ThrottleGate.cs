@@ -16,99 +16,88 @@ internal sealed class ThrottleGate
 
     private readonly IThrottle _throttle;
     private readonly ThrottleMiddlewareOptions _options;
+    private readonly RegisteredParts _parts;
     private readonly RequestMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
 
-    public ThrottleGate(IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, IMeterFactory meters, ILogger<ThrottleGate> log, TimeProvider? time = null) =>
-        (_throttle, _log, _options, _time, _metrics) = (throttle, log, options.Value, time ?? TimeProvider.System, new(meters, time ?? TimeProvider.System));
-
-    /// <summary>Asks the rule that the endpoint names. If it names none, or is not known yet, all rules that match are asked.</summary>
-    public Task PassAsync(HttpContext context, RequestDelegate next) =>
-        context.GetEndpoint()?.Metadata.GetMetadata<IThrottleMetadata>() is { } wanted
-            ? wanted.Rule is { } rule ? PassAsync(context, rule, next) : next(context)
-            : PassAsync(context, null, next);
-
-    /// <summary>Asks one rule, or with null all that match, unless that was done before.</summary>
-    public async Task PassAsync(HttpContext context, string? rule, RequestDelegate next)
+    public ThrottleGate(
+        IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, RegisteredParts parts, IMeterFactory meters, ILogger<ThrottleGate> log, TimeProvider? time = null)
     {
-        var feature = context.Features.Get<IThrottleFeature>() as ThrottleFeature;
-        if (feature?.Has(rule) == true)
+        (_throttle, _options, _parts, _log, _time) = (throttle, options.Value, parts, log, time ?? TimeProvider.System);
+        (_metrics, Answers) = (new(meters, _time), new(_options, _time));
+    }
+
+    public AnswerWriter Answers { get; }
+
+    /// <summary>Returns the rules that a request has yet to ask; see <see cref="NamedRules.Of(IThrottleMetadata)"/>.</summary>
+    public string?[] OpenRulesOf(HttpContext context) => NamedRules.Of(context, _parts) is var rules && context.Features.Get<IThrottleFeature>() is ThrottleFeature feature
+        ? Array.FindAll(rules, rule => !feature.Has(rule))
+        : rules;
+
+    /// <summary>Asks the rules that the endpoint names. If it names none, or is not known yet, all rules that match are asked.</summary>
+    public Task PassAsync(HttpContext context, RequestDelegate next) => OpenRulesOf(context) is [_, ..] rules ? PassAsync(context, rules, next) : next(context);
+
+    /// <summary>Answers a refusal, and counts it.</summary>
+    public Task RefuseAsync(HttpContext context, string? rule, Decision decision)
+    {
+        _metrics.CountRefused(rule);
+        return Answers.RefuseAsync(context, rule, decision);
+    }
+
+    private async Task PassAsync(HttpContext context, string?[] rules, RequestDelegate next)
+    {
+        await using var admission = new Admission(_throttle, _time);
+        if (await AskAsync(context, admission, rules).ConfigureAwait(false) is not { } last)
         {
-            await next(context).ConfigureAwait(false);
             return;
         }
 
-        if (await AskAsync(context, rule).ConfigureAwait(false) is not { } decision)
+        if (!last.IsAllowed)
         {
+            await RefuseAsync(context, admission.Rule, last).ConfigureAwait(false);
             return;
         }
 
-        await using var lease = decision.IsAllowed ? HeldLease.Of(_throttle, decision, _time) : null;
-        if (feature is null)
+        var refunds = Note(context, admission);
+        if (NamedRules.IsHubTransport(context, _parts) && context.GetEndpoint()!.Metadata.GetMetadata<IThrottleMetadata>() is not ThrottleAttribute { Builder: not null })
         {
-            context.Features.Set<IThrottleFeature>(feature = new());
-            context.Response.OnStarting(WriteFields, (this, context));
+            // An idle connection must not hold the places that its own calls need.
+            await admission.DisposeAsync().ConfigureAwait(false);
         }
 
-        feature.Add(rule, decision);
-        await (!decision.IsAllowed ? RefuseAsync(context, rule, decision)
-            : CountsByStatus(decision) ? PassAndRefundAsync(context, rule, feature, decision, next)
-            : _metrics.PassAsync(context, rule, next)).ConfigureAwait(false);
+        await _metrics.PassAsync(context, admission.Rule, next).ConfigureAwait(false);
+        refunds?.ForEach(refund => refund.NoteEndpointStatus());
     }
 
-    private bool CountsByStatus(Decision decision) =>
-        _options.CountedStatuses.Count > 0 && decision.Rules.Any(rule => _options.CountedStatuses.ContainsKey(rule.Rule.Id));
-
-    private Task PassAndRefundAsync(HttpContext context, string? rule, ThrottleFeature feature, Decision decision, RequestDelegate next) =>
-        new StatusRefund(_throttle, _options.CountedStatuses, context, feature, decision, _log).RunAsync(() => _metrics.PassAsync(context, rule, next));
-
-    /// <summary>
-    /// Returns an id if the permits may have to go back to another machine. That can then be retried, and needs no token with the scope
-    /// <c>refund</c>. Without a named rule, every request of the application would pay for an id.
-    /// </summary>
-    private RequestId? IdFor(string? rule) =>
-        rule is not null && !_throttle.AnswersAtOnce && _options.CountedStatuses.ContainsKey(rule) ? new($"{Guid.NewGuid()}") : null;
-
-    /// <summary>
-    /// Writes the fields when the answer starts. So they survive an error page that clears the answer, and they replace the fields of another
-    /// caller in a cached answer.
-    /// </summary>
-    private static Task WriteFields(object state)
+    /// <returns>The refunds of the rules that count by status; null if there are none.</returns>
+    private List<StatusRefund>? Note(HttpContext context, Admission admission)
     {
-        var (gate, context) = ((ThrottleGate, HttpContext))state;
-
-        // A refusal has the fields already, and the code that wrote it may have changed them.
-        if (context.Features.Get<IThrottleFeature>() is { Decision.IsAllowed: true })
+        List<StatusRefund>? refunds = null;
+        foreach (var (rule, decision) in admission.Taken)
         {
-            gate.SetFields(context);
+            var feature = Answers.Note(context, rule, decision);
+            if (_options.CountedStatuses.Count > 0 && decision.Rules.Any(answer => _options.CountedStatuses.ContainsKey(answer.Rule.Id)))
+            {
+                (refunds ??= []).Add(new StatusRefund(_throttle, _options.CountedStatuses, context, feature, decision, _log).Watch());
+            }
         }
 
-        return Task.CompletedTask;
-    }
-
-    private void SetFields(HttpContext context)
-    {
-        if (_options.WritesFields && context.Features.Get<IThrottleFeature>() is ThrottleFeature feature)
-        {
-            RateLimitFields.Set(context.Response.Headers, feature.Decisions);
-            RateLimitFields.SetLegacy(context.Response.Headers, feature.Decision, _options.LegacyFields, _time);
-        }
+        return refunds;
     }
 
     /// <summary>Asks; null where the client is gone or its request cannot be asked, which is answered then.</summary>
-    private async ValueTask<Decision?> AskAsync(HttpContext context, string? rule)
+    private async ValueTask<Decision?> AskAsync(HttpContext context, Admission admission, string?[] rules)
     {
         try
         {
-            var request = new ThrottleRequest(RequestAttributes.Of(context, _options), CostOf(context), _options.MaxWait) { Rule = rule, Id = IdFor(rule) };
-            var asking = _throttle.AcquireAsync(request, context.RequestAborted);
-            return await (asking.IsCompleted || _options.MaxWait == TimeSpan.Zero ? asking : _metrics.WaitAsync(asking, rule)).ConfigureAwait(false);
+            var request = await EndpointUser.WithUserAsync(context, RequestOf).ConfigureAwait(false);
+            return await admission.AskAsync(request, rules, asked => AcquireAsync(asked, context.RequestAborted)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
             // The client has gone. The status is for logs and metrics.
-            _metrics.CountRefused(rule, isCanceled: true);
+            _metrics.CountRefused(admission.Rule, isCanceled: true);
             context.Response.StatusCode = ClientClosedRequest;
             return null;
         }
@@ -125,24 +114,24 @@ internal sealed class ThrottleGate
         }
     }
 
-    private long CostOf(HttpContext context)
+    private ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken)
     {
-        var cost = _options.Cost(context);
-        return cost is >= 0 and <= Limits.MaxPermits
-            ? cost
-            : throw new InvalidOperationException($"The cost of {context.Request.Method} {context.Request.Path} is {cost}; use 0 to {Limits.MaxPermits}.");
-    }
-
-    private Task RefuseAsync(HttpContext context, string? rule, Decision decision)
-    {
-        _metrics.CountRefused(rule);
-        SetFields(context);
-        if (_options.OnRefused is not { } answer)
+        // Permits that may have to go back to another machine need an id. The return can then be retried, and needs no token with the scope
+        // refund. Without a named rule, every request of the application would pay for an id.
+        if (request is { Id: null, Rule: { } rule } && !_throttle.AnswersAtOnce && _options.CountedStatuses.ContainsKey(rule))
         {
-            return ProblemJson.WriteAsync(context, ApiProblem.Refused(decision));
+            request = request with { Id = new($"{Guid.NewGuid()}") };
         }
 
-        context.Response.StatusCode = ApiProblem.StatusOf(decision);
-        return answer(context, decision);
+        var asking = _throttle.AcquireAsync(request, cancellationToken);
+        return asking.IsCompleted || _options.MaxWait == TimeSpan.Zero ? asking : _metrics.WaitAsync(asking, request.Rule);
+    }
+
+    private ThrottleRequest RequestOf(HttpContext context)
+    {
+        var (attributes, cost) = (RequestAttributes.Of(context, _options), _options.Cost(context));
+        return cost is >= 0 and <= Limits.MaxPermits
+            ? new(attributes, cost, _options.MaxWait)
+            : throw new InvalidOperationException($"The cost of {context.Request.Method} {context.Request.Path} is {cost}; use 0 to {Limits.MaxPermits}.");
     }
 }

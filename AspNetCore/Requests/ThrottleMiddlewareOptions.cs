@@ -30,7 +30,7 @@ public sealed class ThrottleMiddlewareOptions
     /// </summary>
     public Func<HttpContext, string?> User { get; set; } = UserOf;
 
-    /// <summary>Adds attributes. They replace others of the same name. Null for none.</summary>
+    /// <summary>Adds attributes. They replace others of the same name, and one whose value is null is left out. Null for none.</summary>
     public Func<HttpContext, IEnumerable<(string Name, string Value)>>? Attributes { get; set; }
 
     /// <summary>
@@ -54,7 +54,8 @@ public sealed class ThrottleMiddlewareOptions
     /// </summary>
     /// <remarks>
     /// A request takes its permits first, and gets them back when a response with another status starts. So parallel requests cannot exceed
-    /// the limit. A request that its client aborts always counts.
+    /// the limit. A request that its client aborts always counts. A 401 or 403 also counts if authorization or other middleware answers before the
+    /// limit is reached. Beyond the limit, it is then replaced by the refusal.
     /// </remarks>
     public IDictionary<string, int[]> CountedStatuses { get; } = new Dictionary<string, int[]>(StringComparer.Ordinal);
 
@@ -72,6 +73,12 @@ public sealed class ThrottleMiddlewareOptions
     /// answers gRPC calls, too.
     /// </summary>
     public Func<HttpContext, Decision, Task>? OnRefused { get; set; }
+
+    /// <summary>
+    /// Whether a <see cref="ThrottleRefusedException"/> that leaves the handler of an endpoint is answered like any other refusal, instead of with 500;
+    /// false by default.
+    /// </summary>
+    public bool AnswersThrownRefusals { get; set; }
 
     /// <summary>
     /// Whether the rule names of endpoints are checked at start; true by default. If a rule is missing in this process, the application does not

@@ -1,0 +1,81 @@
+using Throttle.Core;
+using Throttle.Core.Rules;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>The permits of one request or hub call. It takes them from all of its rules or from none, and holds their leases until it is disposed.</summary>
+internal sealed class Admission(IThrottle throttle, TimeProvider time) : IAsyncDisposable
+{
+    private readonly List<(string? Rule, Decision Decision, HeldLease? Lease)> _taken = new(1);
+
+    /// <summary>The rule that was asked last; null if that were all rules that match.</summary>
+    public string? Rule { get; private set; }
+
+    /// <summary>The allowed decisions, each with the rule that was named for it.</summary>
+    public IEnumerable<(string? Rule, Decision Decision)> Taken => _taken.Select(taken => (taken.Rule, taken.Decision));
+
+    /// <summary>Returns the part of an allowed decision that some of its rules have.</summary>
+    public static Decision PartOf(Decision decision, Func<RuleDecision, bool> isIncluded)
+    {
+        // Only the whole decision keeps the id of its request.
+        RuleDecision[] rules = [.. decision.Rules.Where(isIncluded)];
+        var decisive = Enumerable.Range(0, rules.Length).Where(i => rules[i].Rule.Mode == RuleMode.Enforce).OrderBy(i => rules[i].Limiter.Remaining).FirstOrDefault(-1);
+        return rules.Length == decision.Rules.Count ? decision : Decision.Of(default, rules, decisive, isAllowed: true, TimeSpan.Zero, decision.At);
+    }
+
+    /// <summary>Asks the rules in order, and each of them once. All of them share the request's wait.</summary>
+    /// <param name="request">The request, without a rule.</param>
+    /// <param name="rules">See <see cref="NamedRules.Of(IThrottleMetadata)"/>; at least one.</param>
+    /// <param name="acquire">Asks the throttle.</param>
+    /// <returns>The refusal, or else the last decision.</returns>
+    public async ValueTask<Decision> AskAsync(ThrottleRequest request, string?[] rules, Func<ThrottleRequest, ValueTask<Decision>> acquire)
+    {
+        var (startedAt, isAllowed) = (time.GetTimestamp(), false);
+        try
+        {
+            for (var i = 0; i < rules.Length; i++)
+            {
+                if (i > 0 && HasAsked(rules[i]))
+                {
+                    continue;
+                }
+
+                var waited = i == 0 ? TimeSpan.Zero : time.GetElapsedTime(startedAt);
+                var asked = request with { Rule = Rule = rules[i], MaxWait = request.MaxWait > waited ? request.MaxWait - waited : TimeSpan.Zero };
+                var decision = await acquire(i < rules.Length - 1 ? IRemoteThrottle.Returnable(throttle, asked) : asked).ConfigureAwait(false);
+                if (!decision.IsAllowed)
+                {
+                    return decision;
+                }
+
+                _taken.Add((Rule, decision, HeldLease.Of(throttle, decision, time)));
+            }
+
+            isAllowed = true;
+            return _taken[^1].Decision;
+        }
+        finally
+        {
+            await (isAllowed ? Task.CompletedTask : GiveBackAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Ends the leases. A second call has no effect.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var (_, _, lease) in _taken)
+        {
+            await (lease?.DisposeAsync() ?? default).ConfigureAwait(false);
+        }
+    }
+
+    private bool HasAsked(string? rule) => _taken.Exists(taken => taken.Decision.Rules.Any(answer => answer.Rule.Id == rule));
+
+    private async Task GiveBackAsync()
+    {
+        await DisposeAsync().ConfigureAwait(false);
+        var taken = _taken.ToArray();
+        _taken.Clear();
+        await Task.WhenAll(taken.Select(each => throttle.ReturnAsync(each.Decision, CancellationToken.None).AsTask())).ConfigureAwait(false);
+    }
+}

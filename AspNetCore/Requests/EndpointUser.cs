@@ -1,0 +1,40 @@
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Policy;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>
+/// Finds the user of an endpoint whose policy names other schemes than the default one. Only authorization runs these, and it may come after the limit.
+/// </summary>
+internal static class EndpointUser
+{
+    /// <summary>Reads something of a request while it has that user. A scheme keeps its result, so authorization does not check the credentials again.</summary>
+    public static ValueTask<T> WithUserAsync<T>(HttpContext context, Func<HttpContext, T> read) =>
+        context.Features.Get<IAuthenticationFeature>() is not null && context.User.Identity?.IsAuthenticated != true && context.GetEndpoint() is { } endpoint
+            ? AuthenticateAsync(context, endpoint.Metadata, read)
+            : new(read(context));
+
+    private static async ValueTask<T> AuthenticateAsync<T>(HttpContext context, EndpointMetadataCollection metadata, Func<HttpContext, T> read)
+    {
+        var (anonymous, services) = (context.User, context.RequestServices);
+        try
+        {
+            if (services.GetService<IAuthorizationPolicyProvider>() is { } policies
+                && await AuthorizationPolicy.CombineAsync(policies, metadata.GetOrderedMetadata<IAuthorizeData>(), metadata.GetOrderedMetadata<AuthorizationPolicy>())
+                    .ConfigureAwait(false) is { AuthenticationSchemes.Count: > 0 } policy
+                && services.GetService<IPolicyEvaluator>() is { } evaluator)
+            {
+                await evaluator.AuthenticateAsync(policy, context).ConfigureAwait(false);
+            }
+
+            return read(context);
+        }
+        finally
+        {
+            context.User = anonymous;
+        }
+    }
+}
