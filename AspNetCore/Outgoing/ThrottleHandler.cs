@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using Microsoft.Extensions.Logging;
 using Throttle.AspNetCore.Answers;
 using Throttle.Core;
 using Throttle.Core.Buckets;
@@ -43,6 +44,9 @@ public sealed class ThrottleHandler : DelegatingHandler
         _clock = new(_options.TimeProvider);
     }
 
+    /// <summary>The warnings of a client, and their log; null for a handler that was made by hand.</summary>
+    internal (HandlerWatch Watch, ILogger Log)? Warnings { get; init; }
+
     /// <inheritdoc/>
     /// <exception cref="NotSupportedException">Always: waiting would block the caller's thread.</exception>
     protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken) =>
@@ -83,6 +87,8 @@ public sealed class ThrottleHandler : DelegatingHandler
         {
             return Refuse(request, ApiProblem.Refused(permit.Decision));
         }
+
+        Warnings?.Watch.Check(Warnings.Value.Log, this, asked, permit.Decision);
 
         // The API may have refused another call in the meantime. Disposing the permit then gives this call's permits back.
         if (HoldOf(api, _clock.Now) > 0)

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Throttle.Core;
+using Throttle.Remote.Hosting;
 
 namespace Throttle.AspNetCore.Outgoing;
 
@@ -22,11 +24,16 @@ public static class ThrottleHttpClients
     {
         ArgumentNullException.ThrowIfNull(client);
         client.Services.TryAddSingleton<Holds>();
+        StartChecks.AddAttributes(client.Services);
+        var watch = new HandlerWatch(client.Name);
         return client.AddHttpMessageHandler(services =>
         {
             var options = new ThrottleHandlerOptions();
             configure?.Invoke(options);
-            return new ThrottleHandler(services.GetRequiredService<IThrottle>(), options, services.GetRequiredService<Holds>());
+            return new ThrottleHandler(services.GetRequiredService<IThrottle>(), options, services.GetRequiredService<Holds>())
+            {
+                Warnings = (watch, services.GetRequiredService<ILogger<ThrottleHandler>>()),
+            };
         });
     }
 }

@@ -9,6 +9,9 @@ internal sealed class RegisteredParts
     /// <summary>Whether the pipeline has <c>UseThrottle</c>.</summary>
     public bool HasMiddleware { get; set; }
 
+    /// <summary>Whether <c>UseThrottle</c> stands only behind <c>UseEndpoints</c>.</summary>
+    public bool IsAfterEndpoints { get; set; }
+
     /// <summary>Whether the invocations of hubs are limited.</summary>
     public bool HasHubFilter { get; set; }
 

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Throttle.Core;
+using Throttle.Remote.Hosting;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -36,6 +37,7 @@ public static class ThrottleApplication
 
         services.AddMetrics().TryAddSingleton<ThrottleGate>();
         RegisteredParts.Of(services);
+        StartChecks.AddAttributes(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ThrottleMiddlewareOptions>, ThrottleMiddlewareOptionsValidator>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ThrottleEndpointPolicy>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EndpointRules>());
@@ -53,7 +55,11 @@ public static class ThrottleApplication
     {
         ArgumentNullException.ThrowIfNull(app);
         Check(app.ApplicationServices);
-        app.ApplicationServices.GetRequiredService<RegisteredParts>().HasMiddleware = true;
+
+        // UseEndpoints passes the sources of its endpoints on to the application's services.
+        var parts = app.ApplicationServices.GetRequiredService<RegisteredParts>();
+        parts.IsAfterEndpoints |= !parts.HasMiddleware && app.ApplicationServices.GetService<EndpointDataSource>() is CompositeEndpointDataSource all && all.DataSources.Any();
+        parts.HasMiddleware = true;
         return app.UseMiddleware<ThrottleMiddleware>();
     }
 
