@@ -1,20 +1,18 @@
-// Limits requests by the client's address, logins more strictly, and the health check not at all:
+// Limits requests by the client's address, sign-ups more strictly, and the health check not at all:
 //
 //   dotnet run --project samples/Middleware
 //   for i in $(seq 12); do curl -s -o /dev/null -w '%{http_code} ' http://localhost:5000/; done
-//   for i in $(seq 4); do curl -si -X POST http://localhost:5000/login; done
+//   for i in $(seq 4); do curl -si -X POST http://localhost:5000/sign-up; done
 // snippet: middleware
 using Throttle.AspNetCore.Requests;
-using Throttle.Core;
-using Throttle.Core.Local;
 using Throttle.Core.Rules;
 // end snippet
 
 // snippet: middleware
 var builder = WebApplication.CreateBuilder(args);
-builder.Services.AddSingleton<IThrottle>(_ => new LocalThrottle(
+builder.Services.AddThrottle(
     LimitBy.TokenBucket("per-client", capacity: 10, refill: "5/s", "ip"),
-    LimitBy.TokenBucket("logins", capacity: 3, refill: "3/m", "ip") with { Match = [new("path", ["/login"])] }));
+    LimitBy.TokenBucket("sign-ups", capacity: 3, refill: "3/m", "ip") with { OnlyByName = true });
 // end snippet
 
 // A proxy on this machine may say who its clients are; anybody else is the client.
@@ -26,7 +24,7 @@ app.UseThrottle();
 // end snippet
 app.MapGet("/", () => "Ten at once, and five a second.\n");
 // snippet: middleware
-app.MapPost("/login", () => "Three at once, and three a minute.\n").RequireThrottle("logins");
+app.MapPost("/sign-up", () => "Three at once, and three a minute.\n").RequireThrottle("sign-ups");
 app.MapGet("/health", () => "As often as you like.\n").DisableThrottle();
 // end snippet
 app.Run();

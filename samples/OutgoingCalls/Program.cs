@@ -6,17 +6,14 @@ using System.Globalization;
 using System.Text;
 using Throttle.AspNetCore.Outgoing;
 using Throttle.AspNetCore.Requests;
-using Throttle.Core;
-using Throttle.Core.Local;
 using Throttle.Core.Rules;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.Services.AddSingleton<IThrottle>(_ => new LocalThrottle(
-    LimitBy.TokenBucket("calls", capacity: 10, refill: "10/s"),
-    LimitBy.TokenBucket("upstream", capacity: 2, refill: "1/3s")));
+builder.Services.AddThrottle(LimitBy.TokenBucket("upstream", capacity: 2, refill: "1/3s") with { OnlyByName = true });
 builder.Services.AddThrottleMiddleware();
 
 // snippet: outgoing calls
+builder.Services.AddThrottle(LimitBy.TokenBucket("calls", capacity: 10, refill: "10/s") with { OnlyByName = true });
 builder.Services.AddHttpClient("upstream").AddThrottle(options => options.Ask = _ => new([]) { Rule = "calls" });
 
 // end snippet

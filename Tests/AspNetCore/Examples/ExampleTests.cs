@@ -13,14 +13,6 @@ public sealed class ExampleTests
     private const int MostRequests = 101;
 
     [Fact]
-    public async Task Logins_OnlyFailures_AreLimited()
-    {
-        Assert.Equal((5, 900), await CountAsync(LoginExample.Build, Results.Unauthorized, "/login"));
-        Assert.Equal((MostRequests, 0), await CountAsync(LoginExample.Build, Results.NoContent, "/login"));
-        Assert.Equal((MostRequests, 0), await CountAsync(LoginExample.Build, () => throw new IOException("The database is down."), "/login"));
-    }
-
-    [Fact]
     public async Task Migrations_KeepTheirLimits()
     {
         Assert.Equal((20, 1), await CountAsync(FromPolicyExample.Build, Results.NoContent));
@@ -30,7 +22,7 @@ public sealed class ExampleTests
     }
 
     private static async Task<(int Passed, int RetrySeconds)> CountAsync(
-        Func<WebApplicationBuilder, Delegate, WebApplication> build, Func<IResult> handler, string path = "/api/orders", string? clientId = null)
+        Func<WebApplicationBuilder, Delegate, WebApplication> build, Func<IResult> handler, string? clientId = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
@@ -45,7 +37,7 @@ public sealed class ExampleTests
 
         for (var passed = 0; passed < MostRequests; passed++)
         {
-            using var answer = await client.PostAsync(path, null);
+            using var answer = await client.PostAsync("/api/orders", null);
             if (answer.StatusCode == HttpStatusCode.TooManyRequests)
             {
                 return (passed, (int)answer.Headers.RetryAfter!.Delta!.Value.TotalSeconds);

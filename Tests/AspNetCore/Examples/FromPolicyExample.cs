@@ -12,7 +12,7 @@ internal static class FromPolicyExample
     public static WebApplication Build(WebApplicationBuilder builder, Delegate handler)
     {
         // snippet: from a policy
-        builder.Services.AddThrottle(LimitBy.TokenBucket("api", capacity: 20, refill: "10/s", "user"));
+        builder.Services.AddThrottle(LimitBy.TokenBucket("api", capacity: 20, refill: "10/s", "user") with { OnlyByName = true });
         builder.Services.AddThrottleMiddleware();
 
         var app = builder.Build();

@@ -13,7 +13,7 @@ internal static class FromRedisExample
     public static WebApplication Build(WebApplicationBuilder builder, Delegate handler)
     {
         // snippet: from redis
-        builder.Services.AddThrottle(LimitBy.SlidingLog("api", limit: 30, window: "1m"));
+        builder.Services.AddThrottle(LimitBy.SlidingLog("api", limit: 30, window: "1m") with { OnlyByName = true });
         builder.Services.AddRateLimiter(options =>
         {
             options.AddPolicy("api", http => ThrottlePartition.Get(http.RequestServices.GetRequiredService<IThrottle>(), "api"));

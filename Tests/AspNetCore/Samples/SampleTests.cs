@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.SignalR.Client;
 
 namespace Throttle.Tests.AspNetCore.Samples;
 
@@ -7,7 +8,7 @@ namespace Throttle.Tests.AspNetCore.Samples;
 public sealed partial class SampleTests
 {
     [Fact]
-    public async Task Middleware_LimitsClientsAndLoginsAndNotTheHealthCheck()
+    public async Task Middleware_LimitsClientsAndSignUpsAndNotTheHealthCheck()
     {
         await using var sample = await SampleProcess.StartAsync("Middleware");
 
@@ -15,11 +16,11 @@ public sealed partial class SampleTests
         Assert.Equal("\"per-client\";r=9;t=1", first.Headers.GetValues("RateLimit").Single());
         Assert.Equal("Ten at once, and five a second.\n", await first.Content.ReadAsStringAsync());
 
-        // Three logins at once, and one more for every 20 seconds that the machine takes.
+        // Three sign-ups at once, and one more for every 20 seconds that the machine takes.
         var begin = TimeProvider.System.GetTimestamp();
         var passed = 0;
         HttpStatusCode last;
-        while ((last = await LogInAsync(sample.Client)) == HttpStatusCode.OK)
+        while ((last = await SignUpAsync(sample.Client)) == HttpStatusCode.OK)
         {
             passed++;
         }
@@ -28,6 +29,38 @@ public sealed partial class SampleTests
         Assert.InRange(passed, 3, 3 + (TimeProvider.System.GetElapsedTime(begin) / TimeSpan.FromSeconds(20)));
         using var health = await sample.Client.GetAsync("/health");
         Assert.Equal((HttpStatusCode.OK, false), (health.StatusCode, health.Headers.Contains("RateLimit")));
+    }
+
+    [Fact]
+    public async Task Portal_WithAllSnippetsTogether_KeepsEachLimitToItself()
+    {
+        await using var sample = await SampleProcess.StartAsync("Portal");
+        await using var chat = new HubConnectionBuilder().WithUrl(new Uri(sample.Client.BaseAddress!, "/chat")).Build();
+        await chat.StartAsync();
+        for (var i = 0; i < 10; i++)
+        {
+            await chat.InvokeAsync("SendAsync", "Hello");
+        }
+
+        Assert.Equal("200 200 200 200", await StatusesAsync("/orders", "pro-key", 4));
+        Assert.Equal("401 401 401 401 401 429", await StatusesAsync("/account", "guess", 6));
+        Assert.Equal(("429", "200"), (await StatusesAsync("/account", "pro-key", 1), await StatusesAsync("/", "", 1)));
+
+        // A new day may begin meanwhile, and bring three more.
+        Assert.Contains("200 429", await StatusesAsync("/", "free-key", 8), StringComparison.Ordinal);
+
+        async Task<string> StatusesAsync(string path, string key, int times)
+        {
+            var statuses = new int[times];
+            for (var i = 0; i < times; i++)
+            {
+                using var request = new HttpRequestMessage(HttpMethod.Get, path) { Headers = { { "X-Key", key } } };
+                using var answer = await sample.Client.SendAsync(request);
+                statuses[i] = (int)answer.StatusCode;
+            }
+
+            return string.Join(' ', statuses);
+        }
     }
 
     [Fact]
@@ -96,9 +129,9 @@ public sealed partial class SampleTests
         return await client.SendAsync(request);
     }
 
-    private static async Task<HttpStatusCode> LogInAsync(HttpClient client)
+    private static async Task<HttpStatusCode> SignUpAsync(HttpClient client)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/login") { Headers = { { "X-Forwarded-For", "203.0.113.1" } } };
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/sign-up") { Headers = { { "X-Forwarded-For", "203.0.113.1" } } };
         using var answer = await client.SendAsync(request);
         return answer.StatusCode;
     }

@@ -1,0 +1,11 @@
+using Microsoft.AspNetCore.SignalR;
+using Throttle.AspNetCore.Requests;
+
+namespace Throttle.Samples.Portal;
+
+/// <summary>Passes messages on to everybody.</summary>
+internal sealed class ChatHub : Hub
+{
+    [Throttle("messages")]
+    public Task SendAsync(string text) => Clients.All.SendAsync("Received", text, Context.ConnectionAborted);
+}
