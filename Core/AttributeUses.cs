@@ -19,6 +19,11 @@ internal static class AttributeUses
         (RuntimeFeature.IsDynamicCodeSupported ? UsersOf(attribute.Assembly.GetName().Name, application).SelectMany(TypesOf) : [])
             .Union(more).SelectMany(type => MembersWith(attribute, type));
 
+    /// <summary>Whether an application refers to the package of an attribute.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Code that was trimmed has no limit to lose.")]
+    public static bool IsKnownTo(Type attribute, string? application) =>
+        RuntimeFeature.IsDynamicCodeSupported && UsersOf(attribute.Assembly.GetName().Name, application).Any();
+
     /// <summary>Names a type or a method for people. A lambda has the name of the type in which it is written.</summary>
     public static string NameOf(MemberInfo member) => member switch
     {

@@ -33,7 +33,7 @@ internal sealed class AttributePlaces(RegisteredParts? parts, IReadOnlyList<Endp
                 : parts is { HasHubFilter: true } ? null : "Call AddSignalR().AddThrottle()";
         }
 
-        if (method is not null && type.IsAssignableTo(typeof(PageModel)))
+        if (method is not null && IsPage(type))
         {
             return "A Razor page is one endpoint; move it to the class, or use a rule that matches the attribute 'method'";
         }
@@ -45,8 +45,10 @@ internal sealed class AttributePlaces(RegisteredParts? parts, IReadOnlyList<Endp
 
         return parts is null ? "Call AddThrottleMiddleware on the application's services"
             : IsOfEndpoints(type, method) || IsMapped(member, type) ? null
-            : $"No endpoint has it; move it to a handler, an action or a controller, or {AskYourself}";
+            : $"No endpoint has it with the rule '{member.GetCustomAttribute<ThrottleAttribute>()!.Rule}'; move it to a handler, an action or a controller, or {AskYourself}";
     }
+
+    private static bool IsPage(Type type) => type.IsAssignableTo(typeof(PageModel)) || type.IsAssignableTo(typeof(PageBase));
 
     private static bool IsCallable(MethodInfo method) => method is { IsPublic: true, IsStatic: false };
 
@@ -54,7 +56,7 @@ internal sealed class AttributePlaces(RegisteredParts? parts, IReadOnlyList<Endp
     private static bool IsOfEndpoints(Type type, MethodInfo? method) =>
         (method is null || (IsCallable(method) && !method.IsDefined(typeof(NonActionAttribute))))
         && type.IsClass
-        && (type.IsDefined(typeof(ControllerAttribute)) || type.Name.EndsWith("Controller", StringComparison.Ordinal) || type.IsAssignableTo(typeof(PageModel))
+        && (type.IsDefined(typeof(ControllerAttribute)) || type.Name.EndsWith("Controller", StringComparison.Ordinal) || IsPage(type)
             || type.IsAssignableTo(typeof(IComponent)) || type.GetCustomAttributes().Any(attribute => attribute.GetType().Name == "BindServiceMethodAttribute"));
 
     /// <summary>Whether an endpoint has the attribute from this place. Other frameworks copy the attributes of a class, and name it in their endpoint.</summary>
@@ -63,7 +65,6 @@ internal sealed class AttributePlaces(RegisteredParts? parts, IReadOnlyList<Endp
         var rule = member.GetCustomAttribute<ThrottleAttribute>()!.Rule;
         return endpoints.Any(endpoint => endpoint.Metadata.GetOrderedMetadata<ThrottleAttribute>().Any(attribute => attribute.Builder is null && attribute.Rule == rule)
             && (endpoint.Metadata.OfType<MethodInfo>().Append(endpoint.RequestDelegate?.Method).Any(handler => handler?.HasSameMetadataDefinitionAs(member) == true)
-                || (member is Type && endpoint.DisplayName?.Contains(type.Name, StringComparison.Ordinal) == true)
-                || (member.Name.StartsWith('<') && endpoint.Metadata.GetMetadata<MethodInfo>() is null)));
+                || (member is Type && endpoint.DisplayName?.Contains(type.Name, StringComparison.Ordinal) == true)));
     }
 }

@@ -19,6 +19,8 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
     private static readonly string[] OfRequests =
         [AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.User, AttributeNames.Route];
 
+    private string? Application => services.GetService<IHostEnvironment>()?.ApplicationName;
+
     /// <summary>The pipeline is complete only now.</summary>
     public Task StartedAsync(CancellationToken cancellationToken)
     {
@@ -28,7 +30,7 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
         }
 
         var parts = services.GetService<RegisteredParts>();
-        if ((parts is null ? [] : FindEndpoints()) is { } endpoints)
+        if ((parts is not null || AttributeUses.IsKnownTo(typeof(ThrottleAttribute), Application) ? FindEndpoints(log) : []) is { } endpoints)
         {
             foreach (var fault in OfAttributes(parts, endpoints).Concat(endpoints.SelectMany(Replaced)).Concat(OfPipeline(parts, endpoints)).Distinct(StringComparer.Ordinal))
             {
@@ -62,8 +64,8 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
     [LoggerMessage(1, LogLevel.Warning, "{Fault}")]
     private static partial void LogFault(ILogger log, string fault);
 
-    /// <returns>Null if the endpoints cannot be built. Their first request reports that.</returns>
-    private IReadOnlyList<Endpoint>? FindEndpoints()
+    /// <returns>Null if the endpoints cannot be built, as when <c>RequireThrottle</c> lacks its services.</returns>
+    private IReadOnlyList<Endpoint>? FindEndpoints(ILogger log)
     {
         try
         {
@@ -71,6 +73,7 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
+            LogFault(log, $"The endpoints cannot be built, so every request will fail: {e.Message}");
             return null;
         }
     }
@@ -79,7 +82,7 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
     {
         var places = new AttributePlaces(parts, endpoints);
         var hubs = endpoints.Select(endpoint => endpoint.Metadata.GetMetadata<HubMetadata>()?.HubType).OfType<Type>();
-        return from member in AttributeUses.Find(typeof(ThrottleAttribute), services.GetService<IHostEnvironment>()?.ApplicationName, hubs)
+        return from member in AttributeUses.Find(typeof(ThrottleAttribute), Application, hubs)
                let fix = places.FixOf(member)
                where fix is not null
                select $"[Throttle] on {AttributeUses.NameOf(member)} limits {(member is Type type && type.IsAssignableTo(typeof(Hub)) ? "no calls" : "nothing")}. {fix}";
@@ -92,27 +95,28 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
             yield return "UseThrottle comes after UseEndpoints, so the requests of endpoints never reach it. Move it before UseEndpoints";
         }
 
-        var nearest = endpoints.Select(endpoint => endpoint.Metadata.GetMetadata<IThrottleMetadata>()).OfType<IThrottleMetadata>();
-        var named = nearest.SelectMany(NamedRules.Of).ToHashSet(StringComparer.Ordinal);
-        if (parts is not { HasMiddleware: false, HasHubFilter: false } || endpoints.Count == 0 || named.Contains(null))
-        {
-            yield break;
-        }
-
         // The rules of a server or a cluster may be those of other applications.
-        if (services.GetService<IThrottle>() is not { AnswersAtOnce: true } || RulesInForce.Of(services) is not { } set)
+        var own = parts is not null && services.GetService<IThrottle>() is { AnswersAtOnce: true } ? RulesInForce.Of(services)?.Rules.ToArray() : null;
+        foreach (var warning in RuleNames.Warnings(own ?? []))
         {
-            if (named.Count == 0)
-            {
-                yield return "No request is limited. Call UseThrottle, or name a rule by RequireThrottle";
-            }
+            yield return warning;
+        }
 
+        var nearest = endpoints.Select(endpoint => endpoint.Metadata.GetMetadata<IThrottleMetadata>()).ToArray();
+        if (parts is not { HasMiddleware: false, IsAskedFor: true } || !nearest.Contains(null))
+        {
             yield break;
         }
 
-        foreach (var rule in set.Rules.Where(rule => !named.Contains(rule.Id) && MatchesRequests(rule)))
+        var named = nearest.SelectMany(NamedRules.Of).OfType<string>().ToHashSet(StringComparer.Ordinal);
+        if (own is null && named.Count == 0)
         {
-            yield return $"The rule '{rule.Id}' limits no request. Call UseThrottle, or name it by RequireThrottle; if your code names it, make it only-by-name";
+            yield return "No request is limited. Call UseThrottle, or name a rule by RequireThrottle";
+        }
+
+        foreach (var rule in (own ?? []).Where(rule => !named.Contains(rule.Id) && MatchesRequests(rule)))
+        {
+            yield return $"The rule '{rule.Id}' does not limit endpoints that name no rule. Call UseThrottle; if only your code asks it, make it only-by-name";
         }
     }
 

@@ -24,8 +24,10 @@ public static class ThrottleSignalRExtensions
             return signalR;
         }
 
+        var parts = RegisteredParts.Of(services);
+        var isAskedFor = parts.IsAskedFor;
         ThrottleApplication.AddThrottleMiddleware(services).AddSingleton<ThrottleHubFilter>().Configure<HubOptions>(hubs => hubs.AddFilter<ThrottleHubFilter>());
-        RegisteredParts.Of(services).HasHubFilter = true;
+        (parts.IsAskedFor, parts.HasHubFilter) = (isAskedFor, true);
 
         // A handler of the application's own stays.
         if (services.LastOrDefault(service => service.ServiceType == typeof(HubConnectionHandler<>))?.ImplementationType == typeof(HubConnectionHandler<>))

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Throttle.AspNetCore.Answers;
 using Throttle.Core;
 
 namespace Throttle.AspNetCore.Requests;
@@ -17,7 +18,7 @@ internal sealed class EarlyDenials(IOptions<ThrottleMiddlewareOptions> options, 
 
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
-        if (options.Value.CountedStatuses.Values.Any(statuses => statuses.Any(IsDenial)))
+        if (options.Value.CountedStatuses.Values.Any(statuses => statuses.Any(FailedLogins.IsDenial)))
         {
             app.Use(WatchAsync);
         }
@@ -25,24 +26,21 @@ internal sealed class EarlyDenials(IOptions<ThrottleMiddlewareOptions> options, 
         next(app);
     };
 
-    private static bool IsDenial(int status) => status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden;
-
     private async Task WatchAsync(HttpContext context, RequestDelegate next)
     {
-        Denial? denial = null;
-        await using var response = new HeldResponse(context, status => IsDenial(status) && (denial = Find(context, status)) is not null);
+        Lazy<Task<Decision?>>? counting = null;
+        await using var response = new HeldResponse(context, status => FailedLogins.IsDenial(status) && (counting = Find(context, status)) is not null);
         await next(context).ConfigureAwait(false);
-        if (denial is null)
+        if (counting is null)
         {
             return;
         }
 
-        // A locked-out client must get the same answer for wrong and right credentials, or it could go on guessing.
         await response.DisposeAsync().ConfigureAwait(false);
-        if (await denial.Counting.Value.ConfigureAwait(false) is { } refusal && !context.Response.HasStarted)
+        if (await counting.Value.ConfigureAwait(false) is { } lockout && !context.Response.HasStarted)
         {
             context.Response.Clear();
-            await Gate.RefuseAsync(context, refusal.Rule?.Id, refusal).ConfigureAwait(false);
+            await Gate.LockOutAsync(context, lockout).ConfigureAwait(false);
         }
         else
         {
@@ -51,51 +49,28 @@ internal sealed class EarlyDenials(IOptions<ThrottleMiddlewareOptions> options, 
     }
 
     /// <summary>Reads the request at the moment of its denial, before an error page changes its path and its endpoint.</summary>
-    /// <returns>Null if no rule that counts this status can be left to ask.</returns>
-    private Denial? Find(HttpContext context, int status)
+    /// <returns>Counts the denial, and returns the lockout; null if no rule for failed logins can be left to ask.</returns>
+    private Lazy<Task<Decision?>>? Find(HttpContext context, int status)
     {
-        var asksMatching = parts.HasMiddleware || context.GetEndpoint()?.Metadata.GetMetadata<IThrottleMetadata>() is not null;
-        var rules = Array.FindAll(Gate.OpenRulesOf(context), rule => rule is null ? asksMatching : Counts(rule, status));
+        var (nearest, asked) = (context.GetEndpoint()?.Metadata.GetMetadata<IThrottleMetadata>(), context.Features.Get<IThrottleFeature>() as ThrottleFeature);
+        var asksMatching = parts.HasMiddleware || nearest is not null;
+        var rules = Array.FindAll(NamedRules.Of(nearest), rule => asked?.Has(rule) != true && (rule is null ? asksMatching : Gate.Logins.Counts(rule, status: null)));
         if (rules.Length == 0 || RequestAttributes.OfDenied(context, options.Value) is not { } attributes)
         {
             return null;
         }
 
-        var denial = new Denial(new(() => CountAsync(context, status, new(attributes), rules)));
+        var counting = new Lazy<Task<Decision?>>(() => Gate.Logins.AskAsync(new(attributes), rules, status));
 
         // Middleware that has kept the original body can start the response by itself.
         context.Response.OnStarting(async () =>
         {
-            if (!denial.Counting.IsValueCreated && await denial.Counting.Value.ConfigureAwait(false) is { } refusal)
+            if (!counting.IsValueCreated && await counting.Value.ConfigureAwait(false) is { } lockout)
             {
-                context.Response.StatusCode = Answers.ApiProblem.StatusOf(refusal);
-                Answers.RateLimitFields.Set(context.Response.Headers, refusal);
+                context.Response.StatusCode = ApiProblem.StatusOf(lockout);
+                RateLimitFields.Set(context.Response.Headers, lockout);
             }
         });
-        return denial;
+        return counting;
     }
-
-    private bool Counts(string rule, int status) => options.Value.CountedStatuses.TryGetValue(rule, out var statuses) && statuses.Contains(status);
-
-    /// <summary>Takes a permit from each rule that counts the status. A client that hangs up counts, too.</summary>
-    /// <returns>The first refusal; null if there is none.</returns>
-    private async Task<Decision?> CountAsync(HttpContext context, int status, ThrottleRequest request, string?[] rules)
-    {
-        var throttle = services.GetRequiredService<IThrottle>();
-        var matching = rules.Contains(null) ? (await throttle.PeekAsync(request, CancellationToken.None).ConfigureAwait(false)).Rules.Select(answer => answer.Rule.Id) : [];
-        Decision? refusal = null;
-        foreach (var rule in matching.Concat(rules.OfType<string>()).Distinct(StringComparer.Ordinal).Where(rule => Counts(rule, status)))
-        {
-            // An error page may have passed the limit in the meantime.
-            if (context.Features.Get<IThrottleFeature>() is not ThrottleFeature feature || !feature.Has(rule))
-            {
-                await using var lease = await throttle.LeaseAsync(request with { Rule = rule }, cancellationToken: CancellationToken.None).ConfigureAwait(false);
-                refusal ??= lease.Decision.IsAllowed ? null : lease.Decision;
-            }
-        }
-
-        return refusal;
-    }
-
-    private sealed record Denial(Lazy<Task<Decision?>> Counting);
 }

@@ -22,6 +22,8 @@ namespace Throttle.AspNetCore.Requests;
 internal sealed partial class EndpointRules(
     IServiceProvider services, IOptions<ThrottleMiddlewareOptions> options, ILogger<EndpointRules> log) : IStartupFilter
 {
+    private const string OfStatuses = "options.CountedStatuses";
+
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
@@ -43,7 +45,7 @@ internal sealed partial class EndpointRules(
                 endpoint => NamedRules.Of(endpoint.Metadata.GetMetadata<IThrottleMetadata>()),
                 (endpoint, rule) => (Endpoint: endpoint.DisplayName ?? "without a name", Rule: rule))
             .Concat(endpoints.Select(endpoint => endpoint.Metadata.GetMetadata<HubMetadata>()?.HubType).OfType<Type>().Distinct().SelectMany(RulesOfHub))
-            .Concat(options.Value.CountedStatuses.Keys.Select(rule => (Endpoint: "options.CountedStatuses", Rule: (string?)rule)))
+            .Concat(options.Value.CountedStatuses.Keys.Select(rule => (Endpoint: OfStatuses, Rule: (string?)rule)))
             .Where(pair => pair.Rule is not null)
             .ToLookup(pair => pair.Rule!, pair => pair.Endpoint);
         if (named.Count == 0 || services.GetService<IThrottle>() is not { } throttle)
@@ -164,7 +166,7 @@ internal sealed partial class EndpointRules(
     }
 
     private static string Fault(string endpoint, UnknownRuleException unknown) =>
-        $"Endpoint '{endpoint}': {unknown.Message}{Nearest.Hint(unknown.RuleId, unknown.Rules.Rules.Select(rule => rule.Id))}";
+        $"{(endpoint == OfStatuses ? endpoint : $"Endpoint '{endpoint}'")}: {unknown.Message}{Nearest.Hint(unknown.RuleId, unknown.Rules.Rules.Select(rule => rule.Id))}";
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Fault} Its requests fail until the rule is there.")]
     private static partial void LogMissing(ILogger logger, string fault);

@@ -17,15 +17,26 @@ internal static class EndpointUser
             ? AuthenticateAsync(context, endpoint.Metadata, read)
             : new(read(context));
 
+    /// <summary>Whether the credentials of a request were checked, and are missing or wrong for an endpoint that needs a user.</summary>
+    public static async ValueTask<bool> LacksUserAsync(HttpContext context) =>
+        context.Features.Get<IAuthenticationFeature>() is not null
+        && context.GetEndpoint()?.Metadata is { } metadata && metadata.GetMetadata<IAllowAnonymous>() is null
+        && await PolicyOfAsync(context, metadata).ConfigureAwait(false) is not null
+        && await WithUserAsync(context, static http => http.User.Identity?.IsAuthenticated != true).ConfigureAwait(false);
+
+    private static async ValueTask<AuthorizationPolicy?> PolicyOfAsync(HttpContext context, EndpointMetadataCollection metadata) =>
+        context.RequestServices.GetService<IAuthorizationPolicyProvider>() is { } policies
+            ? await AuthorizationPolicy.CombineAsync(policies, metadata.GetOrderedMetadata<IAuthorizeData>(), metadata.GetOrderedMetadata<AuthorizationPolicy>())
+                .ConfigureAwait(false)
+            : null;
+
     private static async ValueTask<T> AuthenticateAsync<T>(HttpContext context, EndpointMetadataCollection metadata, Func<HttpContext, T> read)
     {
-        var (anonymous, services) = (context.User, context.RequestServices);
+        var anonymous = context.User;
         try
         {
-            if (services.GetService<IAuthorizationPolicyProvider>() is { } policies
-                && await AuthorizationPolicy.CombineAsync(policies, metadata.GetOrderedMetadata<IAuthorizeData>(), metadata.GetOrderedMetadata<AuthorizationPolicy>())
-                    .ConfigureAwait(false) is { AuthenticationSchemes.Count: > 0 } policy
-                && services.GetService<IPolicyEvaluator>() is { } evaluator)
+            if (await PolicyOfAsync(context, metadata).ConfigureAwait(false) is { AuthenticationSchemes.Count: > 0 } policy
+                && context.RequestServices.GetService<IPolicyEvaluator>() is { } evaluator)
             {
                 await evaluator.AuthenticateAsync(policy, context).ConfigureAwait(false);
             }

@@ -23,6 +23,9 @@ internal sealed class HeldResponse : IHttpResponseFeature, IAsyncDisposable
         context.Features.Set<IHttpResponseFeature>(this);
     }
 
+    /// <summary>Whether the body of a request's response is being held.</summary>
+    public static bool IsHeld(HttpContext context) => context.Features.Get<IHttpResponseFeature>() is HeldResponse { _held: not null };
+
     public int StatusCode
     {
         get => _inner.StatusCode;

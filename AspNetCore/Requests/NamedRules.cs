@@ -19,6 +19,9 @@ internal static class NamedRules
         _ => [],
     };
 
+    /// <summary>Returns the rules of a request's endpoint.</summary>
+    public static string?[] OfEndpoint(HttpContext context) => Of(context.GetEndpoint()?.Metadata.GetMetadata<IThrottleMetadata>());
+
     /// <summary>Returns the rules of a request. The requests that only carry the messages of a hub are left to the hub filter.</summary>
     public static string?[] Of(HttpContext context, RegisteredParts parts)
     {

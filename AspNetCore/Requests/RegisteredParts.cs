@@ -6,6 +6,9 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>The parts that an application has added. The service itself exists if endpoints can name rules.</summary>
 internal sealed class RegisteredParts
 {
+    /// <summary>Whether the application itself has called <c>AddThrottleMiddleware</c>, so that it wants to limit requests, and not only hub calls.</summary>
+    public bool IsAskedFor { get; set; }
+
     /// <summary>Whether the pipeline has <c>UseThrottle</c>.</summary>
     public bool HasMiddleware { get; set; }
 

@@ -12,11 +12,10 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>Limits the requests of an application by the rules of the <see cref="IThrottle"/> among its services.</summary>
 /// <example>
 /// <code>
-/// builder.Services.AddSingleton&lt;IThrottle&gt;(new LocalThrottle(LimitBy.TokenBucket("per-client", 20, "10/s", "ip")));
+/// builder.Services.AddThrottle(LimitBy.TokenBucket("per-client", 20, "10/s", "ip"));
 /// builder.Services.AddThrottleMiddleware(options => options.Proxies = TrustedProxies.Parse("10.0.0.0/8"));
 /// …
 /// app.UseThrottle();
-/// app.MapPost("/login", Login).RequireThrottle("logins");
 /// app.MapGet("/health", () => "ok").DisableThrottle();
 /// </code>
 /// </example>
@@ -24,7 +23,7 @@ public static class ThrottleApplication
 {
     /// <summary>Adds what <see cref="UseThrottle"/> and endpoints that name a rule need. The application adds <see cref="IThrottle"/> itself.</summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="configure">Changes the options; null for the defaults.</param>
+    /// <param name="configure">Changes the options; null for the defaults. The <c>Attributes</c> of several calls add up.</param>
     public static IServiceCollection AddThrottleMiddleware(
         this IServiceCollection services, Action<ThrottleMiddlewareOptions>? configure = null)
     {
@@ -32,11 +31,11 @@ public static class ThrottleApplication
         var options = services.AddOptions<ThrottleMiddlewareOptions>().ValidateOnStart();
         if (configure is not null)
         {
-            options.Configure(configure);
+            options.Configure(own => Configure(own, configure));
         }
 
         services.AddMetrics().TryAddSingleton<ThrottleGate>();
-        RegisteredParts.Of(services);
+        RegisteredParts.Of(services).IsAskedFor = true;
         StartChecks.AddAttributes(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ThrottleMiddlewareOptions>, ThrottleMiddlewareOptionsValidator>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ThrottleEndpointPolicy>());
@@ -94,12 +93,23 @@ public static class ThrottleApplication
         return endpoints;
     }
 
+    /// <summary>A call that replaced the attributes of an earlier one would turn off the rules that need them.</summary>
+    private static void Configure(ThrottleMiddlewareOptions options, Action<ThrottleMiddlewareOptions> configure)
+    {
+        var earlier = options.Attributes;
+        configure(options);
+        if (earlier is not null && options.Attributes is { } later && later != earlier)
+        {
+            options.Attributes = context => later(context).Concat(earlier(context));
+        }
+    }
+
     private static void Check(IServiceProvider services)
     {
         var known = services.GetService<IServiceProviderIsService>();
         if (known?.IsService(typeof(IThrottle)) == false)
         {
-            throw new InvalidOperationException("There is no IThrottle among the services; add one, such as AddSingleton<IThrottle>(new LocalThrottle(…)).");
+            throw new InvalidOperationException("There is no IThrottle among the services; call AddThrottle, AddThrottleRemote or AddThrottleClient.");
         }
 
         if (services.GetService<ThrottleGate>() is null)

@@ -28,6 +28,15 @@ internal sealed class ThrottleFeature : IThrottleFeature
         _decisions.Add(decision);
     }
 
+    /// <summary>Keeps the decisions so far out of the answer. A decision must be added next.</summary>
+    public void ForgetDecisions() => _decisions.Clear();
+
     /// <summary>Replaces a decision by the part of it that still counts.</summary>
-    public void Replace(Decision decision, Decision rest) => _decisions[_decisions.FindIndex(other => ReferenceEquals(other, decision))] = rest;
+    public void Replace(Decision decision, Decision rest)
+    {
+        if (_decisions.FindIndex(other => ReferenceEquals(other, decision)) is >= 0 and var place)
+        {
+            _decisions[place] = rest;
+        }
+    }
 }

@@ -25,27 +25,68 @@ internal sealed class ThrottleGate
         IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, RegisteredParts parts, IMeterFactory meters, ILogger<ThrottleGate> log, TimeProvider? time = null)
     {
         (_throttle, _options, _parts, _log, _time) = (throttle, options.Value, parts, log, time ?? TimeProvider.System);
-        (_metrics, Answers) = (new(meters, _time), new(_options, _time));
+        (_metrics, Answers, Logins) = (new(meters, _time), new(_options, _time), new(throttle, _options.CountedStatuses));
     }
 
     public AnswerWriter Answers { get; }
 
-    /// <summary>Returns the rules that a request has yet to ask; see <see cref="NamedRules.Of(IThrottleMetadata)"/>.</summary>
-    public string?[] OpenRulesOf(HttpContext context) => NamedRules.Of(context, _parts) is var rules && context.Features.Get<IThrottleFeature>() is ThrottleFeature feature
-        ? Array.FindAll(rules, rule => !feature.Has(rule))
-        : rules;
+    public FailedLogins Logins { get; }
 
     /// <summary>Asks the rules that the endpoint names. If it names none, or is not known yet, all rules that match are asked.</summary>
-    public Task PassAsync(HttpContext context, RequestDelegate next) => OpenRulesOf(context) is [_, ..] rules ? PassAsync(context, rules, next) : next(context);
-
-    /// <summary>Answers a refusal, and counts it.</summary>
-    public Task RefuseAsync(HttpContext context, string? rule, Decision decision)
+    public Task PassAsync(HttpContext context, RequestDelegate next)
     {
-        _metrics.CountRefused(rule);
-        return Answers.RefuseAsync(context, rule, decision);
+        // The error page of a denial costs nothing. Otherwise the other limits would show whether the credentials were wrong.
+        if (Logins.AreCounted && HeldResponse.IsHeld(context))
+        {
+            return next(context);
+        }
+
+        var rules = NamedRules.Of(context, _parts);
+        rules = context.Features.Get<IThrottleFeature>() is ThrottleFeature feature ? Array.FindAll(rules, rule => !feature.Has(rule)) : rules;
+        return Logins.AreCounted && NamedRules.IsHubTransport(context, _parts) ? PassUnlessLockedOutAsync(context, rules, next) : PassAsync(context, rules, next);
     }
 
-    private async Task PassAsync(HttpContext context, string?[] rules, RequestDelegate next)
+    /// <summary>Answers with the refusal of a rule for failed logins, and with nothing else.</summary>
+    public Task LockOutAsync(HttpContext context, Decision lockout)
+    {
+        (context.Features.Get<IThrottleFeature>() as ThrottleFeature)?.ForgetDecisions();
+        _metrics.CountRefused(NamedRules.OfEndpoint(context).Contains(lockout.Rule?.Id, StringComparer.Ordinal) ? lockout.Rule?.Id : null);
+        return Answers.RefuseAsync(context, lockout.Rule?.Id, lockout);
+    }
+
+    /// <summary>The requests that carry the messages of a hub take no permits, but they have credentials.</summary>
+    private async Task PassUnlessLockedOutAsync(HttpContext context, string?[] rules, RequestDelegate next)
+    {
+        var lockout = await FindLockoutAsync(context, status: null).ConfigureAwait(false);
+        await (lockout is null ? PassAsync(context, rules, next) : LockOutAsync(context, lockout)).ConfigureAwait(false);
+    }
+
+    private async Task<Decision?> FindLockoutAsync(HttpContext context, int? status) =>
+        await EndpointUser.WithUserAsync(context, http => RequestAttributes.OfDenied(http, _options)).ConfigureAwait(false) is { } attributes
+            ? await Logins.AskAsync(new(attributes), NamedRules.OfEndpoint(context), status).ConfigureAwait(false)
+            : null;
+
+    /// <summary>Answers a refusal. It can show whether the request has a user, so a request that authorization would deny counts as a failed login.</summary>
+    private async Task RefuseAsync(HttpContext context, string? rule, Decision refusal)
+    {
+        var known = refusal.Rules.Select(answer => answer.Rule.Id).Concat(NamedRules.OfEndpoint(context).OfType<string>());
+        if (Logins.AreCounted && known.Any(id => Logins.Counts(id, status: null)))
+        {
+            int? status = await EndpointUser.LacksUserAsync(context).ConfigureAwait(false) ? StatusCodes.Status401Unauthorized : null;
+            if (await FindLockoutAsync(context, status).ConfigureAwait(false) is { } lockout)
+            {
+                await LockOutAsync(context, lockout).ConfigureAwait(false);
+                return;
+            }
+        }
+
+        _metrics.CountRefused(rule);
+        await Answers.RefuseAsync(context, rule, refusal).ConfigureAwait(false);
+    }
+
+    private Task PassAsync(HttpContext context, string?[] rules, RequestDelegate next) => rules.Length == 0 ? next(context) : AdmitAsync(context, rules, next);
+
+    private async Task AdmitAsync(HttpContext context, string?[] rules, RequestDelegate next)
     {
         await using var admission = new Admission(_throttle, _time);
         if (await AskAsync(context, admission, rules).ConfigureAwait(false) is not { } last)

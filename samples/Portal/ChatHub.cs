@@ -3,9 +3,10 @@ using Throttle.AspNetCore.Requests;
 
 namespace Throttle.Samples.Portal;
 
-/// <summary>Passes messages on to everybody.</summary>
+// snippet: hub class
 internal sealed class ChatHub : Hub
 {
     [Throttle("messages")]
     public Task SendAsync(string text) => Clients.All.SendAsync("Received", text, Context.ConnectionAborted);
 }
+// end snippet

@@ -2,7 +2,7 @@
 //
 //   dotnet run --project samples/Portal
 //   for i in $(seq 7); do curl -s -o /dev/null -w '%{http_code} ' -H 'X-Key: guess' http://localhost:5000/account; done
-//   curl -i -H 'X-Key: pro-key' http://localhost:5000/orders
+//   curl -i -H 'X-Key: pro-key' http://localhost:5000/api/orders
 //
 // The Blazor page is at http://localhost:5000/.
 using System.Security.Claims;
@@ -31,6 +31,7 @@ builder.Services.AddThrottleMiddleware(options => options.CountedStatuses["login
 // snippet: plans of users
 builder.Services.AddThrottle(LimitBy.FixedWindow("plans", limit: 3, window: "1d", "user") with
 {
+    Match = [new("path", ["/api/**"])],
     Plans = new("plan", [new("pro", LimitBy.FixedWindow("pro", limit: 10_000, window: "1d").Limit)]),
 });
 builder.Services.AddThrottleMiddleware(options => options.Attributes = http => [("plan", http.User.FindFirstValue("plan") ?? "")]);
@@ -54,7 +55,7 @@ app.MapGet("/account", () => "Your account.\n").RequireAuthorization().RequireTh
 // end snippet
 app.UseThrottle();
 app.UseAntiforgery();
-app.MapGet("/orders", () => "Your orders.\n").RequireAuthorization().RequireThrottle(["logins"], keepMatching: true);
+app.MapGet("/api/orders", () => "Your orders.\n").RequireAuthorization().RequireThrottle(["logins"], keepMatching: true);
 app.MapHub<ChatHub>("/chat");
 app.MapStaticAssets().DisableThrottle();
 app.MapRazorComponents<App>().AddInteractiveServerRenderMode();

@@ -42,12 +42,12 @@ public sealed partial class SampleTests
             await chat.InvokeAsync("SendAsync", "Hello");
         }
 
-        Assert.Equal("200 200 200 200", await StatusesAsync("/orders", "pro-key", 4));
-        Assert.Equal("401 401 401 401 401 429", await StatusesAsync("/account", "guess", 6));
-        Assert.Equal(("429", "200"), (await StatusesAsync("/account", "pro-key", 1), await StatusesAsync("/", "", 1)));
+        Assert.Equal("200 200 200 200", await StatusesAsync("/api/orders", "pro-key", 4));
 
         // A new day may begin meanwhile, and bring three more.
-        Assert.Contains("200 429", await StatusesAsync("/", "free-key", 8), StringComparison.Ordinal);
+        Assert.Contains("200 429", await StatusesAsync("/api/orders", "free-key", 8), StringComparison.Ordinal);
+        Assert.Equal("401 401 401 401 401 429", await StatusesAsync("/account", "guess", 6));
+        Assert.Equal(("429", "200"), (await StatusesAsync("/account", "pro-key", 1), await StatusesAsync("/", "free-key", 1)));
 
         async Task<string> StatusesAsync(string path, string key, int times)
         {

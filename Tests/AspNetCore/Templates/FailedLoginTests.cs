@@ -52,6 +52,53 @@ public sealed class FailedLoginTests
     }
 
     [Theory]
+    [MemberData(nameof(Pipelines))]
+    public async Task Lockout_BesideOtherRules_ShowsNothingOfTheKey(string order, string path, string header, bool isNamed)
+    {
+        await using var app = await StartAsync(order, isNamed, services => services.AddThrottle(LimitBy.TokenBucket("users", 1, "1/d", "user")));
+        await app.StatusesAsync(1, path, header, "right spent");
+        await app.StatusesAsync(3, path, header, "wrong");
+        var (shown, costs) = (new HashSet<string>(), new HashSet<long>());
+
+        foreach (var key in new[] { "wrong", "right", "right spent" })
+        {
+            var before = await app.LeftAsync("all");
+            using var answer = await app.SendAsync(path, header, key);
+            shown.Add(await ShownAsync(answer));
+            costs.Add(before - await app.LeftAsync("all"));
+        }
+
+        Assert.StartsWith("TooManyRequests 900 ", Assert.Single(shown), StringComparison.Ordinal);
+        Assert.Single(costs);
+    }
+
+    [Theory]
+    [InlineData("/first", "First", true)]
+    [InlineData("/second", "Second", true)]
+    [InlineData("/second", "Second", false)]
+    public async Task WrongKeys_ThatAnotherRuleRefusesBeforeAuthorization_Count(string path, string header, bool isNamed)
+    {
+        await using var app = await StartAsync("authentication throttle authorization", isNamed);
+        await app.Throttle.AcquireAsync(new([("ip", "127.0.0.1")], 1000) { Rule = "all" });
+
+        Assert.Equal(("429 429", 3), (await app.StatusesAsync(2, path, header, "right"), await app.LeftAsync("logins")));
+        Assert.Equal(("429 429", 1), (await app.StatusesAsync(2, path, header, "wrong"), await app.LeftAsync("logins")));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("authentication throttle authorization", true)]
+    [InlineData("throttle", false)]
+    public async Task WrongKeys_InRequestsForAConnectionOfAHub_LockOut(string order, bool isNamed)
+    {
+        await using var app = await StartAsync(order, isNamed);
+
+        Assert.Equal("404 404 404 404", await app.StatusesAsync(4, "/hub?id=any", "First", "right"));
+        Assert.Equal("401 401 401 429", await app.StatusesAsync(4, "/hub?id=any", "First", "wrong"));
+        Assert.Equal("429", await app.StatusesAsync(1, "/hub?id=any", "First", "right"));
+    }
+
+    [Theory]
     [InlineData("/first", "First")]
     [InlineData("/guarded", "Own")]
     public async Task WrongKeys_InParallel_GetOnlyAsManyDenialsAsTheLimit(string path, string header)
@@ -118,17 +165,17 @@ public sealed class FailedLoginTests
     }
 
     private static async Task<string> ShownAsync(HttpResponseMessage answer) =>
-        $"{answer.StatusCode} {answer.Headers.RetryAfter} {answer.Headers.WwwAuthenticate} {await answer.Content.ReadAsStringAsync()}";
+        $"{answer.StatusCode} {answer.Headers.RetryAfter} {answer.Headers.WwwAuthenticate} {TestApp.Header(answer, "RateLimit")} {await answer.Content.ReadAsStringAsync()}";
 
     private static Task<TemplateApp> StartAsync(string order, bool isNamed, Action<IServiceCollection>? addMore = null) => TemplateApp.StartAsync(
         services =>
         {
             var logins = LimitBy.SlidingLog("logins", 3, "10m", "ip").WithLockout(TimeSpan.FromMinutes(15));
-            services.AddThrottle(isNamed ? logins with { OnlyByName = true } : logins with { Match = [new("path", [.. Sources.Select(source => source.Item1)])] });
+            services.AddThrottle(isNamed ? logins with { OnlyByName = true } : logins with { Match = [new("path", ["/hub", .. Sources.Select(source => source.Item1)])] });
             services.AddThrottle(LimitBy.TokenBucket("all", 1000, "1/h", "ip"));
             services.AddThrottleMiddleware(options => options.CountedStatuses["logins"] = [401]);
             services.AddAuthentication("First").AddScheme<AuthenticationSchemeOptions, KeyScheme>("First", null).AddScheme<AuthenticationSchemeOptions, KeyScheme>("Second", null);
-            services.AddAuthorization().AddResponseCompression();
+            services.AddAuthorization().AddResponseCompression().AddSignalR().AddThrottle();
             addMore?.Invoke(services);
         },
         app =>
@@ -138,11 +185,12 @@ public sealed class FailedLoginTests
                 Use(app, name);
             }
 
-            var api = isNamed ? app.MapGroup("").RequireThrottle("logins") : app.MapGroup("");
+            var api = isNamed ? app.MapGroup("").RequireThrottle(["logins"], keepMatching: true) : app.MapGroup("");
             api.MapGet("/first", () => "in").RequireAuthorization();
             api.MapGet("/second", [Authorize(AuthenticationSchemes = "Second")] () => "in");
             api.MapGet("/handler", (HttpRequest request) => request.Headers["Own"] == "right" ? Results.Ok() : Results.Unauthorized());
             api.MapGet("/guarded", () => "in");
+            api.MapHub<EmptyHub>("/hub").RequireAuthorization();
             app.MapGet("/open", () => "in");
             app.MapGet("/error", () => "An error page.");
         });
@@ -168,4 +216,6 @@ public sealed class FailedLoginTests
         }),
         _ => app,
     };
+
+    private sealed class EmptyHub : Microsoft.AspNetCore.SignalR.Hub;
 }

@@ -30,6 +30,8 @@ public sealed class PlaceTests
         ("PartController.Run", "/action", [AddMiddleware, null, null]),
         ("RoutedComponent", "/component", [AddMiddleware, null, null]),
         ("WholePage", null, [AddMiddleware, null, null]),
+        ("CompiledPage", null, [AddMiddleware, null, null]),
+        ("a lambda or local function of Places", null, [AddMiddleware, NoEndpoint, NoEndpoint]),
         ("WholeHub", null, [AddHubs, AddHubs, null]),
         ("PartHub.Send", null, [AddHubs, AddHubs, null]),
         ("Handlers", null, [AddMiddleware, NoEndpoint, NoEndpoint]),
@@ -79,7 +81,8 @@ public sealed class PlaceTests
     }
 
     [Theory]
-    [InlineData("no middleware", "The rule 'all' limits no request. Call UseThrottle")]
+    [InlineData("no middleware", "The rule 'all' does not limit endpoints that name no rule. Call UseThrottle")]
+    [InlineData("kept by one", "The rule 'all' does not limit endpoints that name no rule")]
     [InlineData("after the endpoints", "UseThrottle comes after UseEndpoints")]
     [InlineData("two calls", "does not ask the rule 'one', because RequireThrottle(\"all\") replaces it")]
     [InlineData("over an attribute", "does not ask the rule 'one', because RequireThrottle(\"all\") replaces it")]
@@ -100,6 +103,7 @@ public sealed class PlaceTests
                     "over an attribute" => app.MapGet("/a", Places.Handler).RequireThrottle("all"),
                     "under a group" => app.MapGroup("").RequireThrottle("one").MapGet("/a", () => "in").RequireThrottle("all"),
                     "named" => app.MapGet("/a", () => "in").RequireThrottle("all"),
+                    "kept by one" => app.MapGet("/a", () => "in").RequireThrottle(["one"], keepMatching: true),
                     "middleware" => app.UseThrottle(),
                     _ => (object)app,
                 };
@@ -107,6 +111,26 @@ public sealed class PlaceTests
 
         Assert.Equal(warning is null ? 0 : 1, app.Log.Lines.Count);
         Assert.All(app.Log.Lines, line => Assert.Contains(warning!, line, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Endpoint_ThatNamesARuleWithoutTheServices_IsReportedAtTheStart()
+    {
+        await using var app = await TemplateApp.StartAsync(
+            services => services.AddThrottle(One),
+            app => app.MapGet("/", () => "in").RequireThrottle("one"),
+            new() { ApplicationName = typeof(PlaceTests).Assembly.GetName().Name });
+
+        Assert.Matches("every request will fail: .*call AddThrottleMiddleware", Assert.Single(app.Log.Lines));
+    }
+
+    [Fact]
+    public async Task Rule_WhoseAttributeIsMisspelled_DrawsAWarning()
+    {
+        await using var app = await TemplateApp.StartAsync(
+            services => services.AddThrottle(LimitBy.TokenBucket("all", 9, "1/h", "IP")).AddThrottleMiddleware(), app => app.UseThrottle());
+
+        Assert.Contains("'IP' never matches the attribute 'ip'", Assert.Single(app.Log.Lines), StringComparison.Ordinal);
     }
 
     private static Task<TemplateApp> StartAsync(Action<IServiceCollection> addThrottle) => TemplateApp.StartAsync(

@@ -16,6 +16,8 @@ public static class Places
     [Throttle("one")]
     public static Task Delegate(HttpContext context) => context.Response.WriteAsync("in");
 
+    public static RequestDelegate Branch() => [Throttle("one")] (context) => context.Response.WriteAsync("in");
+
     public interface IContract
     {
         [Throttle("one")]
@@ -54,6 +56,12 @@ public static class Places
 
     [Throttle("one")]
     public sealed class WholePage : PageModel;
+
+    [Throttle("one")]
+    public sealed class CompiledPage : Page
+    {
+        public override Task ExecuteAsync() => Task.CompletedTask;
+    }
 
     public sealed class PartPage : PageModel
     {

@@ -83,6 +83,19 @@ public sealed class SeveralRulesTests
         Assert.Equal(("200", "429"), (await app.StatusesAsync(1, "/"), await app.StatusesAsync(1, "/", "Plan", "pro")));
     }
 
+    [Fact]
+    public async Task Attributes_OfTwoRegistrations_AddUp()
+    {
+        await using var app = await TemplateApp.StartAsync(
+            services => services.AddThrottle(LimitBy.TokenBucket("both", 1, "1/h", "tenant", "plan"))
+                .AddThrottleMiddleware(options => options.Attributes = _ => [("tenant", "a"), ("plan", "first")])
+                .AddThrottleMiddleware(options => options.Attributes = _ => [("plan", "second")]),
+            app => app.UseThrottle().Run(context => context.Response.WriteAsync("in")));
+
+        Assert.Equal("200 429", await app.StatusesAsync(2, "/"));
+        Assert.Equal(0, (await app.Throttle.InspectAsync("both", BucketKey.Of("a", "second")))?.Limiter.Remaining);
+    }
+
     private static Task<TemplateApp> StartAsync(bool hasMiddleware) => TemplateApp.StartAsync(
         services => services.AddThrottleMiddleware().AddThrottle(
             LimitBy.TokenBucket("all", 100, "1/h", "ip"),
