@@ -35,7 +35,7 @@ public interface IThrottle
     /// <summary>
     /// Takes permits and answers at once. If <see cref="Decision.Delay"/> is above zero, the permits are reserved and paid for, and the
     /// caller must wait that long before using them. Rules of the algorithm <c>concurrency</c> cannot tell in advance when a permit will
-    /// be free, so the call waits for those.
+    /// be free, so the call waits for those. It also waits for the end of a pause; see <see cref="PauseAsync"/>.
     /// </summary>
     ValueTask<Decision> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken = default);
 
@@ -106,7 +106,7 @@ public interface IThrottle
     /// </summary>
     /// <remarks>
     /// If some enforced rules of the request have the attribute <c>host</c> in their key or conditions, only their buckets pause. Of two pauses,
-    /// the one that ends later counts. A reset of the bucket ends it.
+    /// the one that ends later counts. Only a reset of each bucket ends it early.
     /// </remarks>
     /// <param name="request">Chooses the buckets. Its cost, wait and id do not matter.</param>
     /// <param name="duration">The length, zero or more. More than one hour counts as one hour, and zero only reads the present pause.</param>

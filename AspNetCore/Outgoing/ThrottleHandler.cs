@@ -27,6 +27,7 @@ public sealed class ThrottleHandler : DelegatingHandler
     private readonly ThrottleHandlerOptions _options;
     private readonly Holds _holds;
     private readonly MonotonicClock _clock;
+    private readonly RemoteWait? _remote;
 
     /// <summary>A handler that shares nothing with other handlers.</summary>
     /// <param name="throttle">The throttle.</param>
@@ -42,6 +43,7 @@ public sealed class ThrottleHandler : DelegatingHandler
         ArgumentNullException.ThrowIfNull(throttle);
         (_throttle, _options, _holds) = (throttle, options.Checked(), holds);
         _clock = new(_options.TimeProvider);
+        _remote = throttle is IRemoteThrottle { IsRemote: true } ? new(throttle, _clock) : null;
     }
 
     /// <summary>The warnings of a client, and their log; null for a handler that was made by hand.</summary>
@@ -81,14 +83,22 @@ public sealed class ThrottleHandler : DelegatingHandler
     private async Task<HttpResponseMessage?> CallAsync(
         HttpRequestMessage request, string api, ThrottleRequest asked, long deadline, CancellationToken cancellationToken)
     {
-        var wait = Ticks.ToTimeSpan(Math.Max(0, deadline - _clock.Now));
-        await using var permit = await _throttle.PermitAsync(asked with { MaxWait = wait }, _options.TimeProvider, cancellationToken).ConfigureAwait(false);
+        asked = asked with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - _clock.Now)) };
+        if (_remote is not null && await _remote.ForPauseAsync(asked, cancellationToken).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        await using var permit = await (_remote?.ReserveAsync(asked, cancellationToken) ?? _throttle.PermitAsync(asked, _options.TimeProvider, cancellationToken))
+            .ConfigureAwait(false);
         if (!permit.Decision.IsAllowed)
         {
             return Refuse(request, ApiProblem.Refused(permit.Decision));
         }
 
         Warnings?.Watch.Check(Warnings.Value.Log, this, asked, permit.Decision);
+        await using var lease = HeldLease.Of(_throttle, permit.Decision, _options.TimeProvider);
+        await (_remote?.ForAsync(permit.Decision.Delay, cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
 
         // The API may have refused another call in the meantime. Disposing the permit then gives this call's permits back.
         if (HoldOf(api, _clock.Now) > 0)
@@ -96,7 +106,6 @@ public sealed class ThrottleHandler : DelegatingHandler
             return null;
         }
 
-        await using var lease = HeldLease.Of(_throttle, permit.Decision, _options.TimeProvider);
         switch (await permit.StartAsync(cancellationToken).ConfigureAwait(false))
         {
             case PermitOutcome.Started:

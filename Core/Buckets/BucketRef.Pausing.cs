@@ -5,7 +5,8 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Buckets;
 
 /// <content>
-/// A paused bucket. The limiter is asked as if the caller came at its turn, so permits count at the instant of their use, like any reservation.
+/// A paused bucket. It reserves nothing during the pause, because the request's other rules would count their permits long before the call. Afterwards,
+/// the limiter is asked as if each caller came at its turn, so permits count at the instant of their use.
 /// </content>
 public ref partial struct BucketRef<TState>
 {
@@ -42,15 +43,16 @@ public ref partial struct BucketRef<TState>
             return then;
         }
 
-        // A lease cannot be reserved, so its caller waits in line.
+        // A lease cannot be reserved, so its caller waits in line. Stored work accepts any wait, and has nobody who could ask again.
         var wait = Ticks.Add(left, then.IsAllowed ? then.DelayTicks : then.RetryAfterTicks);
-        if (then.IsAllowed && wait <= maxWaitTicks && !IsLeased)
+        var (canWait, paused) = (then.IsAllowed && wait <= maxWaitTicks && !IsLeased, Pause!.Until - Now);
+        if (canWait && (paused <= 0 || (Limiter is LeakyQueue && maxWaitTicks == Ticks.Never)))
         {
             return LimiterDecision.Allowed(then.Limit, then.Remaining, wait, Ticks.Add(left, then.ResetAfterTicks), then.Grant);
         }
 
         var present = Limiter.Peek(_state, 0, Now);
-        return LimiterDecision.Refused(present.Limit, present.Remaining, wait, present.ResetAfterTicks);
+        return LimiterDecision.Refused(present.Limit, present.Remaining, canWait ? paused : wait, present.ResetAfterTicks);
     }
 
     private LimiterDecision AcquireAtTurn(long permits, long maxWaitTicks, GrantWaiter? waiter)

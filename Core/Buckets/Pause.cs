@@ -3,7 +3,7 @@ using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
-/// <summary>Holds back the callers of a bucket until an instant, and then lets those that wait go one after the other. It takes no permits.</summary>
+/// <summary>Refuses the callers of a bucket until an instant, and then lets those that may wait go one after the other. It takes no permits.</summary>
 /// <param name="Until">The instant before which no permit may be used, in ticks.</param>
 /// <param name="NextAt">The earliest instant for the next caller, in ticks; not before <paramref name="Until"/>.</param>
 /// <param name="IntervalTicks">The time that each permit of a waiting caller keeps the next caller back; 0 lets all go together.</param>
@@ -12,8 +12,8 @@ internal sealed record Pause(long Until, long NextAt, long IntervalTicks)
     /// <summary>The longest pause that one call can cause.</summary>
     public const long LongestTicks = TimeSpan.TicksPerHour;
 
-    // Callers that waited elsewhere, for a lease or by a Retry-After in whole seconds, arrive together just after the end.
-    private const long ArrivalTicks = Ticks.PerSecond;
+    // The callers come back together just after the end, some of them by a Retry-After that was rounded up to a whole second.
+    private const long ArrivalTicks = 2 * Ticks.PerSecond;
 
     /// <summary>The instant from which the pause has no effect any more, in ticks.</summary>
     public long EndsAt => IntervalTicks == 0 ? Until : Math.Max(NextAt, Ticks.Add(Until, ArrivalTicks));

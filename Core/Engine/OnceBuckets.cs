@@ -166,8 +166,9 @@ internal sealed class OnceBuckets(IBuckets inner, MonotonicClock clock, RequestN
         }
     }
 
+    /// <summary>Withdraws the call from a bucket that has granted it.</summary>
     /// <returns>The permits that came back.</returns>
-    private Task<long> WithdrawAsync(BucketCall call, WithdrawCause cause) => Granted?.Find(call.Rule.BucketsId, call.Key) is { } grant
+    public Task<long> WithdrawAsync(BucketCall call, WithdrawCause cause) => Granted?.Find(call.Rule.BucketsId, call.Key) is { } grant
         ? WithdrawAsync(call, new(request.Id, grant.Call, cause), isOwn: !grant.IsRepeated)
         : Task.FromResult(0L);
 

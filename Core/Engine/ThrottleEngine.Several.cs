@@ -79,8 +79,8 @@ public sealed partial class ThrottleEngine
             isTaken &= Passes(enforced[i], enforcedAnswers[i]);
         }
 
-        if (Array.Exists(enforcedAnswers, a => a.IsStale)
-            || (isTaken && HasWaited(request, waitUntilDue, askedAt) && await GiveBackIfPausedAsync(buckets, enforced, enforcedAnswers).ConfigureAwait(false)))
+        if (Array.Exists(enforcedAnswers, a => a.IsStale) || (request.MaxWait > TimeSpan.Zero
+            && await HasMetPauseAsync(new(buckets, enforced, enforcedAnswers, askedAt), request, waitUntilDue, cancellationToken).ConfigureAwait(false)))
         {
             return await AskAnyAsync(LeftOf(request, askedAt), waitUntilDue, cancellationToken).ConfigureAwait(false);
         }

@@ -69,7 +69,7 @@ public sealed partial class ThrottleEngine : ICallSpacing
     private async ValueTask<StartDecision> StartAsync(List<CallGrant> granted, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (await IsPausedAsync(granted.Select(each => each.Call), cancellationToken).ConfigureAwait(false))
+        if (await ReadPauseAsync(granted.Select(each => each.Call), cancellationToken).ConfigureAwait(false) > 0)
         {
             return StartDecision.Of(StartAnswer.Expired);
         }

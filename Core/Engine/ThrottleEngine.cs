@@ -260,25 +260,27 @@ public sealed partial class ThrottleEngine : IThrottle
     private ValueTask<Decision> AskOneAsync(
         in ThrottleRequest request, in BucketCall call, bool waitUntilDue, CancellationToken cancellationToken)
     {
+        var askedAt = request.MaxWait == TimeSpan.Zero ? 0 : _clock.Now;
         var asking = _buckets.AcquireAsync(call, request.MaxWait.Ticks, waitUntilDue, cancellationToken);
         if (!asking.IsCompletedSuccessfully)
         {
-            return AwaitOneAsync(asking, request, call, waitUntilDue, cancellationToken);
+            return AwaitOneAsync(asking, request, call, askedAt, waitUntilDue, cancellationToken);
         }
 
         var answer = asking.Result;
-        return answer.IsStale ? AskAnyAsync(request, waitUntilDue, cancellationToken) : new(One(call, answer));
+        return answer.IsStale ? AskAnyAsync(request, waitUntilDue, cancellationToken)
+            : answer.Value.IsAllowed || request.MaxWait == TimeSpan.Zero ? new(One(call, answer))
+            : AwaitOneAsync(new(answer), request, call, askedAt, waitUntilDue, cancellationToken);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<Decision> AwaitOneAsync(
-        ValueTask<Answer<LimiterDecision>> asking, ThrottleRequest request, BucketCall call, bool waitUntilDue, CancellationToken cancellationToken)
+        ValueTask<Answer<LimiterDecision>> asking, ThrottleRequest request, BucketCall call, long askedAt, bool waitUntilDue, CancellationToken cancellationToken)
     {
-        var askedAt = request.MaxWait == TimeSpan.Zero ? 0 : _clock.Now;
         var answer = await asking.ConfigureAwait(false);
-        return answer.IsStale || (HasWaited(request, waitUntilDue, askedAt) && await GiveBackIfPausedAsync(_buckets, [call], [answer]).ConfigureAwait(false))
-            ? await AskAnyAsync(LeftOf(request, askedAt), waitUntilDue, cancellationToken).ConfigureAwait(false)
-            : One(call, answer);
+        var mustAskAgain = answer.IsStale || (request.MaxWait > TimeSpan.Zero
+            && await HasMetPauseAsync(new(_buckets, [call], [answer], askedAt), request, waitUntilDue, cancellationToken).ConfigureAwait(false));
+        return mustAskAgain ? await AskAnyAsync(LeftOf(request, askedAt), waitUntilDue, cancellationToken).ConfigureAwait(false) : One(call, answer);
     }
 
     private ThrottleRequest LeftOf(in ThrottleRequest request, long askedAt) =>

@@ -19,15 +19,16 @@ internal sealed class PauseEndpoint(IThrottle throttle, IRules rules)
 
     /// <summary>Pauses the buckets of a request for all callers</summary>
     /// <remarks>
-    /// Use this when the API behind the limit has answered with Retry-After. The pause takes no permits. Callers that may wait long enough
-    /// resume at the rate of their rules, and others are refused until the end. If some of the rules depend on the attribute host, only their
-    /// buckets pause. Of two pauses, the one that ends later counts. Answers 503 if a bucket could not be paused.
+    /// Use this when the API behind the limit has answered with Retry-After. The pause takes no permits. A request whose wait is long enough
+    /// is answered at its end, with a delay that keeps the rule's rate. Others are refused until then. If some of the rules depend on the attribute host,
+    /// only their buckets pause. Of two pauses, the one that ends later counts. Answers 503 if a bucket could not be paused.
     /// </remarks>
     [OwnIdempotency]
     public async Task<Ok<Bodies.PauseAnswer>> PauseAsync(HttpContext context, Body<Bodies.PauseRequest> body)
     {
         var asked = body.Value;
-        if (asked is { Rule: null } and ({ Attributes: null } or { Key: not null }))
+        var hasKey = asked.Rule is { } id && rules.Current is var set && set.IndexOf(id) is >= 0 and var index && set.Rules[index].Key.Count > 0;
+        if (asked is { Rule: null } and ({ Attributes: null } or { Key: not null }) || (hasKey && asked is { Attributes: null, Key: null }))
         {
             throw new ApiProblemException(asked.Key is null
                 ? new(400, "missing-field", "attributes is missing; use the attributes of a request, or the rule and the key of a bucket.") { Field = "attributes" }

@@ -35,17 +35,19 @@ public sealed class StoredPauseTests
     }
 
     [Fact]
-    public async Task Pause_InMemory_MovesWithItsTurns()
+    public async Task Pause_InMemory_MovesWithItsRate()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new() { Rules = [Rate] });
         var waiting = Call with { MaxWait = TimeSpan.FromMinutes(1) };
         await cluster.PlaceAsync(cluster.Silos[0], "calls", "api.test");
         await cluster.Throttle.PauseAsync(Call, Ban);
-        await cluster.Throttle.ReserveAsync(waiting);
 
         await cluster.Host.MigrateAsync(cluster.Bucket("calls", "api.test").GetGrainId(), cluster.Silos[1].SiloAddress);
 
-        Assert.Equal(TimeSpan.FromSeconds(30.5), (await cluster.Throttle.ReserveAsync(waiting)).Delay);
+        Assert.Equal(Ban, (await cluster.Throttle.AcquireAsync(Call)).RetryAfter);
+        await cluster.AdvanceAsync(Ban);
+        await cluster.Throttle.ReserveAsync(waiting);
+        Assert.Equal(TimeSpan.FromSeconds(0.5), (await cluster.Throttle.ReserveAsync(waiting)).Delay);
     }
 
     [Fact]

@@ -19,8 +19,11 @@ public sealed class PauseTests
 
         Assert.Equal((200, """{"paused":true,"retryAfter":5,"rules":[{"rule":"calls","key":"a","retryAfter":5}]}"""), paused);
         Assert.Equal(429, (await node.AskAsync("""{"attributes":{"host":"a"}}""")).Item1);
-        Assert.Contains("\"delay\":5,", (await node.AskAsync("""{"attributes":{"host":"a"},"wait":9}""")).Item2, StringComparison.Ordinal);
         Assert.Equal((200, """{"outcome":"expired","wait":0}"""), await node.AskAsync("""{"attributes":{"host":"a"},"at":1767225600}""", "/v1/start"));
+        var waiting = node.AskAsync("""{"attributes":{"host":"a"},"wait":9}""");
+        await node.AdvanceAsync("5s");
+        Assert.Contains("\"delay\":0,", (await waiting).Item2, StringComparison.Ordinal);
+        Assert.Contains("\"delay\":0.5,", (await node.AskAsync("""{"attributes":{"host":"a"},"wait":9}""")).Item2, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -35,6 +38,7 @@ public sealed class PauseTests
     [InlineData("""{"attributes":{"host":"a"}}""", "duration is missing")]
     [InlineData("""{"attributes":{"host":"a"},"duration":-1}""", "duration is -1")]
     [InlineData("""{"duration":5}""", "attributes is missing")]
+    [InlineData("""{"rule":"calls","duration":5}""", "attributes is missing")]
     [InlineData("""{"key":"a","duration":5}""", "key needs rule")]
     [InlineData("""{"rule":"cals","key":"a","duration":5}""", "cals")]
     public async Task Pause_BadBody_NamesTheField(string body, string detail)

@@ -1,6 +1,7 @@
 using System.Net;
 using Throttle.AspNetCore.Outgoing;
 using Throttle.Core;
+using Throttle.Core.Time;
 using Throttle.Remote;
 using Throttle.Tests.Server.Grpc;
 using Throttle.Tests.Server.Http;
@@ -36,24 +37,24 @@ public sealed class RemoteFleetTests
         await using var node = await StartAsync();
         using RemoteThrottle first = Connect(node), second = Connect(node);
         HeldApi refusing = new(), accepting = new();
-        using HttpClient one = ClientOf(first, refusing), two = ClientOf(second, accepting);
+        var clock = new VirtualTimeProvider(DateTimeOffset.UnixEpoch);
+        using HttpClient one = ClientOf(first, refusing, clock), two = ClientOf(second, accepting, clock);
         var refused = one.GetAsync("https://api.test/1");
         await refusing.Called.Task;
         var waiting = two.GetAsync("https://api.test/2");
-        await Eventually.IsTrueAsync(async () => await BalanceAsync(first) == 98, "the second worker waits for its turn");
+        await Eventually.IsTrueAsync(() => clock.TimerCount == 1, "the second worker waits for its turn");
 
         refusing.Answer.SetResult(new(HttpStatusCode.TooManyRequests) { Headers = { RetryAfter = new(TimeSpan.FromSeconds(5)) } });
         await refused;
         await node.AdvanceAsync("1s", "secret");
-        var next = Call with { MaxWait = TimeSpan.FromMinutes(1) };
-        await Eventually.IsTrueAsync(
-            async () => (await first.PeekAsync(next)).Delay == TimeSpan.FromSeconds(5) && await BalanceAsync(first) == 98, "it has the first turn after the pause");
+        clock.Advance(TimeSpan.FromSeconds(1));
+        await Eventually.IsTrueAsync(() => clock.TimerCount == 1, "it waits in its own process for the end of the pause");
 
-        Assert.False(accepting.Called.Task.IsCompleted);
+        Assert.Equal((false, 99), (accepting.Called.Task.IsCompleted, await BalanceAsync(first)));
         accepting.Answer.SetResult(new(HttpStatusCode.OK));
         await node.AdvanceAsync("4s", "secret");
-        Assert.Equal(HttpStatusCode.OK, (await waiting).StatusCode);
-        Assert.Equal(98, await BalanceAsync(first));
+        clock.Advance(TimeSpan.FromSeconds(4));
+        Assert.Equal((HttpStatusCode.OK, 98), ((await waiting).StatusCode, await BalanceAsync(first)));
     }
 
     private static Task<TestNode> StartAsync() => TestNode.StartAsync(Rules, server =>
@@ -64,7 +65,8 @@ public sealed class RemoteFleetTests
 
     private static RemoteThrottle Connect(TestNode node) => new(RemoteHarness.AddressOf(node.Node), new() { Timeout = TimeSpan.FromMinutes(1) });
 
-    private static HttpClient ClientOf(IThrottle throttle, HeldApi api) => new(new ThrottleHandler(throttle) { InnerHandler = api });
+    private static HttpClient ClientOf(IThrottle throttle, HeldApi api, TimeProvider clock) =>
+        new(new ThrottleHandler(throttle, new() { TimeProvider = clock }) { InnerHandler = api });
 
     private static async Task<long> BalanceAsync(IThrottle throttle) => (await throttle.PeekAsync(Call with { Rule = "paid", Cost = 0 })).Remaining;
 

@@ -51,27 +51,64 @@ public abstract partial class EngineContract
         await using var engine = await StartAsync(PausedRule(limit));
         await engine.Throttle.PauseAsync(Wait(0), Ban);
 
-        var delays = new List<double>();
-        for (var i = 0; i < 3; i++)
-        {
-            delays.Add((await engine.Throttle.ReserveAsync(Wait(60))).Delay.TotalSeconds);
-        }
+        var end = engine.Now + Ban;
 
-        var interval = PausedLimits[limit].Interval;
-        Assert.Equal([5, 5 + interval, 5 + (2 * interval)], delays);
+        var waiting = Enumerable.Range(0, 3).Select(_ => engine.Throttle.ReserveAsync(Wait(60)).AsTask()).ToArray();
+        await engine.SettleAsync();
+        Assert.Equal(10, (await engine.Throttle.InspectAsync("a", "1"))?.Limiter.Remaining);
+        Assert.DoesNotContain(waiting, caller => caller.IsCompleted);
+        await engine.AdvanceAsync(Ban);
+
+        var (interval, served) = (PausedLimits[limit].Interval, await Task.WhenAll(waiting).WaitAsync(Patience));
+        Assert.Equal([0, interval, 2 * interval], served.Select(decision => decision.Delay.TotalSeconds).Order());
+        Assert.All(served, decision => Assert.Equal((true, end + decision.Delay), (decision.IsAllowed, decision.At)));
     }
 
     [Theory]
     [MemberData(nameof(NamesOfPausedLimits))]
-    public async Task Pause_LastReservationComesBack_FreesItsTurnAndItsPermit(string limit)
+    public async Task Pause_LastTurnComesBack_IsFreeAgainWithItsPermit(string limit)
     {
         await using var engine = await StartAsync(PausedRule(limit));
         await engine.Throttle.PauseAsync(Wait(0), Ban);
+        await engine.AdvanceAsync(Ban);
+        await engine.Throttle.ReserveAsync(Wait(60));
+        var last = await engine.Throttle.ReserveAsync(Wait(60));
 
-        Assert.True(await engine.Throttle.ReturnAsync(await engine.Throttle.ReserveAsync(Wait(60))));
+        Assert.True(await engine.Throttle.ReturnAsync(last));
 
         var next = await engine.Throttle.ReserveAsync(Wait(60));
-        Assert.Equal((Ban, 9), (next.Delay, next.Remaining));
+        Assert.Equal((last.Delay, last.Remaining), (next.Delay, next.Remaining));
+    }
+
+    [Fact]
+    public async Task Pause_OfAQuotaBesideARateForAllHosts_LeavesThatRateToOthersAndResumesAtIt()
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("all", 3, "2/s"), LimitBy.Credits("paid", 10, 10, "host"));
+        ThrottleRequest one = new([("host", "one.test")], MaxWait: TimeSpan.FromMinutes(1)), two = one with { Attributes = [("host", "two.test")] };
+        await engine.Throttle.PauseAsync(one, Ban);
+        var waiting = Enumerable.Range(0, 3).Select(_ => engine.Throttle.ReserveAsync(one).AsTask()).ToArray();
+        await engine.SettleAsync();
+
+        await Eventually.IsTrueAsync(async () => (await engine.Throttle.PeekAsync(two with { Cost = 3, MaxWait = default })).IsAllowed, "the waiting callers hold nothing");
+        await engine.AdvanceAsync(Ban);
+
+        Assert.Equal([0, 0.5, 1], (await Task.WhenAll(waiting).WaitAsync(Patience)).Select(decision => decision.Delay.TotalSeconds).Order());
+    }
+
+    [Fact]
+    public async Task Pause_CallerIsCancelled_LeavesAndTakesNothing()
+    {
+        await using var engine = await StartAsync(PausedRule("credits"));
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+        using var cancel = new CancellationTokenSource();
+        var waiting = engine.Throttle.AcquireAsync(Wait(60), cancel.Token).AsTask();
+        await engine.SettleAsync();
+
+        await cancel.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        await engine.AdvanceAsync(Ban);
+        Assert.Equal(9, (await engine.Throttle.AcquireAsync(Wait(0))).Remaining);
     }
 
     [Theory]
@@ -90,14 +127,32 @@ public abstract partial class EngineContract
         await engine.Throttle.PauseAsync(Wait(0), Ban);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
 
-        // The caller has the first turn once the next one would have to wait a second longer.
-        await Eventually.IsTrueAsync(async () => (await engine.Throttle.PeekAsync(Wait(60))).Delay == Ban, "the caller has asked again");
+        await Eventually.IsTrueAsync(async () => (await engine.Throttle.InspectAsync("rate", "1"))?.Limiter.Remaining == 1, "the caller has given its permit back");
         await engine.SettleAsync();
         Assert.False(waiting.IsCompleted);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(4));
         var served = await waiting.WaitAsync(Patience);
         Assert.Equal((true, end), (served.IsAllowed, served.At));
         Assert.Equal(hasQuota ? 8 : null, (await engine.Throttle.InspectAsync("a", "1"))?.Limiter.Remaining);
+    }
+
+    [Theory]
+    [InlineData("fixed-window")]
+    [InlineData("sliding-window")]
+    [InlineData("sliding-log")]
+    public async Task Pause_WhoseWindowDoesNotTakeThePermitOfAnIdBack_StillKeepsItsCallerBack(string algorithm)
+    {
+        Rule[] rules = [LimitBy.FixedWindow("a", 1, "1s", "user"), LimitBy.SlidingWindow("a", 1, "1s", "user"), LimitBy.SlidingLog("a", 1, "1s", "user")];
+        await using var engine = await StartAsync(rules.Single(rule => rule.Limit.Algorithm == algorithm));
+        await engine.Throttle.AcquireAsync(Wait(0));
+        var waiting = engine.Throttle.AcquireAsync(Wait(10) with { Id = new("call") }).AsTask();
+        await engine.SettleAsync();
+        await engine.Throttle.ReserveAsync(Wait(10));
+
+        await engine.Throttle.PauseAsync(Wait(0), TimeSpan.FromMinutes(1));
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(2));
+
+        Assert.Equal(TimeSpan.FromSeconds(58), (await waiting.WaitAsync(Patience)).RetryAfter);
     }
 
     [Fact]
@@ -126,7 +181,7 @@ public abstract partial class EngineContract
         Assert.Equal(TimeSpan.Zero, (await engine.Throttle.ReserveAsync(Wait(60))).Delay);
         Assert.Equal(TimeSpan.FromSeconds(0.5), (await engine.Throttle.ReserveAsync(Wait(60))).Delay);
 
-        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(2));
         Assert.Equal(TimeSpan.Zero, (await engine.Throttle.ReserveAsync(Wait(60))).Delay);
         Assert.Equal(TimeSpan.Zero, (await engine.Throttle.ReserveAsync(Wait(60) with { Cost = 9 })).Delay);
     }
@@ -159,10 +214,9 @@ public abstract partial class EngineContract
 
         Assert.Equal(PermitOutcome.Expired, await permit.StartAsync());
         await permit.DisposeAsync();
-        var next = await engine.Throttle.ReserveAsync(Wait(60));
-        Assert.Equal(Ban, next.Delay);
-        Assert.True(isSpaced || next.Remaining == 9);
         await engine.AdvanceAsync(Ban);
+        var next = await engine.Throttle.ReserveAsync(Wait(0));
+        Assert.True(isSpaced || next.Remaining == 9);
         Assert.Equal(PermitOutcome.Started, (await engine.Throttle.Spacing.StartAsync(next)).Outcome);
     }
 
@@ -171,12 +225,14 @@ public abstract partial class EngineContract
     {
         await using var engine = await StartAsync(PausedRule("token bucket"));
         await engine.Throttle.PauseAsync(Wait(0), Ban);
+        await engine.AdvanceAsync(Ban);
+        await engine.Throttle.ReserveAsync(Wait(60) with { Cost = 8 });
         var request = Wait(60) with { Id = new("call") };
         await engine.Throttle.ReserveAsync(request);
 
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(TimeSpan.FromSeconds(4), (await engine.Throttle.ReserveAsync(request)).Delay);
+        Assert.Equal(TimeSpan.FromSeconds(3), (await engine.Throttle.ReserveAsync(request)).Delay);
     }
 
     [Fact]
@@ -196,8 +252,11 @@ public abstract partial class EngineContract
     public async Task Pause_ThenReset_EndsAndTheBucketRefills()
     {
         await using var engine = await StartAsync(PausedRule("token bucket"));
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+        await engine.AdvanceAsync(Ban);
+        await engine.Throttle.ReserveAsync(Wait(60) with { Cost = 8 });
+        await engine.Throttle.ReserveAsync(Wait(60));
         await engine.Throttle.PauseAsync(Wait(0), TimeSpan.FromMinutes(10));
-        await engine.Throttle.ReserveAsync(Wait(3000));
 
         Assert.True(await engine.Throttle.ResetAsync("a", "1"));
 
@@ -250,6 +309,15 @@ public abstract partial class EngineContract
         Assert.True((await engine.Throttle.AcquireAsync([("host", "two.test")])).IsAllowed);
         Assert.Equal("all", Assert.Single((await engine.Throttle.PauseAsync(new([]), Ban)).Rules).Rule.Id);
         Assert.Empty((await engine.Throttle.PauseAsync(new() { Rule = "free" }, Ban)).Rules);
+    }
+
+    [Fact]
+    public async Task Pause_OfAHostWithoutARule_LeavesTheRuleForAllHostsAlone()
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("all", 10, "1/s"), LimitBy.TokenBucket("of-one", 10, "1/s") with { Match = [new("host", ["one.test"])] });
+
+        Assert.Empty((await engine.Throttle.PauseAsync(new([("host", "other.test")]), Ban)).Rules);
+        Assert.True((await engine.Throttle.AcquireAsync([("host", "one.test")])).IsAllowed);
     }
 
     [Fact]

@@ -1,0 +1,41 @@
+using Throttle.Core;
+using Throttle.Core.Buckets;
+using Throttle.Core.Time;
+
+namespace Throttle.AspNetCore.Outgoing;
+
+/// <summary>
+/// Waits for the permits of a server in this process. A call that waited in the server would delay its stop, and would fail open into the pause if
+/// the server went away.
+/// </summary>
+internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
+{
+    /// <summary>Waits until no pause holds a request back, unless it may not wait that long.</summary>
+    /// <returns>Whether it has waited.</returns>
+    public async ValueTask<bool> ForPauseAsync(ThrottleRequest request, CancellationToken cancellationToken)
+    {
+        if (request.MaxWait == TimeSpan.Zero)
+        {
+            return false;
+        }
+
+        // A lockout or a full queue also refuses calls that could wait.
+        var next = await throttle.PeekAsync(request, cancellationToken).ConfigureAwait(false);
+        if (next is not { IsAllowed: false, NeverFits: false, Error: null, Rule: { } rule } || next.RetryAfter > request.MaxWait
+            || await throttle.PauseAsync(request with { Rule = rule.Id }, TimeSpan.Zero, cancellationToken).ConfigureAwait(false)
+                is not { IsAllowed: false, Error: null } pause)
+        {
+            return false;
+        }
+
+        await ForAsync(pause.RetryAfter < next.RetryAfter ? pause.RetryAfter : next.RetryAfter, cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>Reserves a permit. Its caller must wait for the delay of its decision.</summary>
+    public async ValueTask<CallPermit> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken) =>
+        new(throttle, await throttle.ReserveAsync(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false), clock.Time);
+
+    public Task ForAsync(TimeSpan delay, CancellationToken cancellationToken) =>
+        delay > TimeSpan.Zero ? GrantedWait.UntilAsync(clock.Time, clock, Ticks.Add(clock.Now, delay.Ticks), cancellationToken) : Task.CompletedTask;
+}
