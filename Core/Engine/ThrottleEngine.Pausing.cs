@@ -14,6 +14,11 @@ public sealed partial class ThrottleEngine
     // A caller that was answered sooner has not waited. A pause since then is like one that begins while its call is on the way.
     private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
 
+    private volatile bool _hasPaused;
+
+    /// <summary>Whether no other engine uses the buckets. Until this one pauses any, it then need not ask them for a pause.</summary>
+    internal bool IsAlone { get; init; }
+
     /// <inheritdoc/>
     public async ValueTask<Decision> PauseAsync(ThrottleRequest request, TimeSpan duration, CancellationToken cancellationToken = default)
     {
@@ -23,6 +28,7 @@ public sealed partial class ThrottleEngine
             throw new ArgumentOutOfRangeException(nameof(duration), duration, $"duration is {duration}; use zero or more.");
         }
 
+        _hasPaused = true;
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -46,7 +52,8 @@ public sealed partial class ThrottleEngine
     {
         // A pause has no cost, so a named rule does not need the attributes of its cost.
         var set = _rules.Current;
-        var all = Array.FindAll(request.Rule is { } id && NamedRule(set, id) is >= 0 and var index ? [CallFor(set, index, request, 0)] : Match(set, request), CanPause);
+        var matched = request.Rule is { } id && NamedRule(set, id) is >= 0 and var index ? [CallFor(set, index, request, permits: 0)] : Match(set, request);
+        var all = Array.FindAll(matched, CanPause);
         var calls = Array.FindAll(all, call => DependsOnHost(call.Rule));
         if (calls.Length == 0)
         {
@@ -54,7 +61,7 @@ public sealed partial class ThrottleEngine
             calls = Array.FindAll(all, call => !hasOtherHosts || call.Rule.Key.Count + call.Rule.Match.Count > 0);
         }
 
-        // If only quotas pause, one of them spreads the callers at the rate of a rule that does not.
+        // If only quotas pause, one of them spreads the callers at the rate of a rule that does not, and whose permits mean the same.
         var intervals = Array.ConvertAll(calls, call => Pause.IntervalOf(call.Rule.Limit));
         if (intervals is [_, ..] && intervals.Max() == 0)
         {
@@ -67,6 +74,11 @@ public sealed partial class ThrottleEngine
     /// <summary>Returns the ticks until the last pause of some buckets ends; 0 if there is none. A bucket that does not answer counts as not paused.</summary>
     private async ValueTask<long> ReadPauseAsync(IEnumerable<BucketCall> calls, CancellationToken cancellationToken)
     {
+        if (IsAlone && !_hasPaused)
+        {
+            return 0;
+        }
+
         var asking = calls.Where(CanPause).Select(call => _buckets.RunAsync(call, PauseOp.Read, cancellationToken).AsTask());
         return (await Task.WhenAll(asking).ConfigureAwait(false)).Select(answer => answer.Value.RetryAfterTicks).DefaultIfEmpty().Max();
     }

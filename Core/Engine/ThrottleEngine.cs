@@ -275,7 +275,12 @@ public sealed partial class ThrottleEngine : IThrottle
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<Decision> AwaitOneAsync(
-        ValueTask<Answer<LimiterDecision>> asking, ThrottleRequest request, BucketCall call, long askedAt, bool waitUntilDue, CancellationToken cancellationToken)
+        ValueTask<Answer<LimiterDecision>> asking,
+        ThrottleRequest request,
+        BucketCall call,
+        long askedAt,
+        bool waitUntilDue,
+        CancellationToken cancellationToken)
     {
         var answer = await asking.ConfigureAwait(false);
         var mustAskAgain = answer.IsStale || (request.MaxWait > TimeSpan.Zero

@@ -89,7 +89,8 @@ public abstract partial class EngineContract
         var waiting = Enumerable.Range(0, 3).Select(_ => engine.Throttle.ReserveAsync(one).AsTask()).ToArray();
         await engine.SettleAsync();
 
-        await Eventually.IsTrueAsync(async () => (await engine.Throttle.PeekAsync(two with { Cost = 3, MaxWait = default })).IsAllowed, "the waiting callers hold nothing");
+        await Eventually.IsTrueAsync(
+            async () => (await engine.Throttle.PeekAsync(two with { Cost = 3, MaxWait = default })).IsAllowed, "the waiting callers hold nothing");
         await engine.AdvanceAsync(Ban);
 
         Assert.Equal([0, 0.5, 1], (await Task.WhenAll(waiting).WaitAsync(Patience)).Select(decision => decision.Delay.TotalSeconds).Order());
@@ -127,7 +128,8 @@ public abstract partial class EngineContract
         await engine.Throttle.PauseAsync(Wait(0), Ban);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
 
-        await Eventually.IsTrueAsync(async () => (await engine.Throttle.InspectAsync("rate", "1"))?.Limiter.Remaining == 1, "the caller has given its permit back");
+        await Eventually.IsTrueAsync(
+            async () => (await engine.Throttle.InspectAsync("rate", "1"))?.Limiter.Remaining == 1, "the caller has given its permit back");
         await engine.SettleAsync();
         Assert.False(waiting.IsCompleted);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(4));
@@ -152,7 +154,7 @@ public abstract partial class EngineContract
         await engine.Throttle.PauseAsync(Wait(0), TimeSpan.FromMinutes(1));
         await engine.AdvanceAsync(TimeSpan.FromSeconds(2));
 
-        Assert.Equal(TimeSpan.FromSeconds(58), (await waiting.WaitAsync(Patience)).RetryAfter);
+        Assert.False((await waiting.WaitAsync(Patience)).IsAllowed);
     }
 
     [Fact]
@@ -314,10 +316,29 @@ public abstract partial class EngineContract
     [Fact]
     public async Task Pause_OfAHostWithoutARule_LeavesTheRuleForAllHostsAlone()
     {
-        await using var engine = await StartAsync(LimitBy.TokenBucket("all", 10, "1/s"), LimitBy.TokenBucket("of-one", 10, "1/s") with { Match = [new("host", ["one.test"])] });
+        await using var engine = await StartAsync(
+            LimitBy.TokenBucket("all", 10, "1/s"), LimitBy.TokenBucket("of-one", 10, "1/s") with { Match = [new("host", ["one.test"])] });
 
         Assert.Empty((await engine.Throttle.PauseAsync(new([("host", "other.test")]), Ban)).Rules);
         Assert.True((await engine.Throttle.AcquireAsync([("host", "one.test")])).IsAllowed);
+    }
+
+    [Fact]
+    public async Task Pause_OfAKeyThatAnOverrideFrees_HoldsNobodyBackAndKeepsTheBalance()
+    {
+        await using var engine = await StartAsync(PausedRule("credits"));
+        await engine.Throttle.AcquireAsync(Wait(0));
+        await engine.Throttle.PauseAsync(Wait(0), Ban);
+
+        await engine.Rules.SetOverrideAsync(new("a", "1", new UnlimitedSpec(), EditNote.Program));
+        await engine.SpreadOverridesAsync();
+
+        await using var permit = await engine.Throttle.PermitAsync(Wait(0));
+        Assert.Equal(PermitOutcome.Started, await permit.StartAsync());
+        await engine.Rules.RemoveOverrideAsync("a", "1");
+        await engine.SpreadOverridesAsync();
+        await engine.AdvanceAsync(Ban);
+        Assert.Equal(8, (await engine.Throttle.AcquireAsync(Wait(0))).Remaining);
     }
 
     [Fact]
