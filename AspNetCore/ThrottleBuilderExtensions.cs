@@ -20,7 +20,9 @@ public static class ThrottleBuilderExtensions
     /// <inheritdoc cref="ThrottleApplication.RequireThrottle"/>
     public static IEndpointConventionBuilder RequireThrottle(this IEndpointConventionBuilder endpoints, string rule) => ThrottleApplication.RequireThrottle(endpoints, rule);
 
-    /// <summary>Makes endpoints ask several rules in order, as <see cref="ThrottleAttribute"/> does. If one refuses, the others get their permits back.</summary>
+    /// <summary>
+    /// Makes endpoints ask several rules in order, as <see cref="ThrottleAttribute"/> does. If one refuses, the others get their permits back.
+    /// </summary>
     /// <param name="endpoints">The endpoints.</param>
     /// <param name="rules">The ids of one or more rules.</param>
     /// <param name="keepMatching">See <see cref="ThrottleAttribute.KeepMatching"/>.</param>

@@ -25,7 +25,9 @@ public static class ThrottleServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(rules);
-        var valid = rules.Count > 0 ? new RuleSet(rules) : throw new ArgumentException("There are no rules; pass at least one, or a configuration section.", nameof(rules));
+        var valid = rules.Count > 0
+            ? new RuleSet(rules)
+            : throw new ArgumentException("There are no rules; pass at least one, or a configuration section.", nameof(rules));
         LocalEngine.Of(services).Add(valid.Rules);
         return services;
     }

@@ -7,7 +7,8 @@ namespace Throttle.Core;
 /// <summary>Finds the places where an application has put a <c>[Throttle]</c> attribute, so that its start can warn of those without an effect.</summary>
 internal static class AttributeUses
 {
-    private const BindingFlags Declared = BindingFlags.DeclaredOnly | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static;
+    private const BindingFlags Declared =
+        BindingFlags.DeclaredOnly | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static;
 
     /// <summary>Returns the types and methods that have an attribute. A program that was compiled ahead of time cannot list them.</summary>
     /// <param name="attribute">The attribute.</param>
@@ -36,7 +37,8 @@ internal static class AttributeUses
     [RequiresUnreferencedCode("Lists references.")]
     private static IEnumerable<Assembly> UsersOf(string? package, string? application)
     {
-        var loaded = AppDomain.CurrentDomain.GetAssemblies().Where(assembly => !assembly.IsDynamic).ToLookup(assembly => assembly.GetName().Name, StringComparer.Ordinal);
+        var loaded = AppDomain.CurrentDomain.GetAssemblies().Where(assembly => !assembly.IsDynamic)
+            .ToLookup(assembly => assembly.GetName().Name, StringComparer.Ordinal);
         var (seen, next) = (new HashSet<string?>(StringComparer.Ordinal), new Stack<string?>([application]));
         while (next.TryPop(out var name))
         {

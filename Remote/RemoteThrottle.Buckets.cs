@@ -29,7 +29,8 @@ public sealed partial class RemoteThrottle
         request = request with { Id = null };
         var length = MessageTime.Write(new TimeSpan(Math.Min(duration.Ticks, Pause.LongestTicks))) ?? new();
         var message = new Wire.PauseRequest { Request = RequestMessages.Write(request), Duration = length };
-        var (answer, failure) = await TryCallAsync((server, call) => server.PauseAsync(message, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        var (answer, failure) = await TryCallAsync((server, call) => server.PauseAsync(message, call), isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
         return answer is null ? _rules.Decide(request, failure!) : AnswerMessages.Read(request, answer);
     }
 

@@ -38,15 +38,18 @@ internal sealed class AttributePlaces(RegisteredParts? parts, IReadOnlyList<Endp
             return "A Razor page is one endpoint; move it to the class, or use a rule that matches the attribute 'method'";
         }
 
-        if (type.IsAssignableTo(typeof(IComponent)) && (method is not null || !(type.IsAbstract || type.IsDefined(typeof(Microsoft.AspNetCore.Components.RouteAttribute)))))
+        if (type.IsAssignableTo(typeof(IComponent))
+            && (method is not null || !(type.IsAbstract || type.IsDefined(typeof(Microsoft.AspNetCore.Components.RouteAttribute)))))
         {
             return $"Only the request for a page is an endpoint; move it to the page, or {AskYourself}";
         }
 
         return parts is null ? "Call AddThrottleMiddleware on the application's services"
             : IsOfEndpoints(type, method) || IsMapped(member, type) ? null
-            : $"No endpoint has it with the rule '{member.GetCustomAttribute<ThrottleAttribute>()!.Rule}'; move it to a handler, an action or a controller, or {AskYourself}";
+            : $"No endpoint has it with the rule '{RuleOf(member)}'; move it to a handler, an action or a controller, or {AskYourself}";
     }
+
+    private static string RuleOf(MemberInfo member) => member.GetCustomAttribute<ThrottleAttribute>()!.Rule;
 
     private static bool IsPage(Type type) => type.IsAssignableTo(typeof(PageModel)) || type.IsAssignableTo(typeof(PageBase));
 
@@ -57,14 +60,19 @@ internal sealed class AttributePlaces(RegisteredParts? parts, IReadOnlyList<Endp
         (method is null || (IsCallable(method) && !method.IsDefined(typeof(NonActionAttribute))))
         && type.IsClass
         && (type.IsDefined(typeof(ControllerAttribute)) || type.Name.EndsWith("Controller", StringComparison.Ordinal) || IsPage(type)
-            || type.IsAssignableTo(typeof(IComponent)) || type.GetCustomAttributes().Any(attribute => attribute.GetType().Name == "BindServiceMethodAttribute"));
+            || type.IsAssignableTo(typeof(IComponent))
+                || type.GetCustomAttributes().Any(attribute => attribute.GetType().Name == "BindServiceMethodAttribute"));
 
-    /// <summary>Whether an endpoint has the attribute from this place. Other frameworks copy the attributes of a class, and name it in their endpoint.</summary>
+    /// <summary>
+    /// Whether an endpoint has the attribute from this place. Other frameworks copy the attributes of a class, and name it in their endpoint.
+    /// </summary>
     private bool IsMapped(MemberInfo member, Type type)
     {
-        var rule = member.GetCustomAttribute<ThrottleAttribute>()!.Rule;
-        return endpoints.Any(endpoint => endpoint.Metadata.GetOrderedMetadata<ThrottleAttribute>().Any(attribute => attribute.Builder is null && attribute.Rule == rule)
-            && (endpoint.Metadata.OfType<MethodInfo>().Append(endpoint.RequestDelegate?.Method).Any(handler => handler?.HasSameMetadataDefinitionAs(member) == true)
+        var rule = RuleOf(member);
+        return endpoints.Any(endpoint => endpoint.Metadata.GetOrderedMetadata<ThrottleAttribute>()
+            .Any(attribute => attribute.Builder is null && attribute.Rule == rule)
+            && (endpoint.Metadata.OfType<MethodInfo>().Append(endpoint.RequestDelegate?.Method)
+                .Any(handler => handler?.HasSameMetadataDefinitionAs(member) == true)
                 || (member is Type && endpoint.DisplayName?.Contains(type.Name, StringComparison.Ordinal) == true)));
     }
 }

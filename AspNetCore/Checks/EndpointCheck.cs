@@ -32,7 +32,8 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
         var parts = services.GetService<RegisteredParts>();
         if ((parts is not null || AttributeUses.IsKnownTo(typeof(ThrottleAttribute), Application) ? FindEndpoints(log) : []) is { } endpoints)
         {
-            foreach (var fault in OfAttributes(parts, endpoints).Concat(endpoints.SelectMany(Replaced)).Concat(OfPipeline(parts, endpoints)).Distinct(StringComparer.Ordinal))
+            var faults = OfAttributes(parts, endpoints).Concat(endpoints.SelectMany(Replaced)).Concat(OfPipeline(parts, endpoints));
+            foreach (var fault in faults.Distinct(StringComparer.Ordinal))
             {
                 LogFault(log, fault);
             }
@@ -51,7 +52,9 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Finds names that a later <c>RequireThrottle</c> replaces, although it is no nearer to the endpoint. On a hub, it limits only the connections.</summary>
+    /// <summary>
+    /// Finds names that a later <c>RequireThrottle</c> replaces, although it is no nearer to the endpoint. On a hub, it limits only the connections.
+    /// </summary>
     private static IEnumerable<string> Replaced(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<IThrottleMetadata>() is ThrottleAttribute { Builder: { } builder } last
             ? endpoint.Metadata.GetOrderedMetadata<ThrottleAttribute>()
@@ -85,7 +88,8 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
         return from member in AttributeUses.Find(typeof(ThrottleAttribute), Application, hubs)
                let fix = places.FixOf(member)
                where fix is not null
-               select $"[Throttle] on {AttributeUses.NameOf(member)} limits {(member is Type type && type.IsAssignableTo(typeof(Hub)) ? "no calls" : "nothing")}. {fix}";
+               let effect = member is Type type && type.IsAssignableTo(typeof(Hub)) ? "no calls" : "nothing"
+               select $"[Throttle] on {AttributeUses.NameOf(member)} limits {effect}. {fix}";
     }
 
     private IEnumerable<string> OfPipeline(RegisteredParts? parts, IReadOnlyList<Endpoint> endpoints)

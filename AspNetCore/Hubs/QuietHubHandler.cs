@@ -14,5 +14,6 @@ internal sealed class QuietHubHandler<THub>(
     ILoggerFactory loggerFactory,
     IUserIdProvider userIdProvider,
     IServiceScopeFactory serviceScopeFactory)
-    : HubConnectionHandler<THub>(lifetimeManager, protocolResolver, globalHubOptions, hubOptions, new RefusalLog(loggerFactory), userIdProvider, serviceScopeFactory)
+    : HubConnectionHandler<THub>(
+        lifetimeManager, protocolResolver, globalHubOptions, hubOptions, new RefusalLog(loggerFactory), userIdProvider, serviceScopeFactory)
     where THub : Hub;

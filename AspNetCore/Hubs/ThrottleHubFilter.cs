@@ -62,7 +62,8 @@ internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMid
         if (!known.TryGetValue(method, out var found) || _time.GetElapsedTime(found.At) >= TimeSpan.FromMinutes(1))
         {
             var named = await MatchingAsync(hub).ConfigureAwait(false);
-            known[method] = found = ([.. named.Except(named.Length == 0 ? [] : await MatchingAsync("").ConfigureAwait(false), StringComparer.Ordinal)], _time.GetTimestamp());
+            var others = named.Length == 0 ? [] : await MatchingAsync("").ConfigureAwait(false);
+            known[method] = found = ([.. named.Except(others, StringComparer.Ordinal)], _time.GetTimestamp());
         }
 
         return found.Rules;

@@ -26,7 +26,8 @@ public static class ThrottleSignalRExtensions
 
         var parts = RegisteredParts.Of(services);
         var isAskedFor = parts.IsAskedFor;
-        ThrottleApplication.AddThrottleMiddleware(services).AddSingleton<ThrottleHubFilter>().Configure<HubOptions>(hubs => hubs.AddFilter<ThrottleHubFilter>());
+        ThrottleApplication.AddThrottleMiddleware(services).AddSingleton<ThrottleHubFilter>()
+            .Configure<HubOptions>(hubs => hubs.AddFilter<ThrottleHubFilter>());
         (parts.IsAskedFor, parts.HasHubFilter) = (isAskedFor, true);
 
         // A handler of the application's own stays.

@@ -36,6 +36,7 @@ internal sealed partial class HandlerWatch(string client)
     [LoggerMessage(1, LogLevel.Warning, "Retries of the HttpClient '{Client}' pass no limit; call AddThrottle after adding the resilience handler")]
     private static partial void LogRetries(ILogger log, string client);
 
-    [LoggerMessage(2, LogLevel.Warning, "A call of the HttpClient '{Client}' matched no rule; add one for its attributes ({Attributes}), or name one in options.Ask")]
+    [LoggerMessage(
+        2, LogLevel.Warning, "A call of the HttpClient '{Client}' matched no rule; add one for its attributes ({Attributes}), or name one in options.Ask")]
     private static partial void LogNoRule(ILogger log, string client, string attributes);
 }

@@ -25,7 +25,9 @@ public static partial class RefusalWait
 
     private static readonly string[] InstantForms = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "r"];
 
-    /// <summary>The fields that tell what is left of a limit, and when it resets. The limits of a group apply together, and the first group with a time counts.</summary>
+    /// <summary>
+    /// The fields that tell what is left of a limit, and when it resets. The limits of a group apply together, and the first group with a time counts.
+    /// </summary>
     private static readonly (string Remaining, string Reset)[][] Resets =
     [
         [("RateLimit-Remaining", "RateLimit-Reset")],

@@ -89,8 +89,8 @@ public sealed class ThrottleHandler : DelegatingHandler
             return null;
         }
 
-        await using var permit = await (_remote?.ReserveAsync(asked, cancellationToken) ?? _throttle.PermitAsync(asked, _options.TimeProvider, cancellationToken))
-            .ConfigureAwait(false);
+        var asking = _remote?.ReserveAsync(asked, cancellationToken) ?? _throttle.PermitAsync(asked, _options.TimeProvider, cancellationToken);
+        await using var permit = await asking.ConfigureAwait(false);
         if (!permit.Decision.IsAllowed)
         {
             return Refuse(request, ApiProblem.Refused(permit.Decision));

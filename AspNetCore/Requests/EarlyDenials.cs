@@ -52,15 +52,16 @@ internal sealed class EarlyDenials(IOptions<ThrottleMiddlewareOptions> options, 
     /// <returns>Counts the denial, and returns the lockout; null if no rule for failed logins can be left to ask.</returns>
     private Lazy<Task<Decision?>>? Find(HttpContext context, int status)
     {
-        var (nearest, asked) = (context.GetEndpoint()?.Metadata.GetMetadata<IThrottleMetadata>(), context.Features.Get<IThrottleFeature>() as ThrottleFeature);
-        var asksMatching = parts.HasMiddleware || nearest is not null;
-        var rules = Array.FindAll(NamedRules.Of(nearest), rule => asked?.Has(rule) != true && (rule is null ? asksMatching : Gate.Logins.Counts(rule, status: null)));
+        var asksMatching = parts.HasMiddleware || context.GetEndpoint()?.Metadata.GetMetadata<IThrottleMetadata>() is not null;
+        var rules = Array.FindAll(
+            ThrottleFeature.NotAsked(context, NamedRules.OfEndpoint(context)), rule => rule is null ? asksMatching : Gate.Logins.Counts(rule, status: null));
         if (rules.Length == 0 || RequestAttributes.OfDenied(context, options.Value) is not { } attributes)
         {
             return null;
         }
 
-        var counting = new Lazy<Task<Decision?>>(() => Gate.Logins.AskAsync(new(attributes), rules, status));
+        // Middleware may set the status and still pass the request on to the limit.
+        var counting = new Lazy<Task<Decision?>>(() => Gate.Logins.AskAsync(new(attributes), ThrottleFeature.NotAsked(context, rules), status));
 
         // Middleware that has kept the original body can start the response by itself.
         context.Response.OnStarting(async () =>

@@ -166,7 +166,8 @@ internal sealed partial class EndpointRules(
     }
 
     private static string Fault(string endpoint, UnknownRuleException unknown) =>
-        $"{(endpoint == OfStatuses ? endpoint : $"Endpoint '{endpoint}'")}: {unknown.Message}{Nearest.Hint(unknown.RuleId, unknown.Rules.Rules.Select(rule => rule.Id))}";
+        (endpoint == OfStatuses ? endpoint : $"Endpoint '{endpoint}'")
+        + $": {unknown.Message}{Nearest.Hint(unknown.RuleId, unknown.Rules.Rules.Select(rule => rule.Id))}";
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Fault} Its requests fail until the rule is there.")]
     private static partial void LogMissing(ILogger logger, string fault);

@@ -11,7 +11,9 @@ namespace Throttle.AspNetCore.Requests;
 /// </summary>
 internal static class EndpointUser
 {
-    /// <summary>Reads something of a request while it has that user. A scheme keeps its result, so authorization does not check the credentials again.</summary>
+    /// <summary>
+    /// Reads something of a request while it has that user. A scheme keeps its result, so authorization does not check the credentials again.
+    /// </summary>
     public static ValueTask<T> WithUserAsync<T>(HttpContext context, Func<HttpContext, T> read) =>
         context.Features.Get<IAuthenticationFeature>() is not null && context.User.Identity?.IsAuthenticated != true && context.GetEndpoint() is { } endpoint
             ? AuthenticateAsync(context, endpoint.Metadata, read)
@@ -26,8 +28,8 @@ internal static class EndpointUser
 
     private static async ValueTask<AuthorizationPolicy?> PolicyOfAsync(HttpContext context, EndpointMetadataCollection metadata) =>
         context.RequestServices.GetService<IAuthorizationPolicyProvider>() is { } policies
-            ? await AuthorizationPolicy.CombineAsync(policies, metadata.GetOrderedMetadata<IAuthorizeData>(), metadata.GetOrderedMetadata<AuthorizationPolicy>())
-                .ConfigureAwait(false)
+            ? await AuthorizationPolicy.CombineAsync(
+                policies, metadata.GetOrderedMetadata<IAuthorizeData>(), metadata.GetOrderedMetadata<AuthorizationPolicy>()).ConfigureAwait(false)
             : null;
 
     private static async ValueTask<T> AuthenticateAsync<T>(HttpContext context, EndpointMetadataCollection metadata, Func<HttpContext, T> read)

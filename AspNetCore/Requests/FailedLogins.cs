@@ -27,7 +27,9 @@ internal sealed class FailedLogins(IThrottle throttle, IDictionary<string, int[]
     public async Task<Decision?> AskAsync(ThrottleRequest request, string?[] rules, int? status)
     {
         request = new(request.Attributes);
-        var matching = rules.Contains(null) ? (await throttle.PeekAsync(request, CancellationToken.None).ConfigureAwait(false)).Rules.Select(answer => answer.Rule.Id) : [];
+        var matching = rules.Contains(null)
+            ? (await throttle.PeekAsync(request, CancellationToken.None).ConfigureAwait(false)).Rules.Select(answer => answer.Rule.Id)
+            : [];
         Decision? refusal = null;
         foreach (var rule in matching.Concat(rules.OfType<string>()).Distinct(StringComparer.Ordinal).Where(rule => Counts(rule, status: null)))
         {

@@ -42,6 +42,8 @@ internal static class NamedRules
         context.GetEndpoint()?.Metadata is { } metadata && metadata.GetMetadata<HubMetadata>() is { } hub && metadata.GetMetadata<NegotiateMetadata>() is null
         && (parts.HasHubFilter || IsOfFramework(hub.HubType));
 
-    /// <summary>Whether a hub belongs to ASP.NET Core, as that of Blazor does. Its calls are not the user's: they acknowledge each render, for example.</summary>
+    /// <summary>
+    /// Whether a hub belongs to ASP.NET Core, as that of Blazor does. Its calls are not the user's: they acknowledge each render, for example.
+    /// </summary>
     public static bool IsOfFramework(Type hub) => hub.Namespace?.StartsWith("Microsoft.AspNetCore.", StringComparison.Ordinal) == true;
 }

@@ -9,7 +9,9 @@ namespace Throttle.AspNetCore.Requests;
 /// <summary>Finds the rules by which the application's throttle decides.</summary>
 internal static class RulesInForce
 {
-    /// <summary>Returns their source; null if this process does not have it. Beside a remote throttle, the rules of <c>AddThrottle</c> are not in force.</summary>
+    /// <summary>
+    /// Returns their source; null if this process does not have it. Beside a remote throttle, the rules of <c>AddThrottle</c> are not in force.
+    /// </summary>
     public static IRules? SourceOf(IServiceProvider services) => services.GetService<IThrottle>() switch
     {
         LocalThrottle local => local.Rules,

@@ -57,7 +57,8 @@ public static class ThrottleApplication
 
         // UseEndpoints passes the sources of its endpoints on to the application's services.
         var parts = app.ApplicationServices.GetRequiredService<RegisteredParts>();
-        parts.IsAfterEndpoints |= !parts.HasMiddleware && app.ApplicationServices.GetService<EndpointDataSource>() is CompositeEndpointDataSource all && all.DataSources.Any();
+        parts.IsAfterEndpoints |= !parts.HasMiddleware
+            && app.ApplicationServices.GetService<EndpointDataSource>() is CompositeEndpointDataSource all && all.DataSources.Any();
         parts.HasMiddleware = true;
         return app.UseMiddleware<ThrottleMiddleware>();
     }

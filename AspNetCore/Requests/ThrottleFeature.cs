@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.AspNetCore.Http;
 using Throttle.Core;
 
 namespace Throttle.AspNetCore.Requests;
@@ -13,6 +14,10 @@ internal sealed class ThrottleFeature : IThrottleFeature
 
     /// <summary>All decisions, in order.</summary>
     public ReadOnlySpan<Decision> Decisions => CollectionsMarshal.AsSpan(_decisions);
+
+    /// <summary>Returns those of some rules that a request has not asked yet. Null stands for all rules that match.</summary>
+    public static string?[] NotAsked(HttpContext context, string?[] rules) =>
+        context.Features.Get<IThrottleFeature>() is ThrottleFeature feature ? Array.FindAll(rules, rule => !feature.Has(rule)) : rules;
 
     /// <summary>Whether this rule was asked already, or with null all rules that match. The rule of an endpoint takes their place.</summary>
     public bool Has(string? rule) => rule is null ? _asked.Count > 0 : _asked.Contains(rule);

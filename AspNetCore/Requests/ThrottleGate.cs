@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -22,7 +23,12 @@ internal sealed class ThrottleGate
     private readonly ILogger _log;
 
     public ThrottleGate(
-        IThrottle throttle, IOptions<ThrottleMiddlewareOptions> options, RegisteredParts parts, IMeterFactory meters, ILogger<ThrottleGate> log, TimeProvider? time = null)
+        IThrottle throttle,
+        IOptions<ThrottleMiddlewareOptions> options,
+        RegisteredParts parts,
+        IMeterFactory meters,
+        ILogger<ThrottleGate> log,
+        TimeProvider? time = null)
     {
         (_throttle, _options, _parts, _log, _time) = (throttle, options.Value, parts, log, time ?? TimeProvider.System);
         (_metrics, Answers, Logins) = (new(meters, _time), new(_options, _time), new(throttle, _options.CountedStatuses));
@@ -36,14 +42,15 @@ internal sealed class ThrottleGate
     public Task PassAsync(HttpContext context, RequestDelegate next)
     {
         // The error page of a denial costs nothing. Otherwise the other limits would show whether the credentials were wrong.
-        if (Logins.AreCounted && HeldResponse.IsHeld(context))
+        if (Logins.AreCounted && HeldResponse.IsHeld(context) && context.Features.Get<IStatusCodeReExecuteFeature>() is not null)
         {
             return next(context);
         }
 
-        var rules = NamedRules.Of(context, _parts);
-        rules = context.Features.Get<IThrottleFeature>() is ThrottleFeature feature ? Array.FindAll(rules, rule => !feature.Has(rule)) : rules;
-        return Logins.AreCounted && NamedRules.IsHubTransport(context, _parts) ? PassUnlessLockedOutAsync(context, rules, next) : PassAsync(context, rules, next);
+        var rules = ThrottleFeature.NotAsked(context, NamedRules.Of(context, _parts));
+        return Logins.AreCounted && NamedRules.IsHubTransport(context, _parts)
+            ? PassUnlessLockedOutAsync(context, rules, next)
+            : PassAsync(context, rules, next);
     }
 
     /// <summary>Answers with the refusal of a rule for failed logins, and with nothing else.</summary>
@@ -63,7 +70,7 @@ internal sealed class ThrottleGate
 
     private async Task<Decision?> FindLockoutAsync(HttpContext context, int? status) =>
         await EndpointUser.WithUserAsync(context, http => RequestAttributes.OfDenied(http, _options)).ConfigureAwait(false) is { } attributes
-            ? await Logins.AskAsync(new(attributes), NamedRules.OfEndpoint(context), status).ConfigureAwait(false)
+            ? await Logins.AskAsync(new(attributes), ThrottleFeature.NotAsked(context, NamedRules.OfEndpoint(context)), status).ConfigureAwait(false)
             : null;
 
     /// <summary>Answers a refusal. It can show whether the request has a user, so a request that authorization would deny counts as a failed login.</summary>
@@ -101,7 +108,8 @@ internal sealed class ThrottleGate
         }
 
         var refunds = Note(context, admission);
-        if (NamedRules.IsHubTransport(context, _parts) && context.GetEndpoint()!.Metadata.GetMetadata<IThrottleMetadata>() is not ThrottleAttribute { Builder: not null })
+        if (NamedRules.IsHubTransport(context, _parts)
+            && context.GetEndpoint()!.Metadata.GetMetadata<IThrottleMetadata>() is not ThrottleAttribute { Builder: not null })
         {
             // An idle connection must not hold the places that its own calls need.
             await admission.DisposeAsync().ConfigureAwait(false);

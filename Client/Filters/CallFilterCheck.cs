@@ -54,7 +54,8 @@ internal sealed partial class CallFilterCheck(IServiceProvider services) : IHost
         }
 
         var contracts = grains.Where(type.IsAssignableFrom).Append(type).SelectMany(grain => grain.GetInterfaces());
-        return member is MethodInfo && !type.IsAbstract && !contracts.SelectMany(contract => contract.GetMethods()).Any(method => method.Name == member.Name.Split('.')[^1])
+        return member is MethodInfo && !type.IsAbstract
+            && !contracts.SelectMany(contract => contract.GetMethods()).Any(method => method.Name == member.Name.Split('.')[^1])
             ? "Only calls of a grain interface are limited; move it to one of their methods"
             : null;
     }

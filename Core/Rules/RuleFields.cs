@@ -31,7 +31,8 @@ public static class RuleFields
         new Field<Rule, Prefetch>("prefetch", new PrefetchKind(), r => r.Prefetch, (r, v) => r with { Prefetch = v }, "Whether clients take permits ahead for keys that they ask often, and how many."),
         new Field<Rule, long>("percent", new NumberKind(0, 100), r => r.Percent, (r, v) => r with { Percent = (int)Math.Clamp(v, -1, 101) }, "The share of keys for which the rule refuses. For the others it only counts."),
         new Field<Rule, string?>("buckets", new TextKind("id", "old-name", IdFaultOf), r => r.Buckets, (r, v) => r with { Buckets = v }, "The id under which the buckets are kept: the first id of a renamed rule.") { IsExtension = true },
-        new Field<Rule, bool>("only-by-name", Kinds.Flag, r => r.OnlyByName, (r, v) => r with { OnlyByName = v }, "Whether the rule applies only where it is named.")
+        new Field<Rule, bool>(
+            "only-by-name", Kinds.Flag, r => r.OnlyByName, (r, v) => r with { OnlyByName = v }, "Whether the rule applies only where it is named.")
         {
             IsExtension = true,
         })

@@ -34,7 +34,10 @@ internal static class StartChecks
         services.Add(source);
         AddAttributes(services);
         Warn(services, $"{method} limits nothing; call AddThrottleGrains on the silo.", () => !services.Any(IsOfGrains));
-        Warn(services, $"{method} limits nothing, because a later call gives the silo other rules; remove one of the two.", () => services.LastOrDefault(IsSource) != source);
+        Warn(
+            services,
+            $"{method} limits nothing, because a later call gives the silo other rules; remove one of the two.",
+            () => services.LastOrDefault(IsSource) != source);
         return services;
 
         static bool IsOfGrains(ServiceDescriptor service) => service.ServiceType.FullName == "Throttle.Grains.SiloContext";

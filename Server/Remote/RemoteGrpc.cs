@@ -98,8 +98,8 @@ internal sealed partial class RemoteGrpc(
                 : ApiProblem.InvalidField("duration", request.Duration is null ? "missing" : $"{duration}", "zero or more"));
         }
 
-        var state = await Misuse.CatchAsync(
-            (paused, cancelled) => throttle.PauseAsync(paused, duration, cancelled), requests.Read(context.GetHttpContext(), asked), "", context.CancellationToken)
+        var chosen = requests.Read(context.GetHttpContext(), asked);
+        var state = await Misuse.CatchAsync((paused, cancelled) => throttle.PauseAsync(paused, duration, cancelled), chosen, "", context.CancellationToken)
             .ConfigureAwait(false);
 
         // A caller that wants grants reads the error of each rule.

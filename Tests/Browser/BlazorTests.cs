@@ -30,7 +30,8 @@ public sealed class BlazorTests(Chromium chromium) : IClassFixture<Chromium>
     public async Task Rule_ThatNamesTheHubOfBlazor_LimitsIt()
     {
         string[] rule = ["id=circuit", "match:hub=ComponentHub", "limit:algorithm=credits", "limit:max=2", "limit:initial=2"];
-        await using var sample = await SampleProcess.StartAsync("Portal", [.. rule.Select(field => $"--Throttle:Rules:0:{field}"), "--Logging:LogLevel:Microsoft.AspNetCore.SignalR=Debug"]);
+        await using var sample = await SampleProcess.StartAsync(
+            "Portal", [.. rule.Select(field => $"--Throttle:Rules:0:{field}"), "--Logging:LogLevel:Microsoft.AspNetCore.SignalR=Debug"]);
         var page = await chromium.OpenAsync();
 
         await page.GotoAsync($"{sample.Client.BaseAddress}");

@@ -31,7 +31,7 @@ internal sealed class PauseEndpoint(IThrottle throttle, IRules rules)
         if (asked is { Rule: null } and ({ Attributes: null } or { Key: not null }) || (hasKey && asked is { Attributes: null, Key: null }))
         {
             throw new ApiProblemException(asked.Key is null
-                ? new(400, "missing-field", "attributes is missing; use the attributes of a request, or the rule and the key of a bucket.") { Field = "attributes" }
+                ? new(400, "missing-field", "attributes is missing; use those of a request, or the rule and the key of a bucket.") { Field = "attributes" }
                 : new ApiProblem(400, "missing-field", "key needs rule; add the rule that has this bucket.") { Field = "rule" });
         }
 

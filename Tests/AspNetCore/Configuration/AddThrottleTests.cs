@@ -127,7 +127,8 @@ public sealed class AddThrottleTests
         builder.Configuration["T:Rules:0:id"] = "renamed";
         ((IConfigurationRoot)builder.Configuration).Reload();
 
-        Assert.Equal(["renamed: block", "first: block", "second: block"], (await throttle.AcquireAsync([("ip", "::1")])).Rules.Select(answer => $"{answer.Rule}"));
+        Assert.Equal(["renamed: block", "first: block", "second: block"],
+            (await throttle.AcquireAsync([("ip", "::1")])).Rules.Select(answer => $"{answer.Rule}"));
         Assert.Equal(["The second rule 'first' of AddThrottle limits nothing; give it another id."], log.Lines);
         await host.StopAsync();
     }

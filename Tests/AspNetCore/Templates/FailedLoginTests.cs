@@ -122,6 +122,16 @@ public sealed class FailedLoginTests
     }
 
     [Fact]
+    public async Task Request_ThatGoesOnAfterItsStatusWasSet_IsStillLimited()
+    {
+        await using var app = await StartAsync("presumes throttle", isNamed: true);
+
+        await app.StatusesAsync(1, "/guarded", "Own", "right");
+
+        Assert.Equal((2, 999), (await app.LeftAsync("logins"), await app.LeftAsync("all")));
+    }
+
+    [Fact]
     public async Task Denial_ThatAnErrorPageRedirects_Counts()
     {
         await using var app = await StartAsync("redirects authentication authorization", isNamed: true);
@@ -165,16 +175,19 @@ public sealed class FailedLoginTests
     }
 
     private static async Task<string> ShownAsync(HttpResponseMessage answer) =>
-        $"{answer.StatusCode} {answer.Headers.RetryAfter} {answer.Headers.WwwAuthenticate} {TestApp.Header(answer, "RateLimit")} {await answer.Content.ReadAsStringAsync()}";
+        $"{answer.StatusCode} {answer.Headers.RetryAfter} {answer.Headers.WwwAuthenticate} {TestApp.Header(answer, "RateLimit")} "
+        + await answer.Content.ReadAsStringAsync();
 
     private static Task<TemplateApp> StartAsync(string order, bool isNamed, Action<IServiceCollection>? addMore = null) => TemplateApp.StartAsync(
         services =>
         {
             var logins = LimitBy.SlidingLog("logins", 3, "10m", "ip").WithLockout(TimeSpan.FromMinutes(15));
-            services.AddThrottle(isNamed ? logins with { OnlyByName = true } : logins with { Match = [new("path", ["/hub", .. Sources.Select(source => source.Item1)])] });
+            services.AddThrottle(isNamed ? logins with { OnlyByName = true }
+                : logins with { Match = [new("path", ["/hub", .. Sources.Select(source => source.Item1)])] });
             services.AddThrottle(LimitBy.TokenBucket("all", 1000, "1/h", "ip"));
             services.AddThrottleMiddleware(options => options.CountedStatuses["logins"] = [401]);
-            services.AddAuthentication("First").AddScheme<AuthenticationSchemeOptions, KeyScheme>("First", null).AddScheme<AuthenticationSchemeOptions, KeyScheme>("Second", null);
+            services.AddAuthentication("First").AddScheme<AuthenticationSchemeOptions, KeyScheme>("First", null)
+                .AddScheme<AuthenticationSchemeOptions, KeyScheme>("Second", null);
             services.AddAuthorization().AddResponseCompression().AddSignalR().AddThrottle();
             addMore?.Invoke(services);
         },
@@ -204,6 +217,11 @@ public sealed class FailedLoginTests
         "pages" => app.UseStatusCodePagesWithReExecute("/error"),
         "redirects" => app.UseStatusCodePagesWithRedirects("/error"),
         "compression" => app.UseResponseCompression(),
+        "presumes" => app.Use((context, next) =>
+        {
+            context.Response.StatusCode = StatusCodes.Status401Unauthorized;
+            return next(context);
+        }),
         "guard" => app.Use((context, next) =>
         {
             if (context.Request.Path != "/guarded" || context.Request.Headers["Own"] == "right")

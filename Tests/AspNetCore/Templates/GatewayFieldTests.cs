@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core.Rules;
+using Yarp.ReverseProxy.Configuration;
 
 namespace Throttle.Tests.AspNetCore.Templates;
 
@@ -17,7 +18,7 @@ public sealed class GatewayFieldTests
         await using var gateway = await TemplateApp.StartAsync(
             services => AddLimit(services, "gateway", 100).AddReverseProxy().LoadFromMemory(
                 [new() { RouteId = "all", ClusterId = "one", Match = new() { Path = "{**rest}" } }],
-                [new() { ClusterId = "one", Destinations = new Dictionary<string, Yarp.ReverseProxy.Configuration.DestinationConfig> { ["a"] = new() { Address = $"{backend.Address}" } } }]),
+                [new() { ClusterId = "one", Destinations = new Dictionary<string, DestinationConfig> { ["a"] = new() { Address = $"{backend.Address}" } } }]),
             app =>
             {
                 app.UseThrottle();

@@ -105,15 +105,18 @@ public sealed class HubTransportTests
 
     private static async Task<HubConnection> ConnectAsync(TemplateApp app, string path, HttpTransportType transport, bool skipsNegotiation = false)
     {
-        var connection = new HubConnectionBuilder().WithUrl(new Uri(app.Address, path), transport, options => options.SkipNegotiation = skipsNegotiation).Build();
+        var connection = new HubConnectionBuilder()
+            .WithUrl(new Uri(app.Address, path), transport, options => options.SkipNegotiation = skipsNegotiation).Build();
         await connection.StartAsync();
         return connection;
     }
 
     private static Task<TemplateApp> StartAsync(params Rule[] rules) => TemplateApp.StartAsync(
         services => services
-            .AddThrottle([.. rules, LimitBy.TokenBucket("messages", 5, "1/h", "ip") with { OnlyByName = true }, LimitBy.Concurrency("open", 1, "1m") with { OnlyByName = true }])
-            .AddThrottleMiddleware(options => Array.ForEach(Array.FindAll(rules, rule => rule.Id == "logins"), rule => options.CountedStatuses[rule.Id] = [401]))
+            .AddThrottle([.. rules, LimitBy.TokenBucket("messages", 5, "1/h", "ip") with { OnlyByName = true }])
+            .AddThrottle(LimitBy.Concurrency("open", 1, "1m") with { OnlyByName = true })
+            .AddThrottleMiddleware(
+                options => Array.ForEach(Array.FindAll(rules, rule => rule.Id == "logins"), rule => options.CountedStatuses[rule.Id] = [401]))
             .AddSignalR().AddThrottle(),
         app =>
         {

@@ -92,7 +92,8 @@ public sealed class PlaceTests
     public async Task Pipeline_ThatLosesALimit_StartsWithAWarning(string pipeline, string? warning)
     {
         await using var app = await TemplateApp.StartAsync(
-            services => services.AddThrottle(One, LimitBy.TokenBucket("all", 9, "1/h", "ip"), LimitBy.TokenBucket("of-code", 9, "1/h", "tenant")).AddThrottleMiddleware(),
+            services => services.AddThrottle(One, LimitBy.TokenBucket("all", 9, "1/h", "ip"), LimitBy.TokenBucket("of-code", 9, "1/h", "tenant"))
+                .AddThrottleMiddleware(),
             app =>
             {
                 app.MapGet("/", () => "in");

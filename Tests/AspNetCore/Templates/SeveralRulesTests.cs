@@ -61,7 +61,8 @@ public sealed class SeveralRulesTests
             app =>
             {
                 _ = environment == "Production" ? app.UseExceptionHandler() : app;
-                app.MapGet("/", async (IThrottle throttle) => (await throttle.AcquireAsync(new ThrottleRequest { Rule = "exports" })).ThrowIfRefused().Remaining);
+                app.MapGet("/", async (IThrottle throttle) =>
+                    (await throttle.AcquireAsync(new ThrottleRequest { Rule = "exports" })).ThrowIfRefused().Remaining);
             },
             new() { EnvironmentName = environment });
         await app.StatusesAsync(1, "/");

@@ -18,7 +18,8 @@ internal sealed class TemplateApp(WebApplication app, LoggedWarnings log) : IAsy
 
     public HttpClient Client => field ??= new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { BaseAddress = Address };
 
-    public static async Task<TemplateApp> StartAsync(Action<IServiceCollection> addServices, Action<WebApplication> configure, WebApplicationOptions? options = null)
+    public static async Task<TemplateApp> StartAsync(
+        Action<IServiceCollection> addServices, Action<WebApplication> configure, WebApplicationOptions? options = null)
     {
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions
         {
