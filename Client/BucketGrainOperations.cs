@@ -37,7 +37,9 @@ public static class BucketGrainOperations
     /// at the end of the wait.
     /// </param>
     /// <param name="caller">The caller's plan, or its name in a group; null to keep the limit that the bucket has.</param>
-    /// <param name="cancellationToken">Ends the wait. The permits are returned, and the callers behind move up.</param>
+    /// <param name="cancellationToken">
+    /// Ends the wait. The permits are returned, and the callers behind move up. A caller whose turn has already come gets its permits instead.
+    /// </param>
     /// <exception cref="ArgumentException">There is no such rule, or an argument is out of range.</exception>
     public static ValueTask<BucketReply> WaitForPermitsAsync(
         this IBucketGrain grain, long permits, TimeSpan maxWait, string? caller = null, CancellationToken cancellationToken = default)

@@ -8,31 +8,24 @@ namespace Throttle.Client;
 /// <remarks>The awaits keep their context, because the caller may be a grain.</remarks>
 internal sealed class GrainWait(IBucketGrain grain, long permits, TimeSpan maxWait, string? caller)
 {
-    private readonly TimeProvider _time = CallersRules.ClockOf(grain);
-    private Guid _ticket;
+    private const ConfigureAwaitOptions InContextWithoutThrowing = ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext;
+
+    private static readonly TimeSpan BetweenLeaves = TimeSpan.FromMilliseconds(50);
+
+    private readonly TimeProvider _time = CallersRules.ClockOf(grain, TimeProviderNames.Grains);
 
     public async ValueTask<BucketReply> RunAsync(CancellationToken cancellationToken)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        try
+        var (began, left) = (_time.GetTimestamp(), maxWait);
+        while (true)
         {
-            var (began, left) = (_time.GetTimestamp(), maxWait);
-            while (true)
+            cancellationToken.ThrowIfCancellationRequested();
+            if (await WaitOnceAsync(left, cancellationToken) is { } reply)
             {
-                if (await WaitOnceAsync(left, cancellationToken) is { } reply)
-                {
-                    return reply;
-                }
-
-                left = TimeSpan.FromTicks(Math.Max(0, maxWait.Ticks - _time.GetElapsedTime(began).Ticks));
+                return reply;
             }
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            // Between two calls, the grain does not hear of the cancellation.
-            await ((Task)grain.LeaveAsync(_ticket, CancellationToken.None).AsTask())
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            throw;
+
+            left = TimeSpan.FromTicks(Math.Max(0, maxWait.Ticks - _time.GetElapsedTime(began).Ticks));
         }
     }
 
@@ -40,10 +33,13 @@ internal sealed class GrainWait(IBucketGrain grain, long permits, TimeSpan maxWa
     private async Task<BucketReply?> WaitOnceAsync(TimeSpan left, CancellationToken cancellationToken)
     {
         (BucketReply Reply, long At)? told = null;
-        var waited = await grain.WaitAsync(_ticket = Guid.NewGuid(), permits, left, caller: caller, cancellationToken: cancellationToken);
-        for (; waited.Status is WaitStatus.Waiting or WaitStatus.InLine; waited = await grain.AwaitAsync(_ticket, cancellationToken))
+        var ticket = Guid.NewGuid();
+        var joining = grain.WaitAsync(ticket, permits, left, caller: caller, cancellationToken: CancellationToken.None);
+        var waited = await AnswerOrLeaveAsync(joining.AsTask(), ticket, cancellationToken);
+        while (waited.Status is WaitStatus.Waiting or WaitStatus.InLine)
         {
             told = waited.Status == WaitStatus.Waiting ? (waited.Reply, _time.GetTimestamp()) : null;
+            waited = await AnswerOrLeaveAsync(grain.AwaitAsync(ticket, CancellationToken.None).AsTask(), ticket, cancellationToken);
         }
 
         if (waited.Status == WaitStatus.Answered)
@@ -53,7 +49,6 @@ internal sealed class GrainWait(IBucketGrain grain, long permits, TimeSpan maxWa
 
         if (told is not var (granted, toldAt))
         {
-            cancellationToken.ThrowIfCancellationRequested();
             return null;
         }
 
@@ -64,5 +59,32 @@ internal sealed class GrainWait(IBucketGrain grain, long permits, TimeSpan maxWa
         }
 
         return granted with { WaitTicks = 0 };
+    }
+
+    /// <summary>Awaits an open call. It is never cancelled: Orleans would end it here at once, while the grain may still take permits for it.</summary>
+    private async Task<WaitReply> AnswerOrLeaveAsync(Task<WaitReply> open, Guid ticket, CancellationToken cancellationToken)
+    {
+        await ((Task)open.WaitAsync(cancellationToken)).ConfigureAwait(InContextWithoutThrowing);
+        while (!open.IsCompleted)
+        {
+            var leaving = grain.LeaveAsync(ticket, CancellationToken.None).AsTask();
+            await ((Task)leaving).ConfigureAwait(InContextWithoutThrowing);
+            if (!leaving.IsCompletedSuccessfully || await leaving)
+            {
+                open.Ignore();
+                throw new OperationCanceledException(cancellationToken);
+            }
+
+            // Either the permits were granted, and the open call returns them, or it has not reached the line yet.
+            await ((Task)open.WaitAsync(BetweenLeaves, CallersRules.ClockOf(grain, TimeProviderNames.Messaging), CancellationToken.None))
+                .ConfigureAwait(InContextWithoutThrowing);
+        }
+
+        if (open.Exception is not null)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        return await open;
     }
 }

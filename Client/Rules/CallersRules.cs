@@ -11,9 +11,9 @@ internal static class CallersRules
     public static ClusterRules? Of(IAddressable grain) =>
         grain is GrainReference reference && CodecsOf(reference).Services.GetService<ClusterRules>() is { Ready.IsCompleted: true } rules ? rules : null;
 
-    /// <summary>Returns the clock that the host's grains and throttle use.</summary>
-    public static TimeProvider ClockOf(IAddressable grain) =>
-        (grain is GrainReference reference ? CodecsOf(reference).Services.GetKeyedService<TimeProvider>(TimeProviderNames.Grains) : null)
+    /// <summary>Returns a clock of the host, by one of the <see cref="TimeProviderNames"/>.</summary>
+    public static TimeProvider ClockOf(IAddressable grain, string name) =>
+        (grain is GrainReference reference ? CodecsOf(reference).Services.GetKeyedService<TimeProvider>(name) : null)
         ?? TimeProvider.System;
 
     // This protected property, which generated proxies use, is a reference's only way to the services of its host.

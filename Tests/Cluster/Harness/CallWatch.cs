@@ -19,6 +19,7 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
     private int _answeredInBatches;
     private int _watchesSent;
     private int _watchesHeld;
+    private volatile Task _joinsGoOn = Task.CompletedTask;
 
     /// <summary>
     /// Whether every call that was sent is answered, or held by its grain for a turn or for a change of the rules. The grain of the rules also holds calls
@@ -55,6 +56,9 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
 
     /// <summary>The calls that were sent to the grains of buckets, and the batches, including those between silos.</summary>
     public (int ToGrains, int Batches) ToBuckets => (Volatile.Read(ref _toGrains), Volatile.Read(ref _batches));
+
+    /// <summary>Keeps calls that join a bucket's line just before their grain, so that later calls overtake them.</summary>
+    public void DelayJoinsUntil(Task goOn) => _joinsGoOn = goOn;
 
     /// <summary>
     /// Starts a call, and returns once a grain has run the method as far as its first wait. The answer to a later call does not prove that,
@@ -99,6 +103,11 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
 
     public async Task Invoke(IIncomingGrainCallContext context)
     {
+        if (context.MethodName is nameof(IBucketGrain.WaitAsync))
+        {
+            await _joinsGoOn;
+        }
+
         var call = context.Invoke();
         if (IsOurs(context))
         {
