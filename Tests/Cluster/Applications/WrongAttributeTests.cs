@@ -25,7 +25,8 @@ public sealed class WrongAttributeTests
         await host.StopAsync();
 
         Assert.True(log.Contains("on WrongGrain.Run limits nothing. It is the attribute for endpoints; grains need Throttle.Client.Filters.ThrottleAttribute"));
-        Assert.True(log.Contains("on WrongController.Run limits nothing. It is the attribute for grains; endpoints and hubs need Throttle.AspNetCore"));
+        Assert.True(log.Contains(
+            "on WrongController.Run limits nothing. It is the attribute for grains; endpoints and hubs need Throttle.AspNetCore.Requests"));
         Assert.True(log.Contains("on WrongGrain.Help limits nothing. Only calls of a grain interface are limited"));
         Assert.False(log.Contains("ShopGrain"));
     }

@@ -147,14 +147,16 @@ public abstract partial class EngineContract
         Rule[] rules = [LimitBy.FixedWindow("a", 1, "1s", "user"), LimitBy.SlidingWindow("a", 1, "1s", "user"), LimitBy.SlidingLog("a", 1, "1s", "user")];
         await using var engine = await StartAsync(rules.Single(rule => rule.Limit.Algorithm == algorithm));
         await engine.Throttle.AcquireAsync(Wait(0));
+        var turn = (await engine.Throttle.PeekAsync(Wait(10))).Delay;
         var waiting = engine.Throttle.AcquireAsync(Wait(10) with { Id = new("call") }).AsTask();
         await engine.SettleAsync();
         await engine.Throttle.ReserveAsync(Wait(10));
 
         await engine.Throttle.PauseAsync(Wait(0), TimeSpan.FromMinutes(1));
-        await engine.AdvanceAsync(TimeSpan.FromSeconds(2));
+        await engine.AdvanceAsync(turn);
 
-        Assert.False((await waiting.WaitAsync(Patience)).IsAllowed);
+        var refused = await waiting.WaitAsync(Patience);
+        Assert.Equal((false, TimeSpan.FromMinutes(1) - turn), (refused.IsAllowed, refused.RetryAfter));
     }
 
     [Fact]
