@@ -61,7 +61,8 @@ internal sealed class GrainWait(IBucketGrain grain, long permits, TimeSpan maxWa
         return granted with { WaitTicks = 0 };
     }
 
-    /// <summary>Awaits an open call. It is never cancelled: Orleans would end it here at once, while the grain may still take permits for it.</summary>
+    /// <summary>Awaits an open call, or leaves the line if the caller cancels.</summary>
+    /// <remarks>The call itself is not cancelled. Orleans would end it at once for the caller, while the grain may still take permits for it.</remarks>
     private async Task<WaitReply> AnswerOrLeaveAsync(Task<WaitReply> open, Guid ticket, CancellationToken cancellationToken)
     {
         await ((Task)open.WaitAsync(cancellationToken)).ConfigureAwait(InContextWithoutThrowing);

@@ -61,7 +61,7 @@ public interface IBucketGrain : IGrainWithStringKey
     /// </param>
     /// <param name="rulesVersion">The version of the caller's rules; 0 when it knows none.</param>
     /// <param name="caller">The value that chooses the caller's limit; null if the caller does not know it.</param>
-    /// <param name="cancellationToken">Ends the wait. Permits are returned, and the callers behind move up.</param>
+    /// <param name="cancellationToken">Cancels the call. It may have taken its permits already, so end a wait with <see cref="LeaveAsync"/>.</param>
     [Alias("Wait")]
     [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WaitReply> WaitAsync(

@@ -61,7 +61,7 @@ internal sealed class AttributePlaces(RegisteredParts? parts, IReadOnlyList<Endp
         && type.IsClass
         && (type.IsDefined(typeof(ControllerAttribute)) || type.Name.EndsWith("Controller", StringComparison.Ordinal) || IsPage(type)
             || type.IsAssignableTo(typeof(IComponent))
-                || type.GetCustomAttributes().Any(attribute => attribute.GetType().Name == "BindServiceMethodAttribute"));
+            || type.GetCustomAttributes().Any(attribute => attribute.GetType().Name == "BindServiceMethodAttribute"));
 
     /// <summary>
     /// Whether an endpoint has the attribute from this place. Other frameworks copy the attributes of a class, and name it in their endpoint.
@@ -69,10 +69,14 @@ internal sealed class AttributePlaces(RegisteredParts? parts, IReadOnlyList<Endp
     private bool IsMapped(MemberInfo member, Type type)
     {
         var rule = RuleOf(member);
-        return endpoints.Any(endpoint => endpoint.Metadata.GetOrderedMetadata<ThrottleAttribute>()
-            .Any(attribute => attribute.Builder is null && attribute.Rule == rule)
-            && (endpoint.Metadata.OfType<MethodInfo>().Append(endpoint.RequestDelegate?.Method)
-                .Any(handler => handler?.HasSameMetadataDefinitionAs(member) == true)
-                || (member is Type && endpoint.DisplayName?.Contains(type.Name, StringComparison.Ordinal) == true)));
+        return endpoints.Any(endpoint => HasRule(endpoint) && (HasHandler(endpoint) || NamesType(endpoint)));
+
+        bool HasRule(Endpoint endpoint) =>
+            endpoint.Metadata.GetOrderedMetadata<ThrottleAttribute>().Any(attribute => attribute.Builder is null && attribute.Rule == rule);
+
+        bool HasHandler(Endpoint endpoint) =>
+            endpoint.Metadata.OfType<MethodInfo>().Append(endpoint.RequestDelegate?.Method).Any(method => method?.HasSameMetadataDefinitionAs(member) == true);
+
+        bool NamesType(Endpoint endpoint) => member is Type && endpoint.DisplayName?.Contains(type.Name, StringComparison.Ordinal) == true;
     }
 }
