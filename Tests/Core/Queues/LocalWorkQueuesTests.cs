@@ -44,6 +44,9 @@ public sealed class LocalWorkQueuesTests : IDisposable
 
         await _rules.ReplaceAsync(_rules.Current.Renamed(0, "post"));
         await _rules.PurgeAsync("post");
+
+        // The purged bucket has a slot free, so the second item goes at once, on another thread.
+        await GotAsync(2);
         await _queues.CancelAsync("post", "42", "3");
         _time.Advance(10 * Second);
 
