@@ -28,7 +28,9 @@ internal sealed class RedisLink(RedisAddress address, RedisPrimary primary) : IA
     {
         try
         {
-            return await command(await primary.Database.ConfigureAwait(false)).ConfigureAwait(false);
+            var database = await primary.Database.ConfigureAwait(false);
+            var answer = await command(database).ConfigureAwait(false);
+            return await primary.ConfirmsAsync(database).ConfigureAwait(false) ? answer : throw address.Failure("Sentinel is replacing the primary");
         }
         catch (Exception e) when (RedisErrors.IsOfRedis(e))
         {

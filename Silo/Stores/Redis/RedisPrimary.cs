@@ -56,6 +56,23 @@ internal sealed class RedisPrimary : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns whether an answer that has just come from this database came from the primary.</summary>
+    public ValueTask<bool> ConfirmsAsync(IDatabase database)
+    {
+        if (_sentinels is null)
+        {
+            return new(true);
+        }
+
+        EndPoint? server;
+        lock (_gate)
+        {
+            server = database.Multiplexer == _redis ? _server : null;
+        }
+
+        return server is null ? new(false) : new(_sentinels.Poll.ConfirmsAsync(server));
+    }
+
     /// <summary>Has the connection checked, and replaced if another one leads to a primary.</summary>
     public void Doubt()
     {

@@ -10,14 +10,24 @@ namespace Throttle.Silo.Stores;
 /// <param name="IsPromoting">Whether this sentinel is about to promote a replica. A write to the old primary may then never reach that one.</param>
 internal sealed record SentinelReport(EndPoint Primary, long Epoch, bool IsPromoting)
 {
+    /// <summary>Whether the replica is chosen, so that its promotion may come at any moment, or has come.</summary>
+    public bool IsPromotionDue { get; init; }
+
     public static async Task<SentinelReport> ReadAsync(IServer sentinel, string serviceName)
     {
         // In this order: a promotion between the two answers shows as one that still runs. The first answer names the new address only much later.
-        var state = (await sentinel.SentinelMasterAsync(serviceName).ConfigureAwait(false)).ToDictionary(StringComparer.Ordinal);
+        var (fields, address) = (sentinel.SentinelMasterAsync(serviceName), sentinel.SentinelGetMasterAddressByNameAsync(serviceName));
+        address.Ignore();
+        var state = (await fields.ConfigureAwait(false)).ToDictionary(StringComparer.Ordinal);
+        var step = state.GetValueOrDefault("failover-state");
+        var isDue = step is "send_slaveof_noone" or "wait_promotion";
         return new(
-            await sentinel.SentinelGetMasterAddressByNameAsync(serviceName).ConfigureAwait(false) ?? throw new RedisException("Sentinel names no primary."),
+            await address.ConfigureAwait(false) ?? throw new RedisException("Sentinel names no primary."),
             long.Parse(state.GetValueOrDefault("config-epoch", "0"), CultureInfo.InvariantCulture),
-            state.GetValueOrDefault("failover-state") is "select_slave" or "send_slaveof_noone" or "wait_promotion");
+            isDue || step is "select_slave")
+        {
+            IsPromotionDue = isDue,
+        };
     }
 
     /// <summary>Returns the primary by the newest reports, of which there is at least one; null while it is being replaced.</summary>

@@ -9,6 +9,9 @@ internal sealed class SentinelWatch : IAsyncDisposable
     private const int DefaultPort = 26_379;
     private const int RoundsBetweenSearches = 20;
 
+    // A silent sentinel delays commands once, for this part of their time-out.
+    private const double ShareOfTimeout = 0.2;
+
     // Announcements can get lost, so each sentinel is also asked.
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
     private static readonly string[] Announcements = ["+failover-state-select-slave", "+promoted-slave", "+switch-master"];
@@ -26,6 +29,7 @@ internal sealed class SentinelWatch : IAsyncDisposable
     public SentinelWatch(ConfigurationOptions options)
     {
         (_options, _given) = (options, [.. options.EndPoints.Select(WithPort)]);
+        Poll = new(TimeSpan.FromMilliseconds(options.AsyncTimeout) * ShareOfTimeout, TimeProvider.System);
         Follow(_given);
     }
 
@@ -37,6 +41,9 @@ internal sealed class SentinelWatch : IAsyncDisposable
 
     /// <summary>The primary; null while it is being replaced. It stays the same while no sentinel answers.</summary>
     public EndPoint? Primary => _primary;
+
+    /// <summary>Asks the sentinels now, whereas <see cref="Primary"/> is what this process has heard so far.</summary>
+    public SentinelPoll Poll { get; }
 
     public async ValueTask DisposeAsync()
     {
@@ -98,6 +105,8 @@ internal sealed class SentinelWatch : IAsyncDisposable
         options.EndPoints.Add(sentinel);
         await using var client = await RedisClients.ConnectAsync(options, _closing.Token).ConfigureAwait(false);
         var (server, news) = (client.GetServers()[0], new Nudge());
+        Task<SentinelReport> AskAsync() => SentinelReport.ReadAsync(server, _options.ServiceName!);
+        Poll.Include(sentinel, AskAsync);
         foreach (var channel in Announcements)
         {
             client.GetSubscriber().SubscribeAsync(RedisChannel.Literal(channel), (_, _) => news.Send()).Ignore();
@@ -105,7 +114,8 @@ internal sealed class SentinelWatch : IAsyncDisposable
 
         for (var round = 0; ; round++)
         {
-            Note(sentinel, await SentinelReport.ReadAsync(server, _options.ServiceName!).WaitAsync(_closing.Token).ConfigureAwait(false));
+            Note(sentinel, await AskAsync().WaitAsync(_closing.Token).ConfigureAwait(false));
+            Poll.Include(sentinel, AskAsync);
             if (round % RoundsBetweenSearches == 0)
             {
                 Follow(await server.SentinelGetSentinelAddressesAsync(_options.ServiceName!).ConfigureAwait(false));

@@ -19,18 +19,12 @@ public sealed class FailoverTests
         await leader.WaitForAsync("CLIENT LIST", " sub=3 ");
         var written = new List<int>();
 
-        // Sentinel refuses while it knows no replica, and gives up if a busy machine has delayed it.
         await Eventually.IsTrueAsync(
             async () =>
             {
                 await WriteAsync(store, written);
-                if ((await leader.TellAsync("SENTINEL GET-MASTER-ADDR-BY-NAME main")).Contains($"{replica.Port}", StringComparison.Ordinal))
-                {
-                    return true;
-                }
-
-                await leader.TellAsync("SENTINEL FAILOVER main");
-                return false;
+                await StartFailoverAsync(leader, primary);
+                return (await leader.TellAsync("SENTINEL GET-MASTER-ADDR-BY-NAME main")).Contains($"{replica.Port}", StringComparison.Ordinal);
             },
             "the replica is promoted");
         var count = written.Count;
@@ -38,6 +32,49 @@ public sealed class FailoverTests
 
         await using var promoted = await StoreTests.ConnectAsync(RedisAddress.Parse(replica.ConnectionString + StoreTests.Patient));
         await ExpectAllAsync(promoted, written);
+    }
+
+    [RedisFact]
+    public async Task Sentinel_WriteThatReachesTheOldPrimaryAfterThePromotion_IsNotAcknowledged()
+    {
+        await using var primary = await RedisServer.StartAsync("--repl-diskless-sync-delay", "0");
+        await using var replica = await StartReplicaAsync(primary);
+        await using var sentinel = await StartSentinelAsync(primary);
+
+        // The new primary will refuse writes, so the store keeps its old connection, as a stalled process would.
+        await replica.TellAsync("CONFIG SET min-replicas-to-write 9");
+        await sentinel.WaitForAsync("SENTINEL REPLICAS main", $"{replica.Port}");
+        await using var store = await ConnectAsync(sentinel);
+        await store.WriteAsync(RecordsContract.Name("early"), null, [1]);
+        await replica.WaitForAsync("DBSIZE", ":1");
+
+        await primary.TellAsync("CLIENT PAUSE 600000 WRITE");
+        var late = store.WriteAsync(RecordsContract.Name("late"), null, [1]);
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                await StartFailoverAsync(sentinel, primary);
+                return (await replica.TellAsync("ROLE")).Contains("master", StringComparison.Ordinal);
+            },
+            "the replica is promoted");
+        await primary.TellAsync("CLIENT UNPAUSE");
+
+        var failure = await Assert.ThrowsAsync<IOException>(() => late);
+        Assert.Contains("Sentinel is replacing the primary", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(":2\r\n", await primary.TellAsync("DBSIZE"));
+        Assert.Equal(":1\r\n", await replica.TellAsync("DBSIZE"));
+    }
+
+    [RedisFact]
+    public async Task Sentinel_AllSentinelsAreGone_WritesGoOn()
+    {
+        await using var primary = await RedisServer.StartAsync();
+        await using var sentinel = await StartSentinelAsync(primary);
+        await using var store = await ConnectAsync(sentinel);
+
+        await sentinel.StopAsync();
+
+        Assert.NotNull(await store.WriteAsync(RecordsContract.Name("1"), null, [1]));
     }
 
     [RedisFact]
@@ -111,6 +148,20 @@ public sealed class FailoverTests
         var sentinel = await RedisServer.StartAsync("--sentinel");
         await sentinel.TellAsync($"SENTINEL MONITOR main 127.0.0.1 {primary.Port} 2");
         return sentinel;
+    }
+
+    private static Task<SharedStore> ConnectAsync(RedisServer sentinel) =>
+        StoreTests.ConnectAsync(RedisAddress.Parse($"{sentinel.ConnectionString},serviceName=main{StoreTests.Patient}"));
+
+    /// <summary>Asks for a failover, unless one runs or has ended.</summary>
+    /// <remarks>Sentinel refuses while it knows no replica, and gives up if a busy machine has delayed it.</remarks>
+    private static async Task StartFailoverAsync(RedisServer sentinel, RedisServer primary)
+    {
+        var lines = (await sentinel.TellAsync("SENTINEL MASTER main")).Split("\r\n");
+        if (lines[Array.IndexOf(lines, "port") + 2] == $"{primary.Port}" && !lines.Contains("failover-state"))
+        {
+            await sentinel.TellAsync("SENTINEL FAILOVER main");
+        }
     }
 
     /// <summary>Writes a new record, and notes it if the store acknowledges.</summary>
