@@ -95,7 +95,9 @@ public sealed class RemoteThrottleTests
     public async Task Requests_OfManyCallersAtOnce_AreAllAnswered()
     {
         await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
-        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { Timeout = TimeSpan.FromMinutes(1) });
+
+        // Every request must reach the server. Permits that the client took ahead would be missing there.
+        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { Timeout = TimeSpan.FromMinutes(1), MaxPrefetch = 0 });
 
         var decisions = await Task.WhenAll(Enumerable.Range(0, 5_000).Select(i => throttle.AcquireAsync([("user", $"{i % 100}")]).AsTask()));
 
