@@ -248,11 +248,15 @@ internal abstract partial class BucketGrain : IGrainBase, IGrainMigrationPartici
     /// <summary>Keeps the activation for longer and sets its timer, because direct callers have taken permits. Safe for concurrent use.</summary>
     public void Renew() => GrainContext.Scheduler.QueueAction(() =>
     {
-        if (!_isEnding && Bucket is not null)
+        // Direct callers wait for this lock. Without it they would find the loan ended, and one that cannot send a message would be refused.
+        lock (Persistence)
         {
-            UpdateDeactivation(Now);
-            Arm();
-            Lend();
+            if (!_isEnding && Bucket is not null)
+            {
+                UpdateDeactivation(Now);
+                Arm();
+                Lend();
+            }
         }
     });
 

@@ -36,6 +36,22 @@ public sealed class AttemptTests
     }
 
     [Fact]
+    public async Task TryReserve_WhileTheGrainExtendsItsActivation_IsAnswered()
+    {
+        // Each permit needs a minute to refill, so each one has the grain stay for longer.
+        const int Capacity = 50_000;
+        var rule = LimitBy.TokenBucket("slow", Capacity, "1/m", "user") with { Durability = Durability.Memory };
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [rule] });
+        var throttle = cluster.ThrottleOf(cluster.Silos[0]);
+        await throttle.AcquireAsync(Request);
+        await Eventually.IsTrueAsync(() => throttle.TryReserve(Request, out _), "the silo owns the bucket");
+
+        var answers = Enumerable.Range(0, Capacity).Select(_ => throttle.TryReserve(Request, out var decision) ? decision.IsAllowed : (bool?)null).ToList();
+
+        Assert.Equal((Capacity - 2, 2), (answers.Count(isAllowed => isAllowed == true), answers.Count(isAllowed => isAllowed == false)));
+    }
+
+    [Fact]
     public void TryReserve_UnderSeveralRulesInOneProcess_Answers()
     {
         using var throttle = new LocalThrottle(Rules);
