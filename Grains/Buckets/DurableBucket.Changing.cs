@@ -130,9 +130,9 @@ internal sealed partial class DurableBucket
     /// <summary>Adds the balance and the quotas of the record to a bucket that began in memory.</summary>
     private async Task MergeRecordAsync(LimiterSpec limit)
     {
-        var storage = _dropped ??= new(grain.Context.Silo, this);
+        var storage = _dropped ??= new(grain.Context.Silo, grain.GrainId, this);
         var record = await storage.ReadAsync();
-        var earlier = await storage.Records.RestoreAsync(record, limit);
+        var earlier = await storage.RestoreAsync(record, limit);
         if (!MustRead || Bucket is not { } bucket)
         {
             return;

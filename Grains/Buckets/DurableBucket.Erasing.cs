@@ -10,14 +10,14 @@ internal sealed partial class DurableBucket
     public async Task EraseAsync()
     {
         _arrived = null;
-        var storage = Storage ?? (_dropped ??= new(grain.Context.Silo, this));
+        var storage = Storage ?? (_dropped ??= new(grain.Context.Silo, grain.GrainId, this));
         storage.DisownChanges();
-        await storage.Records.RestoreAsync(await storage.ReadAsync(), KeyLimit.None);
+        await storage.RestoreAsync(await storage.ReadAsync(), KeyLimit.None);
         if (await storage.ClearAsync() is { } error)
         {
             throw new FailureException(error);
         }
 
-        await storage.Records.Deleting;
+        await storage.Deleting;
     }
 }

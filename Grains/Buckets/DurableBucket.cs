@@ -33,8 +33,6 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
     /// <summary>Whether the last preparation that failed has found a record that cannot be read, unlike a store that does not answer.</summary>
     public bool IsDamaged { get; private set; }
 
-    GrainId IStoredBucket.GrainId => grain.GrainId;
-
     bool IStoredBucket.IsInCluster => grain.Context.Owned.IsOpen;
 
     long IStoredBucket.BucketVersion => grain.Binding.BucketVersion;
@@ -52,12 +50,13 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
     /// that changes the bucket is answered after this.
     /// </summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public async ValueTask<Failure?> ConfirmAsync(PendingChange[] changes, CancellationToken cancellationToken)
+    public async ValueTask<Failure?> ConfirmAsync(List<PendingChange> changes, CancellationToken cancellationToken)
     {
         var (now, error) = (grain.Now, (Failure?)null);
-        if (Storage is { } storage && !Array.TrueForAll(changes, change => storage.Covers(change, Bucket!, now)))
+        if (Storage is { } storage && storage.Cover(changes, Bucket!, now) is { } write)
         {
-            error = await storage.CommitAsync(changes, cancellationToken);
+            storage.Start();
+            error = await AwaitAsync(write, changes, cancellationToken);
             DropUnneededRecord();
             grain.Arm();
         }
@@ -70,7 +69,70 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         return error;
     }
 
-    public void Count(IEnumerable<PendingChange> changes)
+    private async Task<Failure?> AwaitAsync(Task<Failure?> write, List<PendingChange> changes, CancellationToken cancellationToken)
+    {
+        var (takes, isConfirmed) = (changes.FindAll(change => change.IsPlain), false);
+        try
+        {
+            var error = await write.InTimeAsync(grain.Context.Silo, cancellationToken) ?? changes[0].Failure;
+            isConfirmed = error is null;
+            return error;
+        }
+        finally
+        {
+            if (isConfirmed)
+            {
+                Count(takes);
+            }
+            else
+            {
+                takes.ForEach(take => take.IsAbandoned = true);
+                UndoAbandoned(takes);
+            }
+        }
+    }
+
+    void IStoredBucket.OnWritten(List<PendingChange> changes, Failure? error)
+    {
+        changes.ForEach(change => (change.IsStored, change.Failure) = (error is null, error));
+        if (error is null)
+        {
+            UndoAbandoned(changes);
+        }
+        else
+        {
+            Undo(changes);
+        }
+
+        Count(changes.Where(change => error is null ? !change.IsPlain : change.Stays));
+        grain.Arm();
+    }
+
+    /// <summary>Takes back changes that storage holds although their callers have left, and corrects the record.</summary>
+    private void UndoAbandoned(List<PendingChange> changes)
+    {
+        if (changes.FindAll(change => change is { IsStored: true, IsAbandoned: true }) is { Count: > 0 } abandoned && Bucket is not null)
+        {
+            Undo(abandoned);
+            Storage?.FlushAsync().Ignore();
+        }
+    }
+
+    private void Undo(List<PendingChange> changes)
+    {
+        if (Bucket is { } bucket)
+        {
+            // The newest first, so that reservations are taken back exactly.
+            foreach (var change in changes.Where(change => !change.IsPurged).Reverse())
+            {
+                change.Undo(bucket, grain.Now);
+            }
+
+            Storage?.Touch(grain.Now);
+        }
+    }
+
+    private void Count(IEnumerable<PendingChange> changes)
     {
         if (grain.Rule is { AcrossRegions: true } rule && Bucket is { } bucket)
         {
@@ -83,7 +145,8 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
 
     /// <summary>Waits until storage covers the granted permits.</summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public Task<Failure?> EnsureDurableAsync() => IsDurable(grain.Now) ? Task.FromResult<Failure?>(null) : Storage!.CommitAsync([], CancellationToken.None);
+    public Task<Failure?> EnsureDurableAsync() =>
+        IsDurable(grain.Now) ? Task.FromResult<Failure?>(null) : ConfirmAsync([PendingChange.Of(Bucket!, default)], CancellationToken.None).AsTask();
 
     /// <summary>Writes the exact state, if the bucket is stored.</summary>
     /// <returns>The reason for a failure, or null.</returns>
@@ -95,7 +158,6 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
     {
         if (Storage is { } storage && await storage.FlushAsync() is not null)
         {
-            storage.Touch(grain.Now);
             grain.DelayDeactivation(grain.Now, grain.Context.Silo.Options.FlushInterval.Ticks);
         }
 
@@ -131,7 +193,7 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         {
             var storage = Storage ?? OpenStorage();
             var record = await storage.ReadAsync();
-            var stored = await storage.Records.RestoreAsync(record, limit);
+            var stored = await storage.RestoreAsync(record, limit);
             (IsRestored, _isUnread) = (stored is not null, false);
             grain.Region.Restore(record?.Heard);
             grain.Binding.BucketVersion = record?.RulesVersion ?? grain.Binding.Version;
@@ -163,7 +225,7 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
     /// Returns the limit that the bucket had before this activation; null if there was none. Do not call this while the bucket is being prepared.
     /// </summary>
     public async Task<LimiterSpec?> FindLimitAsync() =>
-        _arrived is { } arrived ? arrived.Limit.ToSpec() : (await new BucketStorage(grain.Context.Silo, this).ReadAsync())?.Limit?.ToSpec();
+        _arrived is { } arrived ? arrived.Limit.ToSpec() : (await new BucketStorage(grain.Context.Silo, grain.GrainId, this).ReadAsync())?.Limit?.ToSpec();
 
     /// <summary>Creates a bucket that came from another silo and was not used here yet, so that it can be stored or moved again.</summary>
     public async Task UnpackAsync()
@@ -182,7 +244,7 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         {
             LogUnflushed(grain.Context.Silo.Log, grain.GrainId, error);
         }
-        else if (Storage?.Records.Deleting is { IsCompleted: false } deleting)
+        else if (Storage?.Deleting is { IsCompleted: false } deleting)
         {
             await DeletedAsync(deleting).InTimeAsync(grain.Context.Silo, CancellationToken.None);
         }
@@ -202,25 +264,20 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
             return null;
         }
 
-        var (records, (state, whole)) = (Storage?.Records, BucketRecords.ForEverySilo(grain.Context.Silo.Format, bucket));
-        return new()
+        var (state, whole) = BucketStorage.ForEverySilo(grain.Context.Silo.Format, bucket);
+        var moved = new MovedBucket
         {
             Limit = LimitWire.From(bucket.Spec),
             State = state,
             WholeState = whole,
             ResetAfterTicks = bucket.FreshAfter(grain.Now),
-            IsPersisted = records is not null,
-            Etag = records?.Etag,
-            HasRecord = records?.HasRecord ?? false,
-            Pages = records?.Pages,
-            Sequence = records?.Sequence ?? 0,
-            WrittenAt = records?.WrittenAt ?? 0,
             Heard = grain.Region.Heard,
             Own = grain.Region.Own,
             IsPresumed = grain.Region.IsPresumed,
             RulesVersion = grain.Binding.BucketVersion,
             IsStored = IsDurable(grain.Now),
         };
+        return Storage?.Describe(moved) ?? moved;
     }
 
     /// <summary>Receives a bucket from another silo. Its rule is not known yet.</summary>
@@ -255,20 +312,18 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
     /// </summary>
     private BucketStorage OpenStorage()
     {
-        (var storage, _dropped) = (_dropped ?? new(grain.Context.Silo, this), null);
+        (var storage, _dropped) = (_dropped ?? new(grain.Context.Silo, grain.GrainId, this), null);
         storage.KeepRecord();
         return Storage = storage;
     }
 
-    void IStoredBucket.Forget(BucketStorage storage)
+    void IStoredBucket.OnConflict()
     {
-        if (ReferenceEquals(storage, Storage))
+        if (Storage is not null)
         {
             grain.Lose();
         }
     }
-
-    void IStoredBucket.Touch() => grain.Touch();
 
     /// <summary>Continues a bucket whose record may come from the future, because the clock was set back while all silos were stopped.</summary>
     private Bucket SinceWritten(Bucket stored, long writtenAt)
@@ -306,13 +361,13 @@ internal sealed partial class DurableBucket(BucketGrain grain) : IStoredBucket
         _isUnread = !arrived.IsPersisted;
         if (arrived.IsPersisted)
         {
-            Storage = new(grain.Context.Silo, this);
-            Storage.Records.Learn(arrived);
+            Storage = new(grain.Context.Silo, grain.GrainId, this);
+            Storage.Learn(arrived);
         }
 
         try
         {
-            var bucket = BucketRecords.Restore(arrived.Limit, limit, arrived.WholeState ?? arrived.State);
+            var bucket = BucketStorage.Restore(arrived.Limit, limit, arrived.WholeState ?? arrived.State);
             if (!arrived.IsStored)
             {
                 bucket.ReportStored(null);

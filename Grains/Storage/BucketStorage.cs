@@ -1,317 +1,302 @@
 using Microsoft.Extensions.Logging;
-using Orleans.Storage;
+using Throttle.Client;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
 using Throttle.Core.Time;
+using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Storage;
 
 /// <summary>
-/// Stores one bucket. A write reserves permits in storage before the bucket grants them. The next write serves all callers that arrive
-/// during a write. Operations run one at a time. Use it only on the grain's scheduler.
+/// Stores one bucket as a record with its pages of ids. A write can reserve more permits than the bucket has granted, so that the next grants need
+/// none. The exact state follows when the bucket has not changed for a while.
 /// </summary>
-/// <remarks>
-/// This class replaces Orleans' own persistent state, which costs memory in every activation, although most buckets are not persisted.
-/// </remarks>
-internal sealed partial class BucketStorage(SiloContext context, IStoredBucket owner)
+internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, IStoredBucket owner) : RecordWriter<BucketRecord>(
+    silo, grain, "bucket", (record, attempted) => (record?.Writer, record?.Sequence) == (attempted?.Writer, attempted?.Sequence))
 {
+    /// <summary>The time for which a record outlives its last write and its content, because the clocks of silos differ.</summary>
+    public const long ExpiryMarginTicks = TimeSpan.TicksPerMinute;
+
+    // The changes that wait for a write, the oldest first. The running write covers the first ones.
+    private List<PendingChange> _changes = [];
+    private int _writtenChanges;
+    private Wanted _wanted;
     private WriteAhead _ahead;
-    private Commit? _next;
-    private Commit? _writing;
-    private TaskCompletionSource<Failure?>? _flush;
-    private TaskCompletionSource<Failure?>? _clear;
-    private bool _isBusy;
+    private long _changedAt;
 
-    /// <summary>The records in storage.</summary>
-    public BucketRecords Records { get; } = new(context, owner);
+    // The last write of this activation, the one before it, and the last one of earlier activations.
+    private (long Sequence, long At) _last;
+    private long _previousAt;
+    private (long Sequence, long At) _inherited = (-1, 0);
 
-    /// <summary>Whether an operation is running. It may read the bucket between two calls of the grain.</summary>
-    public bool IsBusy => _isBusy;
+    // Null for the many buckets that never had a page of ids.
+    private IdPages? _pages;
+
+    /// <summary>The work of the next write, apart from the changes. A later value includes the earlier ones.</summary>
+    private enum Wanted : byte
+    {
+        Nothing,
+        Flush,
+        Clear,
+    }
 
     /// <summary>Whether the bucket has changed since the last write of its exact state.</summary>
     public bool IsDirty { get; private set; }
 
-    /// <summary>The instant at which the bucket last changed.</summary>
-    public long ChangedAt { get; private set; }
+    /// <summary>Whether the last write has failed.</summary>
+    public bool IsFailing { get; private set; }
 
-    /// <summary>
-    /// The instant at which to write the exact state if nothing changes before; <see cref="Ticks.Never"/> if it is written, or about to be.
-    /// </summary>
-    public long FlushAt => IsDirty && _flush is null ? Ticks.Add(ChangedAt, context.Options.FlushInterval.Ticks) : Ticks.Never;
+    /// <summary>The instant at which to write the exact state if nothing changes before; <see cref="Ticks.Never"/> during a write.</summary>
+    public long FlushAt => IsDirty && !IsBusy ? Ticks.Add(_changedAt, Silo.Options.FlushInterval.Ticks) : Ticks.Never;
 
-    /// <summary>Records that the bucket has changed.</summary>
-    public void Touch(long now) => (IsDirty, ChangedAt) = (true, now);
+    /// <inheritdoc cref="IdPages.Deleting"/>
+    public Task Deleting => _pages?.Deleting ?? Task.CompletedTask;
 
-    /// <summary>Records that the bucket has granted permits.</summary>
-    public void Touch(long now, long permits)
+    protected override bool IsInCluster => owner.IsInCluster;
+
+    /// <summary>Restores a bucket. It shares the object of an equal limit.</summary>
+    public static Bucket Restore(LimitWire wire, LimiterSpec limit, byte[] state, IEnumerable<LedgerEntry>? paged = null)
     {
-        Touch(now);
-        _ahead.Count(permits, now, context.Options);
+        var spec = wire.ToSpec();
+        return SharedLimiter.Of(spec == limit ? limit : spec).Restore(state, paged);
+    }
+
+    /// <summary>Returns a state that every silo can read, and the whole one if that differs.</summary>
+    public static (byte[] State, byte[]? Whole) ForEverySilo(ClusterFormat format, Bucket bucket, SavedBucket? saved = null)
+    {
+        var whole = saved?.Bytes ?? bucket.Save();
+        var state = format.Has(ClusterFormat.Ledger) ? whole : bucket.SaveInFirstFormat(saved);
+        return (state, state.AsSpan().SequenceEqual(whole) ? null : whole);
+    }
+
+    /// <summary>Records that the bucket has changed, and how many permits it has granted by that.</summary>
+    public void Touch(long now, long granted = 0)
+    {
+        (IsDirty, _changedAt) = (true, now);
+        if (granted > 0)
+        {
+            _ahead.Count(granted, now, Silo.Options);
+        }
     }
 
     /// <summary>
     /// Whether storage covers the permits that the bucket has granted. During a write the answer is always false, because storage may hold
     /// either the old or the new record.
     /// </summary>
-    public bool IsDurable(Bucket bucket, long now) => !_isBusy && bucket.IsDurable(now);
+    public bool IsDurable(Bucket bucket, long now) => !IsBusy && bucket.IsDurable(now);
 
-    /// <summary>Whether a change may be answered without a write.</summary>
-    public bool Covers(PendingChange change, Bucket bucket, long now) => change.Effect switch
+    /// <summary>Requests a write for changes, unless storage covers them already.</summary>
+    /// <returns>The write; null if none is needed.</returns>
+    public Task<Failure?>? Cover(List<PendingChange> changes, Bucket bucket, long now)
     {
-        OpEffect.SaveExactlyFirst => false,
-        OpEffect.SaveFirst => !_isBusy && (change.IsPlain ? bucket.IsDurable(now) : bucket.IsStoredClosely(now)),
-        _ => true,
-    };
-
-    /// <summary>Waits for the current operation, and reads the record; null if there is none.</summary>
-    public async Task<BucketRecord?> ReadAsync()
-    {
-        while (_isBusy)
+        var isCovered = true;
+        foreach (var change in changes)
         {
-            await FlushAsync();
-        }
-
-        return await Records.ReadAsync();
-    }
-
-    /// <summary>Waits until storage covers changes. If the write fails, the bucket takes them back.</summary>
-    /// <param name="changes">The changes; none to store the permits that the bucket has granted, without taking any back.</param>
-    /// <param name="cancellationToken">Ends the wait. As after a wait that takes too long, plain requests are then taken back in any case.</param>
-    /// <returns>The reason for a failure, or null.</returns>
-    /// <exception cref="OperationCanceledException">The caller gave up.</exception>
-    public async Task<Failure?> CommitAsync(PendingChange[] changes, CancellationToken cancellationToken)
-    {
-        var commit = _next ??= new();
-        commit.Changes.AddRange(changes);
-        commit.IsAhead |= changes.Length == 0 || Array.Exists(changes, change => change.IsPlain);
-        Pump();
-        var isConfirmed = false;
-        try
-        {
-            var error = await commit.Ended.Task.InTimeAsync(context, cancellationToken);
-            isConfirmed = error is null;
-            owner.Count(changes.Where(change => isConfirmed && change.IsPlain));
-            return error;
-        }
-        finally
-        {
-            if (!isConfirmed)
+            isCovered &= change.Effect switch
             {
-                GiveUp(commit, Array.FindAll(changes, change => change.IsPlain));
-            }
+                OpEffect.SaveExactlyFirst => false,
+                OpEffect.SaveFirst => !IsBusy && (change.IsPlain ? bucket.IsDurable(now) : bucket.IsStoredClosely(now)),
+                _ => true,
+            };
         }
+
+        if (isCovered)
+        {
+            return null;
+        }
+
+        _changes.AddRange(changes);
+        return RequestAsync();
     }
 
     /// <summary>Writes the exact state if it has changed, or clears the record if the bucket is full again.</summary>
     /// <returns>The reason for a failure, or null.</returns>
     public Task<Failure?> FlushAsync()
     {
-        var flush = _flush ??= NewSource();
-        Pump();
-        return flush.Task;
+        _wanted = _wanted == Wanted.Clear ? Wanted.Clear : Wanted.Flush;
+        return WriteSoonAsync();
     }
 
     /// <summary>Clears the record.</summary>
     /// <returns>The reason for a failure, or null.</returns>
     public Task<Failure?> ClearAsync()
     {
-        var clear = _clear ??= NewSource();
-        Pump();
-        return clear.Task;
+        _wanted = Wanted.Clear;
+        return WriteSoonAsync();
     }
 
     /// <summary>Keeps the record after all, by cancelling a clear that has not started.</summary>
-    public void KeepRecord()
-    {
-        _clear?.SetResult(null);
-        _clear = null;
-    }
+    public void KeepRecord() => _wanted = _wanted == Wanted.Clear ? Wanted.Flush : _wanted;
 
     /// <summary>Records that a purge has ended the state which the unanswered changes belong to.</summary>
-    public void DisownChanges()
+    public void DisownChanges() => _changes.ForEach(change => change.IsPurged = true);
+
+    /// <summary>Waits for the current write, and reads the record; null if there is none.</summary>
+    public async Task<BucketRecord?> ReadAsync()
     {
-        _writing?.Changes.ForEach(change => change.IsPurged = true);
-        _next?.Changes.ForEach(change => change.IsPurged = true);
+        await IdleAsync();
+        var record = await Record.ReadAsync();
+        _last = _inherited = (record?.Sequence ?? 0, record?.WrittenAt ?? 0);
+        _pages = null;
+        return record;
     }
 
-    private static TaskCompletionSource<Failure?> NewSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private void GiveUp(Commit commit, PendingChange[] takes)
+    /// <summary>Restores the bucket of the record that was just read; null if it holds none.</summary>
+    public async ValueTask<Bucket?> RestoreAsync(BucketRecord? record, LimiterSpec limit)
     {
-        Array.ForEach(takes, take => take.IsAbandoned = true);
-
-        // After a failed write, End has already given the permits back.
-        if (commit.Ended.Task is { IsCompleted: true, Result: null })
+        if (record?.Limit is not { } wire || (record.WholeState ?? record.State) is not { } state)
         {
-            UndoStored(takes);
-        }
-    }
-
-    private void Pump()
-    {
-        if (!_isBusy)
-        {
-            PumpAsync().Ignore();
-        }
-    }
-
-    private async Task PumpAsync()
-    {
-        _isBusy = true;
-        owner.TakeBack();
-        try
-        {
-            while (true)
-            {
-                if (_next is { } commit)
-                {
-                    (_next, _writing) = (null, commit);
-                    End(commit, await TryAsync(() => WriteAsync(commit)));
-                    _writing = null;
-                }
-                else if (_clear is { } clear)
-                {
-                    _clear = null;
-                    clear.SetResult(await TryAsync(ClearNowAsync));
-                }
-                else if (_flush is { } flush)
-                {
-                    _flush = null;
-                    flush.SetResult(await TryAsync(FlushNowAsync));
-                }
-                else
-                {
-                    return;
-                }
-            }
-        }
-        finally
-        {
-            _isBusy = false;
-        }
-    }
-
-    private void End(Commit commit, Failure? error)
-    {
-        if (error is null)
-        {
-            UndoStored([.. commit.Changes.Where(change => change.IsAbandoned)]);
-            owner.Count(commit.Changes.Where(change => !change.IsPlain));
-        }
-        else
-        {
-            // Later callers may have been answered from a change that is now undone, such as a credit.
-            if (_next is { } later && commit.Changes.Exists(change => change.IsReliedOn))
-            {
-                _next = null;
-                End(later, error);
-            }
-
-            Undo(commit.Changes);
-            owner.Count(commit.Changes.Where(change => change.Stays));
-        }
-
-        commit.Ended.SetResult(error);
-    }
-
-    /// <summary>Takes back changes that storage already holds, and corrects the record.</summary>
-    private void UndoStored(PendingChange[] changes)
-    {
-        if (changes.Length > 0 && owner.Bucket is not null)
-        {
-            Undo(changes);
-            FlushAsync().Ignore();
-        }
-    }
-
-    private void Undo(IEnumerable<PendingChange> changes)
-    {
-        if (owner.Bucket is { } bucket)
-        {
-            // The newest first, so that reservations are taken back exactly.
-            var now = context.Clock.Now;
-            foreach (var change in changes.Where(change => !change.IsPurged).Reverse())
-            {
-                change.Undo(bucket, now);
-            }
-
-            owner.Touch();
-        }
-    }
-
-    private async Task WriteAsync(Commit commit)
-    {
-        var (bucket, now) = (owner.Bucket ?? throw new InvalidOperationException("the grain no longer has the bucket"), context.Clock.Now);
-        var isExact = commit.Changes.Exists(change => change.Effect == OpEffect.SaveExactlyFirst);
-
-        // The write before this one may already cover these changes.
-        if (isExact || !bucket.IsStoredClosely(now))
-        {
-            IsDirty = true;
-            await (commit.IsAhead && !isExact && _ahead.PermitsFor(bucket, now, context.Options) is > 0 and var ahead ? Records.StoreAsync(ahead) : FlushNowAsync());
-        }
-    }
-
-    private async Task FlushNowAsync()
-    {
-        // Without a bucket nothing is left to write, and the timer must not ask again at once.
-        (var wasDirty, IsDirty) = (IsDirty, false);
-        if (owner.Bucket is not { } bucket)
-        {
-            return;
-        }
-
-        try
-        {
-            if (bucket.IsFresh(context.Clock.Now))
-            {
-                await ClearNowAsync();
-            }
-            else if (wasDirty)
-            {
-                await Records.StoreAsync(ahead: 0);
-            }
-        }
-        catch
-        {
-            IsDirty |= wasDirty;
-            throw;
-        }
-    }
-
-    private Task ClearNowAsync() => Records.StoreAsync(ahead: null);
-
-    /// <returns>The reason for a failure, or null.</returns>
-    private async Task<Failure?> TryAsync(Func<Task> operation)
-    {
-        try
-        {
-            await operation();
             return null;
         }
-        catch (InconsistentStateException e)
+
+        _pages = record is { Pages: null, DroppedPages: null } ? null : new(Silo, Grain);
+        return _pages is null ? Restore(wire, limit, state) : await _pages.ReadAsync(record, paged => Restore(wire, limit, state, paged));
+    }
+
+    /// <summary>Adds the facts of the record to a bucket that moves to another silo.</summary>
+    public MovedBucket Describe(MovedBucket moved) => moved with
+    {
+        IsPersisted = true,
+        Etag = Record.Etag,
+        HasRecord = Record.HasRecord,
+        Pages = _pages?.All,
+        Sequence = _last.Sequence,
+        WrittenAt = _last.At,
+    };
+
+    /// <summary>Continues with a record that another silo has read or written.</summary>
+    public void Learn(MovedBucket moved)
+    {
+        Record.Learn(moved.Etag, moved.HasRecord);
+        _last = _inherited = (moved.Sequence, moved.WrittenAt);
+        _pages = moved.Pages is null ? null : new(Silo, Grain);
+        _pages?.Drop(moved.Pages);
+    }
+
+    protected override Task WriteAsync()
+    {
+        (var wanted, var now, _wanted, _writtenChanges, _previousAt) = (_wanted, Silo.Clock.Now, Wanted.Nothing, _changes.Count, _last.At);
+        if (wanted == Wanted.Clear)
         {
-            LogConflict(context.Log, e, owner.GrainId);
-            owner.Forget(this);
-            return context.Failures.Tell(FailureReason.Storage, owner.GrainId.ToString(), e);
+            return StoreAsync(ClearRecordAsync);
         }
-        catch (Exception e)
+
+        if (owner.Bucket is not { } bucket)
         {
-            return context.Failures.Tell(FailureReason.Storage, owner.GrainId.ToString(), e);
+            // Nothing is left to write, so the timer must not ask again.
+            IsDirty = false;
+            return _changes.Count > 0 ? throw NoBucket() : Task.CompletedTask;
         }
+
+        // The write before this one may already cover the changes.
+        var isExact = _changes.Exists(change => change.Effect == OpEffect.SaveExactlyFirst);
+        var mustWrite = isExact || (_changes.Count > 0 && !bucket.IsStoredClosely(now));
+        if (!mustWrite && wanted == Wanted.Nothing)
+        {
+            return Task.CompletedTask;
+        }
+
+        // Each request with an id needs its own write, so only plain requests gain from reserved permits.
+        var ahead = !isExact && wanted == Wanted.Nothing && _changes.Exists(change => change.IsPlain) ? _ahead.PermitsFor(bucket, now, Silo.Options) : 0;
+        (mustWrite, IsDirty) = (mustWrite || IsDirty, ahead > 0);
+        if (ahead == 0 && bucket.IsFresh(now))
+        {
+            return StoreAsync(ClearRecordAsync);
+        }
+
+        return mustWrite ? StoreAsync(() => WriteRecordAsync(ahead)) : Task.CompletedTask;
+    }
+
+    protected override void OnWritten(Failure? error)
+    {
+        IsFailing = error is not null;
+        if (IsFailing)
+        {
+            Touch(Silo.Clock.Now);
+        }
+
+        // Later callers may have been answered from a change that is now undone, such as a credit. They fail, too.
+        var ended = _changes;
+        var count = IsFailing && ended.Take(_writtenChanges).Any(change => change.IsReliedOn) ? ended.Count : _writtenChanges;
+        _changes = ended[count..];
+        ended.RemoveRange(count, _changes.Count);
+        owner.OnWritten(ended, error);
+    }
+
+    /// <summary>A record that another activation has written since this one began is never older, whatever it was based on.</summary>
+    protected override bool IsOlder(BucketRecord found) => found.Writer == Writer || (found.Sequence <= _inherited.Sequence && found.WrittenAt <= _inherited.At);
+
+    protected override void OnLostWrites()
+    {
+        // A missing record of some age may simply have expired.
+        if (Record.HasRecord || Silo.Clock.Now - _previousAt < ExpiryMarginTicks)
+        {
+            LogOlder(Silo.Log, Grain);
+        }
+
+        _pages?.Follow(null);
+    }
+
+    protected override void OnConflict(Exception reason)
+    {
+        LogConflict(Silo.Log, reason, Grain);
+        owner.OnConflict();
+    }
+
+    private static InvalidOperationException NoBucket() => new("the grain no longer has the bucket");
+
+    private async Task WriteRecordAsync(long ahead)
+    {
+        if (_pages is not null || (owner.Bucket?.Ids?.All.Count >= IdPages.PageSize && Silo.Format.Has(ClusterFormat.Ledger)))
+        {
+            await (_pages ??= new(Silo, Grain)).WriteAsync(owner.Bucket?.Ids);
+        }
+
+        // Only now: the bucket may have been replaced while the pages were written.
+        var bucket = owner.Bucket ?? throw NoBucket();
+        _pages?.Follow(bucket.Ids);
+        _last = (_last.Sequence + 1, Silo.Clock.Now);
+        var (spec, version, saved) = (bucket.Spec, owner.BucketVersion, bucket.SaveAhead(ahead, _last.At, isPaged: _pages is not null));
+        var (state, whole) = _pages is null ? ForEverySilo(Silo.Format, bucket, saved) : (saved.Bytes, null);
+        bucket.ReportStored(null);
+        await Record.WriteAsync(new()
+        {
+            Limit = LimitWire.From(spec),
+            State = state,
+            WholeState = whole,
+            Heard = owner.Heard,
+            RulesVersion = version,
+            WrittenAt = _last.At,
+            Pages = _pages?.Live,
+            DroppedPages = _pages?.Dropped,
+            Writer = Writer,
+            Sequence = _last.Sequence,
+        });
+
+        // After a change of the limits or a purge, the record says nothing about the current bucket.
+        if (ReferenceEquals(bucket, owner.Bucket) && bucket.Spec == spec && version == owner.BucketVersion)
+        {
+            bucket.ReportStored(saved);
+        }
+
+        _pages?.DeleteDropped();
+    }
+
+    private async Task ClearRecordAsync()
+    {
+        owner.Bucket?.ReportStored(null);
+        await Record.ClearAsync();
+
+        // No record will name the pages again, so this deletion must not be skipped.
+        await Deleting;
+        _pages?.Follow(null);
+        _pages?.DeleteDropped();
     }
 
     [LoggerMessage(10, LogLevel.Warning, "Another activation has changed the stored record of {Bucket}, so this activation ends. Its waiting callers receive a failure")]
     private static partial void LogConflict(ILogger log, Exception reason, GrainId bucket);
 
-    /// <summary>Callers whose changes the next write covers: all of them, or none if it fails.</summary>
-    private sealed class Commit
-    {
-        public List<PendingChange> Changes { get; } = [];
-
-        /// <summary>Whether reserving permits would spare later callers a write. Each request with an id needs its own.</summary>
-        public bool IsAhead { get; set; }
-
-        public TaskCompletionSource<Failure?> Ended { get; } = NewSource();
-    }
+    [LoggerMessage(11, LogLevel.Warning, "Storage has lost writes: its record of {Bucket} is older than the last one written. The owner restores it")]
+    private static partial void LogOlder(ILogger log, GrainId bucket);
 }

@@ -1,34 +1,28 @@
 using Throttle.Core.Buckets;
+using Throttle.Core.Failures;
 
 namespace Throttle.Grains.Storage;
 
-/// <summary>The owner of a bucket that is kept in storage.</summary>
+/// <summary>A bucket, as its <see cref="BucketStorage"/> sees it.</summary>
 internal interface IStoredBucket
 {
-    /// <summary>The bucket; null if the owner has none at the moment.</summary>
+    /// <summary>The bucket; null if there is none at the moment.</summary>
     Bucket? Bucket { get; }
 
-    GrainId GrainId { get; }
-
-    /// <summary>Whether the silo is sure of its place in the cluster, so that no other silo was given its buckets.</summary>
-    bool IsInCluster { get; }
-
-    /// <summary>The version of the rules that applies to the bucket.</summary>
+    /// <summary>The version of the rules that last applied to the bucket.</summary>
     long BucketVersion { get; }
 
     /// <summary>The counts of other regions that the bucket includes; null for none.</summary>
     HeardCountWire[]? Heard { get; }
 
-    /// <summary>Drops the bucket in memory, because somebody else has changed the record in storage.</summary>
-    /// <param name="storage">The storage that found the change.</param>
-    void Forget(BucketStorage storage);
+    /// <summary>Whether the silo is sure of its place in the cluster, so that no other silo was given its buckets.</summary>
+    bool IsInCluster { get; }
 
-    /// <summary>Ends the use of the bucket by direct callers, which rely on the record in storage.</summary>
-    void TakeBack();
+    /// <summary>Called after each write, before its callers continue and before the next one begins.</summary>
+    /// <param name="changes">The changes that are now stored, or that have failed, the oldest first.</param>
+    /// <param name="error">The reason for a failure, or null.</param>
+    void OnWritten(List<PendingChange> changes, Failure? error);
 
-    /// <summary>Records that permits were given back outside a call of the grain.</summary>
-    void Touch();
-
-    /// <summary>Tells other regions of changes that can no longer be undone.</summary>
-    void Count(IEnumerable<PendingChange> changes);
+    /// <summary>Called when another activation has written the record.</summary>
+    void OnConflict();
 }

@@ -1,4 +1,5 @@
 using Throttle.Core.Buckets;
+using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Grains.Storage;
@@ -22,13 +23,19 @@ internal sealed class PendingChange
     public long Taken { get; private init; }
 
     /// <summary>Whether the change took permits for a request without an id. Nobody can ask for them again, so an abandoned one is undone.</summary>
-    public bool IsPlain => _grant.Permits > 0;
+    public bool IsPlain { get; private init; }
 
     /// <summary>Whether later calls may rely on the change, as the repetition of an id does, although a failed write undoes it.</summary>
     public bool IsReliedOn => _undo is not null;
 
     /// <summary>Whether the caller gave up while it waited for the write.</summary>
     public bool IsAbandoned { get; set; }
+
+    /// <summary>Whether a write has covered the change.</summary>
+    public bool IsStored { get; set; }
+
+    /// <summary>The reason why the change was not stored, or null.</summary>
+    public Failure? Failure { get; set; }
 
     /// <summary>Whether a purge has ended the changed state. Undoing the change would then bring a part of that state back.</summary>
     public bool IsPurged { get; set; }
@@ -38,7 +45,7 @@ internal sealed class PendingChange
 
     /// <summary>Permits that a bucket has granted. Those of a waiting caller are counted for other regions when it is served.</summary>
     public static PendingChange Of(Bucket bucket, in Grant grant, BucketWaiter? waiter = null) =>
-        new() { _grant = grant, _isOfBalance = bucket.IsBalance, _waiter = waiter, Taken = waiter is null ? grant.Permits : 0 };
+        new() { IsPlain = true, _grant = grant, _isOfBalance = bucket.IsBalance, _waiter = waiter, Taken = waiter is null ? grant.Permits : 0 };
 
     /// <summary>The effect of an operation.</summary>
     public static PendingChange Of(OpEffect effect, long returned = 0, IBucketOp<bool>? undo = null) => new() { Effect = effect, Taken = -returned, _undo = undo };
@@ -54,7 +61,7 @@ internal sealed class PendingChange
         {
             bucket.Leave(_waiter, now);
         }
-        else if (IsPlain)
+        else if (_grant.Permits > 0)
         {
             bucket.Undo(_grant, _isOfBalance, now);
         }

@@ -17,7 +17,7 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
     /// <summary>Deletes the expired records of one page, and returns their number.</summary>
     public async Task<int> SweepAsync(IReadOnlyList<RawRecord> page, RuleSet rules, long now)
     {
-        var (expired, oldPages, then) = (new List<RawRecord>(), new List<RawRecord>(), now - BucketRecords.ExpiryMarginTicks);
+        var (expired, oldPages, then) = (new List<RawRecord>(), new List<RawRecord>(), now - BucketStorage.ExpiryMarginTicks);
         foreach (var raw in page)
         {
             var record = codec.Read(raw);
