@@ -20,7 +20,7 @@ namespace Throttle.Grains.Buckets;
 internal sealed class BucketContext(
     IServiceProvider services, SiloContext silo, ClusterLosses losses, HandOver handOver, ThrottleInstruments instruments, OwnedBuckets owned)
 {
-    private readonly ConcurrentDictionary<BucketGrain, bool> _waitedFor = new();
+    private readonly ConcurrentDictionary<BucketOwner, bool> _followers = new();
 
     /// <summary>The services that all grains of the silo share.</summary>
     public SiloContext Silo { get; } = silo;
@@ -60,25 +60,25 @@ internal sealed class BucketContext(
     /// <summary>The buckets in the store; null if it cannot be read without their grains.</summary>
     public IStoredBuckets? Stored { get; } = services.GetService<IStoredBuckets>();
 
-    /// <summary>Registers a bucket with waiting callers, or removes it. A registered bucket receives new rules at once, not only with its next call.</summary>
-    public void SetWaitedFor(BucketGrain bucket, bool isWaitedFor)
+    /// <summary>Registers a bucket that receives new rules at once, not only with its next call, or removes it.</summary>
+    public void SetFollowing(BucketOwner owner, bool isFollowing)
     {
-        if (isWaitedFor)
+        if (isFollowing)
         {
-            _waitedFor.TryAdd(bucket, true);
+            _followers.TryAdd(owner, true);
         }
         else
         {
-            _waitedFor.TryRemove(bucket, out _);
+            _followers.TryRemove(owner, out _);
         }
     }
 
-    /// <summary>Sends new rules to all buckets with waiting callers. Each bucket handles them on its own scheduler.</summary>
+    /// <summary>Sends new rules to these buckets. Each handles them on its own scheduler.</summary>
     public void SpreadRules()
     {
-        foreach (var (bucket, _) in _waitedFor)
+        foreach (var (owner, _) in _followers)
         {
-            bucket.GrainContext.Scheduler.QueueAction(bucket.FollowRules);
+            owner.Activation.Post(owner.CatchUpWithRules);
         }
     }
 }

@@ -4,7 +4,6 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
-using Throttle.Grains.Interfaces;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Storage;
 
@@ -14,18 +13,20 @@ namespace Throttle.Grains.Buckets;
 /// Keeps a queue of work beyond the end of its activation. The queue is in memory, and in storage if its rule requires it. It is also in
 /// the index of queues with work, and can move to another silo.
 /// </summary>
-internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept, ResidentQueue resident) : IStoredWork
+internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
 {
-    private readonly SiloContext _silo = grain.Context.Silo;
-    private readonly IndexEntry _index = new(grain.Context.Silo, WorkIndex.KeyOf(grain.GrainKey), grain.GrainKey);
-    private readonly IndexEntry _deadLetters = new(grain.Context.Silo, WorkIndex.DeadLetterKeyOf(grain.GrainKey), grain.GrainKey);
+    // The back-off of all deliveries after a failure of storage, or while the silo has lost its cluster.
+    private const long BackOffTicks = Ticks.PerSecond;
+
+    private readonly SiloContext _silo = owner.Context.Silo;
+    private readonly IndexEntry _index = new(owner.Context.Silo, WorkIndex.KeyOf(owner.Key.GrainKey), owner.Key.GrainKey);
+    private readonly IndexEntry _deadLetters = new(owner.Context.Silo, WorkIndex.DeadLetterKeyOf(owner.Key.GrainKey), owner.Key.GrainKey);
     private WorkStorage? _storage;
 
     // The storage whose work the queue has taken to memory. The queue uses it again if the rule moves it back, because it may still be
     // clearing the record.
     private WorkStorage? _dropped;
     private WorkRecord? _arrived;
-    private bool _isKept;
     private bool _hasForgotten;
     private Stay _stay;
 
@@ -40,25 +41,45 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
         Ended,
     }
 
-    GrainId IStoredWork.GrainId => grain.GrainId;
+    GrainId IStoredWork.GrainId => owner.Activation.Id;
 
     WorkQueue? IStoredWork.Work => Queue;
 
-    bool IStoredWork.IsInCluster => grain.Context.Owned.IsOpen;
+    bool IStoredWork.IsInCluster => owner.Context.Owned.IsOpen;
 
     bool IStoredWork.IsListed => !MustEnterIndex && (_deadLetters.IsCertain || Queue is not { FailedCount: > 0 });
 
     /// <summary>The queue; null before it was loaded.</summary>
     public WorkQueue? Queue { get; private set; }
 
+    /// <summary>The queue, if work may be added and delivered; otherwise null.</summary>
+    public WorkQueue? UsableQueue => owner is { Key.Rule: { Limit: QueueSpec, Mode: not RuleMode.Off }, Durable.Bucket: not null } ? Queue : null;
+
+    /// <summary>The queue's share of the silo's memory.</summary>
+    public ResidentQueue Resident { get; } = new(
+        owner.Key.GrainKey.Contains('/', StringComparison.Ordinal) ? owner.Key.Name : (owner.Key.GrainKey, ""),
+        state => owner.Activation.Post(() => owner.Work!.GiveWay(state)));
+
+    /// <summary>The current or the last delivery.</summary>
+    public Task Delivering { get; set; } = Task.CompletedTask;
+
+    /// <summary>The end of a back-off, after which the queue is stored again; 0 if there is none.</summary>
+    public long RetryAt { get; set; }
+
+    /// <summary>The instant of the next event; <see cref="Ticks.Never"/> if there is none.</summary>
+    public long WakeAt => IsStopping || UsableQueue is not { } queue ? Ticks.Never : RetryAt == 0 ? queue.WakeAt : RetryAt;
+
+    /// <summary>The instant until which the activation must stay. The ids of finished work are kept for a limited time.</summary>
+    public long KeptUntil { get; private set; }
+
+    /// <summary>Whether no further delivery may start.</summary>
+    public bool IsStopping => owner.State == OwnerState.Ended || IsSleeping || _silo.Draining.IsCancellationRequested;
+
     /// <summary>Whether there is work that must continue elsewhere when this activation ends.</summary>
     public bool HasMore => _arrived is not null || Queue is { Length: > 0 } || (_storage is null && Queue is { FailedCount: > 0 });
 
     /// <summary>Whether the queue began in memory, and has not looked for work that was stored while its rule was persisted.</summary>
     public bool MayHaveRecord => _stay == Stay.Awake && Queue is not null && _storage is null && _dropped is null;
-
-    /// <summary>Whether the queue must be activated again, because it has work or this activation has dropped its state.</summary>
-    public bool MustBeWoken => HasMore || _hasForgotten;
 
     /// <summary>Whether the activation ends to make room.</summary>
     public bool IsSleeping => _stay == Stay.Sleeping;
@@ -71,15 +92,16 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
         : _storage is null ? QueueState.Pinned
         : QueueState.Stored;
 
+    /// <summary>Whether the queue must be activated again, because it has work or this activation has dropped its state.</summary>
+    private bool MustBeWoken => HasMore || _hasForgotten;
+
     private bool MustEnterIndex => !_index.IsCertain && Queue is { Length: > 0 };
 
     private bool HasArrivedWithWork => _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 };
 
-    private QueueMemory Memory => grain.Context.Queues;
+    private QueueMemory Memory => owner.Context.Queues;
 
-    private string GrainKey => grain.GrainKey;
-
-    private string RuleId => grain.Rule?.Id ?? BucketGrainKey.Parse(GrainKey).RuleId;
+    private string RuleId => owner.Key.Rule?.Id ?? Resident.Rule;
 
     /// <summary>Records that the queue may be in the index. It is removed at the end if it is empty.</summary>
     public void MayBeInIndex() => _index.Suspect();
@@ -101,22 +123,47 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
     public void Arrive(WorkRecord work)
     {
         _arrived = work;
-        Measure();
-        DelayDeactivation();
-        grain.UpdateFollowing();
+        Changed();
+        OnRules();
+    }
+
+    /// <summary>Follows new rules, which may have started or stopped the queue. Waiting work must not depend on the next call.</summary>
+    public void OnRules()
+    {
+        FollowLimit();
+        if (HasMore)
+        {
+            QueueCall.WakeInBackground(_silo, owner.Key.GrainKey);
+        }
+    }
+
+    /// <summary>Gives the queue the present numbers of its rule.</summary>
+    public void FollowLimit()
+    {
+        if (owner.Key.Rule?.Limit is QueueSpec spec)
+        {
+            Queue?.Change(spec);
+        }
+    }
+
+    /// <summary>Delays the deliveries, because storage does not hold the current state of the queue, or because another silo may own it.</summary>
+    public void BackOff()
+    {
+        using var turn = owner.Enter();
+        RetryAt = Ticks.Add(turn.Now, BackOffTicks);
     }
 
     /// <summary>Whether the queue is in memory or in storage, as the rule requires. A sleeping queue keeps its storage.</summary>
-    public bool IsPrepared(Rule rule) => Queue is not null && (_storage is not null ? rule.IsPersisted() || IsSleeping : !rule.IsPersisted());
+    public bool IsLoaded(Rule rule) => Queue is not null && (_storage is not null ? rule.IsPersisted() || IsSleeping : !rule.IsPersisted());
 
     /// <summary>Loads or creates the queue.</summary>
-    public async Task PrepareAsync(Rule rule)
+    public async Task LoadAsync(Rule rule)
     {
         var spec = (QueueSpec)rule.Limit;
         var isPersisted = rule.IsPersisted();
         if (isPersisted && _storage is null)
         {
-            await Memory.ReadAsync(resident.Rule, () => OpenStorageAsync(spec));
+            await Memory.ReadAsync(Resident.Rule, () => OpenStorageAsync(spec));
         }
 
         Queue ??= Restore(spec, _arrived?.ToSaved());
@@ -127,6 +174,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
             left.ClearAsync().Ignore();
         }
 
+        FollowLimit();
         Changed();
     }
 
@@ -135,12 +183,18 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
     {
         (_stay, _arrived) = (Stay.Sleeping, null);
         Memory.NoteSleeper();
-        grain.EndForRoom();
+        owner.Leave(isIdle: true);
     }
 
-    /// <summary>Stops counting the queue, because its activation has ended.</summary>
-    public void Leave()
+    /// <summary>Stops counting the queue, because its activation has ended, and activates it again if it has work.</summary>
+    public void End(DeactivationReasonCode reason)
     {
+        // When the silo stops, this is not needed. The queue has moved, or other silos notice that its silo is missing.
+        if (MustBeWoken && !IsSleeping && reason != DeactivationReasonCode.ShuttingDown)
+        {
+            QueueCall.WakeInBackground(_silo, owner.Key.GrainKey);
+        }
+
         _stay = Stay.Ended;
         Measure();
     }
@@ -148,8 +202,8 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
     /// <summary>Marks the queue for writing, because its slots have changed.</summary>
     public void Touch() => _storage?.Touch();
 
-    /// <summary>Takes stored work to memory, where the rule now keeps its queues. Run it as a preparation of the bucket.</summary>
-    public Task AdoptRecordAsync() => Memory.ReadAsync(resident.Rule, async () =>
+    /// <summary>Takes stored work to memory, where the rule now keeps its queues. Run it through <see cref="BucketOwner.ReadOnceAsync"/>.</summary>
+    public Task AdoptRecordAsync() => Memory.ReadAsync(Resident.Rule, async () =>
     {
         var storage = new WorkStorage(_silo, this);
         var record = await storage.ReadAsync();
@@ -185,25 +239,24 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
     /// <returns>Whether any item has changed.</returns>
     public bool Changed()
     {
-        if (Queue is not { } work)
-        {
-            return false;
-        }
-
-        var counts = work.TakeCounts();
+        using var turn = owner.Enter();
+        var counts = Queue?.TakeCounts() ?? default;
         if (!counts.IsEmpty)
         {
-            grain.Context.Instruments.Count(RuleId, counts);
-            if (!counts.ChangesNothing)
-            {
-                _storage?.Touch();
-            }
+            owner.Context.Instruments.Count(RuleId, counts);
+        }
+
+        if (!counts.ChangesNothing)
+        {
+            _storage?.Touch();
+        }
+
+        if (HasMore || KeptUntil == Ticks.Never)
+        {
+            KeptUntil = HasMore ? Ticks.Never : Ticks.Add(turn.Now, WorkLimits.RememberedTicks);
         }
 
         Measure();
-        DelayDeactivation();
-        grain.UpdateFollowing();
-        grain.Arm();
         return !counts.ChangesNothing;
     }
 
@@ -216,11 +269,11 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
             return null;
         }
 
-        return await kept.EnsureDurableAsync() ?? await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
+        return await owner.Durable.ConfirmAsync(default(Grant)) ?? await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
     }
 
     /// <summary>Updates storage and the index at the end of an activation whose state is valid.</summary>
-    public async Task SettleAsync(DeactivationReason reason)
+    public async Task StoreAtEndAsync(DeactivationReasonCode reason)
     {
         if (HasMore && !IsSleeping)
         {
@@ -230,20 +283,20 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
 
         if ((_storage ?? _dropped) is { } storage && await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None) is { } error)
         {
-            LogUnsaved(_silo.Log, grain.GrainId, error);
+            LogUnsaved(_silo.Log, owner.Activation.Id, error);
         }
         else
         {
             await ((_storage ?? _dropped)?.DeletedAsync().InTimeAsync(_silo, CancellationToken.None) ?? Task.CompletedTask);
-            if (!MustBeWoken && !IsSleeping && reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
+            if (!MustBeWoken && !IsSleeping && reason == DeactivationReasonCode.ActivationIdle)
             {
                 await LeaveIndexesAsync();
             }
         }
 
-        if (HasMore && _storage is null && reason.ReasonCode == DeactivationReasonCode.ShuttingDown && !_silo.HasOtherSilos)
+        if (HasMore && _storage is null && reason == DeactivationReasonCode.ShuttingDown && !_silo.HasOtherSilos)
         {
-            LogLost(_silo.Log, Queue?.Length ?? _arrived?.Items.Length ?? 0, grain.GrainId);
+            LogLost(_silo.Log, Queue?.Length ?? _arrived?.Items.Length ?? 0, owner.Activation.Id);
         }
     }
 
@@ -273,7 +326,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
         if (ReferenceEquals(storage, _storage))
         {
             (Queue, _storage, _hasForgotten) = (null, null, true);
-            grain.End();
+            owner.Leave();
         }
     }
 
@@ -283,7 +336,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
         var storage = _dropped ?? new WorkStorage(_silo, this);
         var record = await storage.ReadAsync();
         Queue ??= HasArrivedWithWork ? Restore(spec, _arrived!.ToSaved()) : null;
-        var mustSleep = Queue is null && record is { Items.Count: > 0 } && !Memory.HasRoom(resident.Rule);
+        var mustSleep = Queue is null && record is { Items.Count: > 0 } && !Memory.HasRoom(Resident.Rule);
         if (Queue is not null)
         {
             Queue.Adopt(_dropped is null && record is not null ? record : new());
@@ -311,39 +364,37 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
     }
 
     private void Measure() => Memory.Count(
-        resident,
+        Resident,
         State,
         Queue?.MemoryBytes ?? _arrived?.Items.Concat(_arrived.Failed).Sum(item => (long)item.Payload.Length) ?? 0,
         hasDeadLetters: (Queue?.FailedCount ?? _arrived?.Failed.Length) > 0);
 
     private WorkQueue Restore(QueueSpec spec, SavedWork? record)
     {
-        var queue = record is null ? new(spec) : WorkQueue.Restore(spec, record, kept.IsRestored);
+        var queue = record is null ? new(spec) : WorkQueue.Restore(spec, record, owner.Durable.IsRestored);
         queue.OnFailure = Report;
         return queue;
     }
 
     private void Report(WorkFailureKind kind, WorkItem item, Exception? exception) =>
-        grain.Context.WorkLog.Write(new(kind, RuleId, BucketGrainKey.Parse(GrainKey).Key, item, exception));
+        owner.Context.WorkLog.Write(new(kind, RuleId, Resident.Key, item, exception));
 
-    /// <summary>
-    /// Keeps the activation while there is waiting work or state that exists only in memory. The ids of finished work are kept for a limited time.
-    /// </summary>
-    private void DelayDeactivation()
+    /// <summary>Leaves memory for other queues, unless the queue has changed since it was chosen, or something would be lost.</summary>
+    private void GiveWay(QueueState chosen)
     {
-        var now = grain.Now;
-        var mustStay = HasMore;
-        if (_isKept && !mustStay)
+        if (State != chosen || owner is not { WaitQueue: null, OpenCalls: 0 } || !Delivering.IsCompleted || RetryAt > 0)
         {
-            grain.AllowDeactivation();
-            grain.DelayDeactivation(now, Math.Max(WorkLimits.RememberedTicks, grain.Bucket?.FreshAfter(now) ?? 0));
-        }
-        else if (mustStay && !_isKept)
-        {
-            grain.DelayDeactivation(now, Ticks.Never);
+            return;
         }
 
-        _isKept = mustStay;
+        if (chosen == QueueState.Stored)
+        {
+            Sleep();
+        }
+        else if (owner.Durable.Storage is not null || owner.Durable.Bucket?.IsFresh(owner.Now) != false)
+        {
+            owner.Leave(isIdle: true);
+        }
     }
 
     /// <summary>Takes a queue without work out of the index, and one without dead letters out of theirs.</summary>
@@ -356,7 +407,7 @@ internal sealed partial class DurableWork(BucketGrain grain, DurableBucket kept,
         }
         catch (Exception e)
         {
-            return _silo.Failures.Tell(FailureReason.Storage, grain.GrainId.ToString(), e);
+            return _silo.Failures.Tell(FailureReason.Storage, owner.Activation.Id.ToString(), e);
         }
     }
 

@@ -1,90 +1,128 @@
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
 
-/// <inheritdoc cref="ILeakyBucketGrain"/>
+/// <summary>
+/// Holds the queued work of one client key under a <c>queue</c> rule, and drains it at the rule's rate. Each item gets a turn when it is enqueued.
+/// The timer only wakes the grain: the time alone decides which item is due.
+/// </summary>
 [GrainType("throttle-leaky-bucket")]
-internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSlots
+internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
 {
     private const string WorkMigrationKey = "throttle.work";
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LastPause = TimeSpan.FromSeconds(10);
-    private readonly ResidentQueue _resident;
+
+    // The longest wait for a current delivery at the end of the activation. It is real time, because the delivery runs code of the user.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
     private readonly DurableWork _work;
-    private readonly WorkLine _line;
+    private readonly WorkSlots _slots;
+    private readonly CancellationTokenSource _stopping = new();
 
     // New work that storage may not have yet, with the last call that stores it.
     private readonly Dictionary<string, Task<Failure?>> _unstored = new(StringComparer.Ordinal);
 
     public LeakyBucketGrain(BucketContext context)
-        : base(context)
-    {
-        var (rule, key) = GrainKey.Contains('/', StringComparison.Ordinal) ? BucketGrainKey.Parse(GrainKey) : (GrainKey, "");
-        _resident = new((rule, key), state => GrainContext.Scheduler.QueueAction(() => GiveWay(state)));
-        _work = new(this, Persistence, _resident);
-        _line = new(this, Persistence, _work, this);
-    }
+        : base(context, isQueue: true) => (_work, _slots) = (Owner.Work!, new(Owner));
 
-    public override bool HasMore => _work.HasMore;
+    private long Now => Owner.Now;
 
-    protected override long WakeAt => _line.WakeAt;
+    private long RulesVersion => Owner.Key.Version;
 
-    public ValueTask<WorkReply> EnqueueAsync(WorkWire work, long rulesVersion = 0, CancellationToken cancellationToken = default)
+    public ValueTask<WorkReply> EnqueueAsync(WorkWire work, long rulesVersion, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
-        var checkedWork = work.ToWork();
-        CheckKey(rulesVersion);
-        return UseAsync(rulesVersion, (rule, queue) => EnqueueAsync(rule, queue, checkedWork), cancellationToken);
+        var item = work.ToWork();
+        Owner.Key.Check(rulesVersion);
+        return UseAsync(rulesVersion, EnqueueAsync, cancellationToken);
+
+        async Task<WorkReply> EnqueueAsync(WorkQueue queue)
+        {
+            if (Owner.Key.Rule is { } rule && !Context.Attempt.CanProcess(rule))
+            {
+                return Reply(WorkOutcome.NoProcessor, WorkQueueException.NoProcessor(rule).Message);
+            }
+
+            // The item takes the next free turn. It counts as accepted only when storage has it, if the rule is persisted.
+            var answer = queue.Enqueue(item, _slots, Now, Context.Queues.RefusalOf(_work.Resident.Rule, item.Payload.Length));
+            _work.Changed();
+            if (answer.Status != WorkAnswerStatus.Full && await StoreAsync(queue, item.Id, isNew: answer.Status == WorkAnswerStatus.Queued) is { } error)
+            {
+                return Failed(error);
+            }
+
+            Drain();
+            return WorkReply.From(answer, RulesVersion);
+        }
     }
 
-    public ValueTask<WorkReply> CancelAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default) =>
-        EditAsync(rulesVersion, queue => queue.Cancel(id, this, Now), cancellationToken);
-
-    public async ValueTask<WorkReply> PutBackAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default)
+    /// <summary>The owner sets the timer to <see cref="DurableWork.WakeAt"/>: the turn of the first item, or the end of a back-off.</summary>
+    public override void OnTimer()
     {
-        await AdoptRecordAsync(rulesVersion, cancellationToken);
-        return await EditAsync(rulesVersion, queue => queue.PutBack(id, this, Now), cancellationToken);
+        using var turn = Owner.Enter();
+        if (!Owner.Wake() || _work.WakeAt > turn.Now)
+        {
+            return;
+        }
+
+        if (_work.RetryAt == 0)
+        {
+            Drain();
+        }
+        else
+        {
+            _work.BackOff();
+            SaveAndDrainAsync().Ignore();
+        }
     }
 
-    public async ValueTask<WorkReply> RemoveFailedAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default)
+    /// <summary>Reserves the caller's turn in the same line as the queued work.</summary>
+    public override async ValueTask<BucketReply> AcquireAsync(
+        long permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken) =>
+        (await AcquireEachAsync([permits], maxWait, rulesVersion, caller, cancellationToken))[0];
+
+    public ValueTask<WorkReply> CancelAsync(string id, long rulesVersion, CancellationToken cancellationToken) =>
+        EditAsync(rulesVersion, queue => queue.Cancel(id, _slots, Now), cancellationToken);
+
+    public async ValueTask<WorkReply> PutBackAsync(string id, long rulesVersion, CancellationToken cancellationToken)
     {
-        await AdoptRecordAsync(rulesVersion, cancellationToken);
+        await UseAsync(rulesVersion, AdoptRecordAsync, cancellationToken);
+        return await EditAsync(rulesVersion, queue => queue.PutBack(id, _slots, Now), cancellationToken);
+    }
+
+    public async ValueTask<WorkReply> RemoveFailedAsync(string id, long rulesVersion, CancellationToken cancellationToken)
+    {
+        await UseAsync(rulesVersion, AdoptRecordAsync, cancellationToken);
         return await EditAsync(rulesVersion, queue => queue.RemoveFailed(id, Now), cancellationToken);
     }
 
-    public ValueTask<QueueReply> InspectQueueAsync(long rulesVersion = 0, CancellationToken cancellationToken = default) =>
-        LookAsync(rulesVersion, queue => QueueReply.From(queue.Inspect(Now), RulesVersion), cancellationToken);
+    public ValueTask<QueueReply> InspectQueueAsync(long rulesVersion, CancellationToken cancellationToken) =>
+        InspectAsync(rulesVersion, withFailed: false, cancellationToken);
 
-    public async ValueTask<QueueReply> ListFailedAsync(long rulesVersion = 0, CancellationToken cancellationToken = default)
+    public async ValueTask<QueueReply> ListFailedAsync(long rulesVersion, CancellationToken cancellationToken)
     {
-        if (await AdoptRecordAsync(rulesVersion, cancellationToken) is { Outcome: WorkOutcome.Done })
+        if (await UseAsync(rulesVersion, AdoptRecordAsync, cancellationToken) is { Outcome: WorkOutcome.Done })
         {
             _work.MayBeAmongDeadLetters();
         }
 
-        return await LookAsync(
-            rulesVersion,
-            queue => QueueReply.From(queue.Inspect(Now), RulesVersion) with { FailedItems = [.. queue.ListFailed().Select(WorkItemWire.From)] },
-            cancellationToken);
+        return await InspectAsync(rulesVersion, withFailed: true, cancellationToken);
     }
 
-    public async ValueTask<WorkReply> WakeAsync(long rulesVersion = 0, CancellationToken cancellationToken = default)
+    public async ValueTask<WorkReply> WakeAsync(long rulesVersion, CancellationToken cancellationToken)
     {
         if (_work.State != QueueState.Absent)
         {
-            return await ResumeAsync(rulesVersion, cancellationToken);
+            return await UseAsync(rulesVersion, ResumeAsync, cancellationToken);
         }
 
-        var reply = await Context.Queues.TryWakeAsync(_resident.Rule, () => ResumeAsync(rulesVersion, cancellationToken), cancellationToken);
-        if (reply is null && _work.State == QueueState.Absent && !HasOpenCalls)
+        var reply = await Context.Queues.TryWakeAsync(_work.Resident.Rule, () => UseAsync(rulesVersion, ResumeAsync, cancellationToken), cancellationToken);
+        if (reply is null && _work.State == QueueState.Absent && Owner.OpenCalls == 0)
         {
             _work.Sleep();
         }
@@ -108,131 +146,95 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
         if (rehydrationContext.TryGetValue<WorkRecord>(WorkMigrationKey, out var work))
         {
             _work.Arrive(work!);
-            WakeUp();
         }
     }
 
-    /// <summary>Reserves the caller's turn in the same line as the queued work.</summary>
-    public override LimiterDecision Take(long permits, long now, long maxWaitTicks) => Bucket!.Acquire(permits, now, maxWaitTicks);
-
-    public override bool Serves(LimiterSpec limit) => limit is QueueSpec;
-
-    public override bool HasStateFor(Rule rule) => _work.IsPrepared(rule);
-
-    public override Task PrepareAsync(Rule rule) => _work.PrepareAsync(rule);
-
-    protected override void OnWake() => _line.Wake();
-
-    protected override void OnForget() => _work.Forget();
-
-    protected override Task EraseMoreAsync() => _work.EraseAsync();
-
-    public override void OnRules()
+    protected override async Task OnEndAsync(bool isTrusted, DeactivationReasonCode reason)
     {
-        // The rule may have started or stopped the queue. Waiting work must not depend on the next call.
-        if (HasMore)
-        {
-            WakeUp();
-        }
-    }
-
-    protected override async Task OnEndAsync(bool isTrusted, DeactivationReason reason)
-    {
-        await _line.StopAsync();
-        UpdateFollowing();
+        await _stopping.CancelAsync();
         if (isTrusted)
         {
-            await _line.EndedAsync();
-            await _work.SettleAsync(reason);
+            await _work.Delivering.WaitAsync(Patience, Context.Silo.RealTime, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await _work.StoreAtEndAsync(reason);
         }
 
-        // When the silo stops, this is not needed. The queue has moved, or other silos notice that its silo is missing.
-        if (_work.MustBeWoken && !_work.IsSleeping && reason.ReasonCode != DeactivationReasonCode.ShuttingDown)
-        {
-            WakeUp();
-        }
-
-        _work.Leave();
+        _work.End(reason);
     }
 
-    LimiterDecision IWorkSlots.Take(long now)
+    /// <summary>Starts the delivery of the first item if its turn has come. One item is delivered at a time.</summary>
+    private void Drain()
     {
-        var decision = Bucket!.Acquire(1, now, Ticks.Never);
-        TouchSlots();
-        return decision;
-    }
-
-    LimiterDecision IWorkSlots.Peek(long now) => Bucket!.Peek(1, now, Ticks.Never);
-
-    void IWorkSlots.GiveBack(in Grant turn, long now)
-    {
-        Bucket!.Return(turn, now);
-        TouchSlots();
-    }
-
-    void IWorkSlots.Release(IReadOnlyCollection<long> slots, long now)
-    {
-        Bucket!.Run(new ReleaseSlotsOp(slots), now);
-        TouchSlots();
-    }
-
-    private void TouchSlots()
-    {
-        _work.Touch();
-        Touch();
-    }
-
-    private ValueTask<WorkReply> ResumeAsync(long rulesVersion, CancellationToken cancellationToken) => UseAsync(
-        rulesVersion,
-        async (_, _) =>
-        {
-            // A record of version 0.2.0 may have to enter the index of dead letters.
-            _work.SaveAsync().Ignore();
-            _line.Pump();
-            if (await AdoptRecordAsync() is { } error)
-            {
-                return Failed(error);
-            }
-
-            _work.MayBeInIndex();
-            return Reply(_work.IsSleeping ? WorkOutcome.Full : WorkOutcome.Done);
-        },
-        cancellationToken);
-
-    /// <summary>Leaves memory for other queues, unless the queue has changed since it was chosen, or something would be lost.</summary>
-    private void GiveWay(QueueState chosen)
-    {
-        if (_work.State != chosen || Room is not null || HasOpenCalls || !_line.IsAtRest)
+        using var turn = Owner.Enter();
+        if (_work.RetryAt > turn.Now || _work.IsStopping || _work.UsableQueue is not { } queue)
         {
             return;
         }
 
-        if (chosen == QueueState.Stored)
+        if (!Context.Owned.IsOpen)
         {
-            _work.Sleep();
+            // Another silo may own the queue by now, and may have delivered newer work.
+            _work.BackOff();
+            return;
         }
-        else if (Persistence.Storage is not null || Bucket?.IsFresh(Now) != false)
+
+        var item = queue.Next(_slots, turn.Now);
+        var hasChanged = _work.Changed();
+        if (item is not null)
         {
-            EndForRoom();
+            _work.Delivering = DeliverAsync(Owner.Key.Rule!, queue, item);
+        }
+        else if (hasChanged)
+        {
+            // An item has expired.
+            SaveAndDrainAsync().Ignore();
         }
     }
 
-    private async ValueTask<WorkReply> EnqueueAsync(Rule rule, WorkQueue queue, Work work)
+    private async Task DeliverAsync(Rule rule, WorkQueue queue, WorkItem item)
     {
-        if (!Context.Attempt.CanProcess(rule))
+        // Any call can start a delivery, even that of another tenant. Its context ends here, and returns when this method yields.
+        RequestContext.Clear();
+
+        // Turns that replace others must be stored before they are used.
+        var result = await Owner.Durable.ConfirmAsync(default(Grant)) is null ? await ProcessAsync(rule, item) : null;
+        if (!ReferenceEquals(queue, _work.Queue))
         {
-            return Reply(WorkOutcome.NoProcessor, WorkQueueException.NoProcessor(rule).Message);
+            return;
         }
 
-        var answer = queue.Enqueue(work, this, Now, Context.Queues.RefusalOf(_resident.Rule, work.Payload.Length));
-        _work.Changed();
-        if (answer.Status != WorkAnswerStatus.Full && await StoreAsync(queue, work.Id, isNew: answer.Status == WorkAnswerStatus.Queued) is { } error)
+        if (Context.Attempt.End(queue, rule, item, result, Now))
         {
-            return Failed(error);
+            _work.Changed();
+            await SaveAndDrainAsync();
+        }
+        else
+        {
+            _work.BackOff();
+        }
+    }
+
+    /// <summary>Runs the processor on the thread pool, without the ambient values of any caller. Blocking code there delays no call of the grain.</summary>
+    private Task<WorkResult?> ProcessAsync(Rule rule, WorkItem item)
+    {
+        using (ExecutionContext.SuppressFlow())
+        {
+            return Task.Run(() => Context.Attempt.MakeAsync(rule, _work.Resident.Key, item, _stopping.Token).AsTask(), CancellationToken.None);
+        }
+    }
+
+    /// <summary>Stores the queue, and continues with the deliveries. They wait while this fails.</summary>
+    private async Task SaveAndDrainAsync()
+    {
+        if (await _work.SaveAsync() is not null)
+        {
+            _work.BackOff();
+            return;
         }
 
-        _line.Pump();
-        return WorkReply.From(answer, RulesVersion);
+        _work.RetryAt = 0;
+        Owner.CatchUpWithRules();
+        Drain();
     }
 
     /// <summary>
@@ -253,7 +255,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
             _unstored.Remove(id);
             if (error is not null && ReferenceEquals(queue, _work.Queue))
             {
-                queue.Cancel(id, this, Now);
+                queue.Cancel(id, _slots, Now);
                 _work.Changed();
             }
         }
@@ -261,93 +263,82 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IWorkSl
         return error;
     }
 
+    private async Task<WorkReply> ResumeAsync(WorkQueue queue)
+    {
+        // A record of version 0.2.0 may have to enter the index of dead letters.
+        _work.SaveAsync().Ignore();
+        Drain();
+        if (await AdoptRecordAsync(queue) is { Outcome: WorkOutcome.Failed } failed)
+        {
+            return failed;
+        }
+
+        _work.MayBeInIndex();
+        return Reply(_work.IsSleeping ? WorkOutcome.Full : WorkOutcome.Done);
+    }
+
+    /// <summary>Continues with work that was stored before the rule moved its queues to memory. Other calls do not wait for this.</summary>
+    private async Task<WorkReply> AdoptRecordAsync(WorkQueue queue)
+    {
+        while (_work.MayHaveRecord)
+        {
+            if (await Owner.ReadOnceAsync(_work.AdoptRecordAsync).InTimeAsync(Context.Silo, CancellationToken.None) is { } error)
+            {
+                return Failed(error);
+            }
+
+            Drain();
+        }
+
+        return Reply(WorkOutcome.Done);
+    }
+
     private ValueTask<WorkReply> EditAsync(long rulesVersion, Func<WorkQueue, WorkEdit> edit, CancellationToken cancellationToken) => UseAsync(
         rulesVersion,
-        async (_, queue) =>
+        async queue =>
         {
             var done = edit(queue);
             _work.Changed();
             if (done == WorkEdit.Done && await _work.SaveAsync() is { } error)
             {
                 // The edit is applied in memory, and the next write stores it.
-                _line.Hold();
+                _work.BackOff();
                 return Failed(error);
             }
 
-            _line.Pump();
+            Drain();
             return WorkReply.From(done, RulesVersion);
         },
         cancellationToken);
 
-    private ValueTask<WorkReply> UseAsync(
-        long rulesVersion, Func<Rule, WorkQueue, ValueTask<WorkReply>> use, CancellationToken cancellationToken) => IsFull ? throw Overload() : Track(Binding.WhenReadyAsync(
-            rulesVersion,
-            () => _line.Usable() is var (rule, queue) ? use(rule, queue) : new(Reply(_line.WhyNot)),
-            reply => new() { Outcome = OutcomeOf(reply), Reason = reply.Error, RulesVersion = reply.RulesVersion },
-            cancellationToken));
-
-    private ValueTask<QueueReply> LookAsync(
-        long rulesVersion, Func<WorkQueue, QueueReply> look, CancellationToken cancellationToken) => IsFull ? throw Overload() : Track(Binding.WhenReadyAsync<QueueReply>(
-            rulesVersion,
-            () => new(_line.Usable() is var (_, queue) ? look(queue) : new QueueReply { Outcome = _line.WhyNot, RulesVersion = RulesVersion }),
-            reply => new() { Outcome = OutcomeOf(reply), Reason = reply.Error, RulesVersion = reply.RulesVersion },
-            cancellationToken));
-
-    /// <summary>Looks for stored dead letters before a call about them. A queue in memory answers even if storage fails.</summary>
-    private ValueTask<WorkReply> AdoptRecordAsync(long rulesVersion, CancellationToken cancellationToken) =>
-        UseAsync(rulesVersion, async (_, _) => await AdoptRecordAsync() is { } error ? Failed(error) : Reply(WorkOutcome.Done), cancellationToken);
-
-    /// <summary>Continues with work that was stored before the rule moved its queues to memory. Other calls do not wait for this.</summary>
-    /// <returns>The reason for a failure, or null.</returns>
-    private async Task<Failure?> AdoptRecordAsync()
+    private async ValueTask<QueueReply> InspectAsync(long rulesVersion, bool withFailed, CancellationToken cancellationToken)
     {
-        while (_work.MayHaveRecord)
+        QueueReply? seen = null;
+        var reply = await UseAsync(rulesVersion, Inspect, cancellationToken);
+        return seen ?? new() { Outcome = reply.Outcome, Reason = reply.Reason, RulesVersion = reply.RulesVersion };
+
+        Task<WorkReply> Inspect(WorkQueue queue)
         {
-            if (await Persistence.MakeAsync(_work.AdoptRecordAsync).InTimeAsync(Context.Silo, CancellationToken.None) is { } error)
-            {
-                return error;
-            }
-
-            _line.Pump();
+            seen = QueueReply.From(queue.Inspect(Now), RulesVersion);
+            seen = withFailed ? seen with { FailedItems = [.. queue.ListFailed().Select(WorkItemWire.From)] } : seen;
+            return Task.FromResult(Reply(WorkOutcome.Done));
         }
+    }
 
-        return null;
+    /// <summary>Loads the bucket and its work, and begins to use the queue without an await in between.</summary>
+    private async ValueTask<WorkReply> UseAsync(long rulesVersion, Func<WorkQueue, Task<WorkReply>> use, CancellationToken cancellationToken)
+    {
+        using var call = Admit();
+        var (used, failure) = await Owner.ExecuteAsync(
+            new(rulesVersion),
+            _ => _work.UsableQueue is { } queue ? use(queue) : Task.FromResult(Reply(Owner.Key.Rule!.Limit is QueueSpec ? WorkOutcome.IsOff : WorkOutcome.NoQueue)),
+            cancellationToken);
+        return failure is { } failed
+            ? new() { Outcome = failed.Status == BucketStatus.Stale ? WorkOutcome.Stale : WorkOutcome.Failed, Reason = failed.Error, RulesVersion = failed.RulesVersion }
+            : await used!;
     }
 
     private WorkReply Reply(WorkOutcome outcome, string? reason = null) => new() { Outcome = outcome, Reason = reason, RulesVersion = RulesVersion };
 
     private WorkReply Failed(Failure error) => Reply(WorkOutcome.Failed, error.ToString());
-
-    private static WorkOutcome OutcomeOf(in BucketReply reply) =>
-        reply.Status == BucketStatus.Stale ? WorkOutcome.Stale : WorkOutcome.Failed;
-
-    /// <summary>Calls this grain, so that it prepares its rule and its bucket as for any other call.</summary>
-    private void WakeUp()
-    {
-        // The call must be independent of this activation, which may end earlier.
-        using (ExecutionContext.SuppressFlow())
-        {
-            Task.Run(() => WakeUpAsync(Context.Silo, GrainKey), CancellationToken.None).Ignore();
-        }
-    }
-
-    /// <summary>
-    /// Calls the grain until it succeeds. A call can fail if it reaches the ending activation. After the last attempt, the regular check of
-    /// the index takes over.
-    /// </summary>
-    private static async Task WakeUpAsync(SiloContext silo, string key)
-    {
-        for (var pause = FirstPause; ; pause *= 2)
-        {
-            try
-            {
-                await QueueCall.WakeAsync(silo, key, CancellationToken.None);
-                return;
-            }
-            catch (Exception e) when (e is not ArgumentException && pause <= LastPause && !silo.Draining.IsCancellationRequested)
-            {
-                await Task.Delay(pause, silo.RealTime, silo.Draining);
-            }
-        }
-    }
 }

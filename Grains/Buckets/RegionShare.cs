@@ -1,102 +1,82 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Limiters;
 using Throttle.Core.Regions;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
-using Throttle.Grains.Regions;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
 
-/// <summary>
-/// Handles one bucket's exchange with other regions. It counts granted permits in memory, and the region reports them. It also charges the
-/// bucket for permits that other regions have granted. Without such charges, it needs no memory for them.
-/// </summary>
-internal sealed class RegionShare(BucketGrain grain)
+/// <summary>One bucket's exchange with other regions. They learn of the permits that it grants, and it is charged for theirs.</summary>
+internal static class RegionShare
 {
-    // Null until another region has reported permits for this bucket, which is rare.
-    private HeardCounts? _heard;
+    public static HeardCountWire[]? ToWire(HeardCounts? heard) =>
+        heard?.All.Select(count => new HeardCountWire(count.Region, count.Count, count.Consumed, count.Returned)).ToArray();
 
-    /// <summary>Whether the bucket was created again after a loss. It may then lack more permits than it has granted.</summary>
-    public bool IsPresumed { get; set; }
-
-    /// <summary>The counts of other regions that the bucket was charged for; null for none.</summary>
-    public HeardCountWire[]? Heard => _heard is null
-        ? null
-        : [.. _heard.All.Select(heard => new HeardCountWire(heard.Region, heard.Count, heard.Consumed, heard.Returned))];
-
-    /// <summary>The bucket's own count of granted permits, for a move to another silo; null for none.</summary>
-    public HeardCountWire? Own
+    public static HeardCounts? FromWire(HeardCountWire[]? wire)
     {
-        get
+        var heard = wire is null ? null : new HeardCounts();
+        foreach (var count in wire ?? [])
         {
-            var (ruleId, key) = Name;
-            return grain.Context.Region?.Find(ruleId, key) is { } own ? new("", own.Id, own.Consumed, own.Returned) : null;
+            heard!.Add(count.Region, count.Count, count.Consumed, count.Returned);
         }
+
+        return heard;
     }
 
-    private (string RuleId, string Key) Name => BucketGrainKey.Parse(grain.GrainKey);
-
-    /// <summary>Restores the counts of other regions, from storage or from another silo.</summary>
-    public void Restore(HeardCountWire[]? heard)
-    {
-        _heard = heard is null ? null : new();
-        foreach (var count in heard ?? [])
-        {
-            _heard!.Add(count.Region, count.Count, count.Consumed, count.Returned);
-        }
-    }
+    /// <summary>Returns the bucket's own count of granted permits, for a move to another silo; null for none.</summary>
+    public static HeardCountWire? OwnCount(BucketOwner owner) =>
+        owner.Context.Region?.Find(owner.Key.Name.RuleId, owner.Key.Name.Key) is { } own ? new("", own.Id, own.Consumed, own.Returned) : null;
 
     /// <summary>Continues the bucket's own count, which has come from another silo.</summary>
-    public void Adopt(MovedBucket moved)
+    public static void Adopt(BucketOwner owner, MovedBucket moved)
     {
-        if (moved.Own is { } own)
+        if (moved.Own is { } own && owner.Key.Name is var (ruleId, key))
         {
-            var (ruleId, key) = Name;
-            grain.Context.Region?.Adopt(ruleId, key, (own.Count, own.Consumed, own.Returned), Ticks.Add(grain.Now, moved.ResetAfterTicks));
+            owner.Context.Region?.Adopt(ruleId, key, (own.Count, own.Consumed, own.Returned), Ticks.Add(owner.Now, moved.ResetAfterTicks));
         }
     }
 
-    /// <summary>Drops the state in memory.</summary>
-    public void Forget() => (_heard, IsPresumed) = (null, false);
-
     /// <summary>Charges the bucket for permits that other regions have granted. Permits that were charged before are ignored.</summary>
-    public void Charge(Bucket bucket, ChargeWire[] charges, long now)
+    /// <returns>The permits that the bucket is now missing; null if its rule is not shared across regions.</returns>
+    public static long? Charge(BucketOwner owner, BucketTransaction transaction, ChargeWire[] charges)
     {
-        IsPresumed &= !bucket.IsFresh(now);
-        _heard ??= new();
+        if (owner.Key.Rule is not { AcrossRegions: true })
+        {
+            return null;
+        }
+
+        var (durable, bucket, now, (ruleId, key)) = (owner.Durable, transaction.Bucket, transaction.Now, owner.Key.Name);
+        durable.IsPresumed &= !bucket.IsFresh(now);
+        durable.Heard ??= new();
         foreach (var charge in charges)
         {
             var entry = new RegionEntry("", "", charge.Count, 0, 0, charge.Consumed, charge.Returned, charge.Outstanding);
-            var permits = _heard.Hear(charge.Region, entry, charge.HasFollowed, IsPresumed ? bucket.Run(new MissingOp(), now) : 0);
+            var permits = durable.Heard.Hear(charge.Region, entry, charge.HasFollowed, durable.IsPresumed ? bucket.Run(new MissingOp(), now) : 0);
             bucket.Run(new ChargeOp(permits), now);
         }
 
-        var (ruleId, key) = Name;
-        grain.Context.Region?.Note(ruleId, key, Ticks.Add(now, bucket.Peek(0, now).ResetAfterTicks));
+        // After a failure the charge stays in memory. The region repeats it, and the bucket then recognizes it and stores it.
+        transaction.StoreBeforeAnswer(PendingChange.Of(OpEffect.SaveFirst));
+        owner.Context.Region?.Note(ruleId, key, Ticks.Add(now, bucket.Peek(0, now).ResetAfterTicks));
+        return bucket.Run(new MissingOp(), now);
     }
 
-    /// <summary>Counts granted permits when their caller receives the answer.</summary>
-    public void CountGranted(Rule? rule, in LimiterDecision decision, long now)
+    /// <summary>Counts changes that can no longer be undone.</summary>
+    public static void Count(BucketOwner owner, List<PendingChange>? changes)
     {
-        if (RegionOf(rule) is { } region && decision is { IsAllowed: true, Grant.Permits: > 0 })
+        if (owner is { Key.Rule.AcrossRegions: true, Durable.Bucket: { } bucket })
         {
-            var (ruleId, key) = Name;
-            region.Count(ruleId, key, decision.Grant.Permits, 0, Ticks.Add(now, decision.ResetAfterTicks));
+            changes?.ForEach(change => Count(owner, change.Taken, bucket.Peek(0, owner.Now).ResetAfterTicks));
         }
     }
 
-    /// <summary>Counts permits that an operation returned, or took if the number is negative.</summary>
-    public void CountReturned(Rule? rule, Bucket bucket, long permits, long now)
+    /// <summary>Counts permits that were taken, or that came back if the number is negative.</summary>
+    public static void Count(BucketOwner owner, long taken, long resetAfterTicks)
     {
-        if (permits != 0 && RegionOf(rule) is { } region)
+        if (taken != 0 && owner.Key is { Rule.AcrossRegions: true, Name: var (ruleId, key) })
         {
-            var (ruleId, key) = Name;
-            region.Count(ruleId, key, Math.Max(0, -permits), Math.Max(0, permits), Ticks.Add(now, bucket.Peek(0, now).ResetAfterTicks));
+            owner.Context.Region?.Count(ruleId, key, Math.Max(0, taken), Math.Max(0, -taken), Ticks.Add(owner.Now, resetAfterTicks));
         }
     }
-
-    private RegionReporter? RegionOf(Rule? rule) => rule is { AcrossRegions: true } ? grain.Context.Region : null;
 }

@@ -1,27 +1,60 @@
-using Throttle.Core.Buckets;
-using Throttle.Core.Limiters;
+using Throttle.Core.Failures;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Buckets;
 
 /// <summary>Holds the authoritative state of one client key under one rule. Orleans keeps at most one activation of it in the cluster.</summary>
 /// <remarks>
-/// An acquire has three steps. <see cref="RuleBinding"/> loads the state and gives it the key's present limit. <see cref="Take"/> refills it and
-/// decides. <see cref="DurableBucket.ConfirmAsync"/> stores the change if the rule is persisted, or undoes it, before the caller gets the answer.
+/// Every algorithm runs here, so an edit of the algorithm moves no state. Only queued work needs a <see cref="LeakyBucketGrain"/>. The other
+/// interfaces are names from before version 0.1.0, without methods of their own.
 /// </remarks>
 [GrainType("throttle-token-bucket")]
-internal sealed partial class TokenBucketGrain(BucketContext context)
-    : BucketGrain(context), ITokenBucketGrain
+internal sealed class TokenBucketGrain(BucketContext context)
+    : BucketGrain(context, isQueue: false), ITokenBucketGrain, IConcurrencyGrain, IFixedWindowGrain, ISlidingLogGrain, ISlidingWindowGrain, ISpacingGrain
 {
-    /// <summary>The state. For a token bucket it is a <see cref="TokenBucketState"/>: a level, and the instant at which the bucket had it.</summary>
-    private Bucket State => Persistence.Bucket!;
+    public override async ValueTask<BucketReply> AcquireAsync(
+        long permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken)
+    {
+        using var call = Admit();
+        CheckPermits(permits);
 
-    /// <summary>
-    /// Refills the bucket lazily, and takes all of the permits or none. No timer adds permits: the level is min(capacity, level + rate × the time
-    /// since the last call), as <see cref="SteadyRate.TryTake"/> computes it. Nothing is awaited, so no other call comes between refill and take.
-    /// </summary>
-    public override LimiterDecision Take(long permits, long now, long maxWaitTicks) => State.Acquire(permits, now, maxWaitTicks);
+        // Load. At the first call, the owner reads the bucket from storage, or creates a full one. It gives the bucket the limit that the key has now.
+        var (reply, failure) = await Owner.ExecuteAsync(
+            Request(maxWait, rulesVersion, caller),
+            transaction =>
+            {
+                // Refill and decide. A token bucket is a level and the instant at which it had that level. No timer adds permits: the level is
+                // min(capacity, level + rate × the time since then). Nothing is awaited here, so no other call comes between refill and take.
+                var decision = transaction.Bucket.Acquire(permits, transaction.Now, maxWait.Ticks);
 
-    /// <summary>Every algorithm runs here, so an edit of the algorithm moves no state. Only queued work needs a <see cref="LeakyBucketGrain"/>.</summary>
-    public override bool Serves(LimiterSpec limit) => limit is not QueueSpec || BucketGrainKey.IsInline(GrainKey);
+                // Store. If the rule is persisted, the owner waits until storage covers the grant. If that write fails, it takes the grant back.
+                transaction.StoreBeforeAnswer(decision.Grant);
+                return transaction.Reply(decision);
+            },
+            cancellationToken);
+
+        // Answer. A failure has cost the caller nothing, and the rule's on-error then decides.
+        return failure ?? reply;
+    }
+
+    public async ValueTask<BucketReply> AskAsync(InlineCallWire call, CancellationToken cancellationToken) =>
+        (await AskEachAsync([call ?? throw new ArgumentNullException(nameof(call))], cancellationToken))[0];
+
+    public async ValueTask<BucketReply[]> AskEachAsync(InlineCallWire[] calls, CancellationToken cancellationToken)
+    {
+        using var call = Admit();
+        ArgumentNullException.ThrowIfNull(calls);
+        return await InlineCalls.AnswerAsync(Owner, calls, cancellationToken);
+    }
+
+    public async ValueTask<long?> ChargeAsync(ChargeWire[] charges, long rulesVersion, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(charges);
+        var (missing, failure) = await Owner.ExecuteAsync(new(rulesVersion), transaction => RegionShare.Charge(Owner, transaction, charges), cancellationToken);
+
+        // Rules that are new enough and lack this one need no charge. After any other failure, the region repeats it.
+        return failure is not { } failed || (failed.Status == BucketStatus.Stale && failed.RulesVersion >= rulesVersion)
+            ? missing
+            : throw new InvalidOperationException(failed.Error ?? Failure.Of(FailureReason.RulesDiffer).ToString());
+    }
 }

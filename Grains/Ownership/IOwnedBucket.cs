@@ -17,10 +17,10 @@ internal interface IOwnedBucket
     bool TryAcquire(object terms, long permits, long now, out LimiterDecision decision);
 
     /// <summary>Answers as <see cref="TryAcquire"/> would, without taking permits. The caller locks this object.</summary>
-    bool TryPeek(object terms, long permits, long now, out LimiterDecision decision);
+    bool TryPeekLocked(object terms, long permits, long now, out LimiterDecision decision);
 
-    /// <summary>Takes the permits that <see cref="TryPeek"/> has just allowed, or none. The caller still locks this object.</summary>
-    LimiterDecision Take(long permits, long now);
+    /// <summary>Takes the permits that <see cref="TryPeekLocked"/> has just allowed, or none. The caller still locks this object.</summary>
+    LimiterDecision TakeLocked(long permits, long now);
 
     /// <summary>Ends the activation of the bucket's grain soon, if the bucket is full or stored, and its grain does not work with it. Safe for concurrent use.</summary>
     /// <param name="now">The current instant in ticks, by the silo's clock.</param>

@@ -35,7 +35,7 @@ internal sealed partial class OwnedBuckets
 
         try
         {
-            if (!bucket.TryPeek(rule, permits, now, out var decision))
+            if (!bucket.TryPeekLocked(rule, permits, now, out var decision))
             {
                 return false;
             }
@@ -46,7 +46,7 @@ internal sealed partial class OwnedBuckets
                 return false;
             }
 
-            answers[0] = new(decision.IsAllowed ? bucket.Take(isAllowed ? permits : 0, now) : decision);
+            answers[0] = new(decision.IsAllowed ? bucket.TakeLocked(isAllowed ? permits : 0, now) : decision);
             return true;
         }
         finally

@@ -50,9 +50,6 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// <summary>The instant at which to write the exact state if nothing changes before; <see cref="Ticks.Never"/> during a write.</summary>
     public long FlushAt => IsDirty && !IsBusy ? Ticks.Add(_changedAt, Silo.Options.FlushInterval.Ticks) : Ticks.Never;
 
-    /// <inheritdoc cref="IdPages.Deleting"/>
-    public Task Deleting => _pages?.Deleting ?? Task.CompletedTask;
-
     protected override bool IsInCluster => owner.IsInCluster;
 
     /// <summary>Restores a bucket. It shares the object of an equal limit.</summary>
@@ -86,13 +83,18 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// </summary>
     public bool IsDurable(Bucket bucket, long now) => !IsBusy && bucket.IsDurable(now);
 
-    /// <summary>Requests a write for changes, unless storage covers them already.</summary>
+    /// <summary>Records changes, and requests a write unless storage covers them already. The caller must start it.</summary>
     /// <returns>The write; null if none is needed.</returns>
-    public Task<Failure?>? Cover(List<PendingChange> changes, Bucket bucket, long now)
+    public Task<Failure?>? Cover(List<PendingChange> changes, Bucket bucket)
     {
-        var isCovered = true;
+        var (isCovered, now) = (true, Silo.Clock.Now);
         foreach (var change in changes)
         {
+            if (change.IsPlain ? change.Granted > 0 : change.Effect != OpEffect.None)
+            {
+                Touch(now, change.Granted);
+            }
+
             isCovered &= change.Effect switch
             {
                 OpEffect.SaveExactlyFirst => false,
@@ -142,16 +144,37 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         return record;
     }
 
-    /// <summary>Restores the bucket of the record that was just read; null if it holds none.</summary>
-    public async ValueTask<Bucket?> RestoreAsync(BucketRecord? record, LimiterSpec limit)
+    /// <summary>Reads the record, and restores its bucket; null if it holds none.</summary>
+    public async Task<(BucketRecord? Record, Bucket? Bucket)> ReadAsync(LimiterSpec limit)
     {
+        var record = await ReadAsync();
         if (record?.Limit is not { } wire || (record.WholeState ?? record.State) is not { } state)
         {
-            return null;
+            return (record, null);
         }
 
         _pages = record is { Pages: null, DroppedPages: null } ? null : new(Silo, Grain);
-        return _pages is null ? Restore(wire, limit, state) : await _pages.ReadAsync(record, paged => Restore(wire, limit, state, paged));
+        return (record, _pages is null ? Restore(wire, limit, state) : await _pages.ReadAsync(record, paged => Restore(wire, limit, state, paged)));
+    }
+
+    /// <summary>Deletes the record and its pages. The bucket must have left memory.</summary>
+    /// <exception cref="FailureException">Storage has failed.</exception>
+    public async Task EraseAsync()
+    {
+        DisownChanges();
+        await ReadAsync(KeyLimit.None);
+        if ((await ClearAsync() ?? await DeletedAsync()) is { } error)
+        {
+            throw new FailureException(error);
+        }
+    }
+
+    /// <summary>Waits until dropped pages are deleted.</summary>
+    /// <returns>Null, because a later write or the sweep deletes a page that is left.</returns>
+    public async Task<Failure?> DeletedAsync()
+    {
+        await (_pages?.Deleting ?? Task.CompletedTask);
+        return null;
     }
 
     /// <summary>Adds the facts of the record to a bucket that moves to another silo.</summary>
@@ -289,7 +312,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         await Record.ClearAsync();
 
         // No record will name the pages again, so this deletion must not be skipped.
-        await Deleting;
+        await DeletedAsync();
         _pages?.Follow(null);
         _pages?.DeleteDropped();
     }

@@ -19,6 +19,9 @@ internal sealed class PendingChange
     /// <summary>The kind of write that must come before the answer.</summary>
     public OpEffect Effect { get; private init; } = OpEffect.SaveFirst;
 
+    /// <summary>The permits that a plain request has taken.</summary>
+    public long Granted => _grant.Permits;
+
     /// <summary>The permits that other regions must learn of as taken; negative if they came back.</summary>
     public long Taken { get; private init; }
 

@@ -1,0 +1,63 @@
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Fields;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Interfaces.Operations;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>Answers the operations that callers send to a bucket, such as a hold, a refund or a reset.</summary>
+internal static class BucketOps
+{
+    public static async ValueTask<OpReply> AnswerAsync(
+        BucketOwner owner, ReceivedOp op, long rulesVersion, string? caller, CancellationToken cancellationToken)
+    {
+        var reply = await ExecuteAsync(owner, op, rulesVersion, caller, cancellationToken);
+        if (reply.Status != BucketStatus.Failed || op.Op is not (ResetOp or ResetOnceOp))
+        {
+            return reply;
+        }
+
+        // A reset also mends a record that this version of Throttle cannot read.
+        if (owner.Context.Stored is { } stored && await stored.RemoveUnreadableAsync(owner.Activation.Id))
+        {
+            // The reset itself must still run, so that the bucket remembers its id.
+            reply = await ExecuteAsync(owner, op, owner.Key.Version, null, cancellationToken);
+            return reply.Status == BucketStatus.Answered ? WasUsed(op, owner.Key.Version) : reply;
+        }
+
+        // A record that is not damaged may hold the id of this very reset, and purchases that came after it.
+        if (owner is not { State: OwnerState.Unloaded or OwnerState.Loading, Durable: { Bucket: null, Storage: { } storage } }
+            || (op.Op is ResetOnceOp && !owner.Durable.IsDamaged))
+        {
+            return reply;
+        }
+
+        return await storage.ClearAsync().InTimeAsync(owner.Context.Silo, cancellationToken) is { } error
+            ? OpReply.FromUnasked(BucketReply.Failed(error, owner.Key.Version))
+            : WasUsed(op, owner.Key.Version);
+    }
+
+    private static async ValueTask<OpReply> ExecuteAsync(
+        BucketOwner owner, ReceivedOp op, long rulesVersion, string? caller, CancellationToken cancellationToken)
+    {
+        var (reply, failure) = await owner.ExecuteAsync(new(rulesVersion, caller, Op: op.Op), Run, cancellationToken);
+        return failure is { } failed ? OpReply.FromUnasked(failed) : reply;
+
+        OpReply Run(BucketTransaction transaction)
+        {
+            if (op.Op is PeekOp peek)
+            {
+                return OpReply.Of(peek, transaction.Complete(transaction.Bucket.Run(peek, transaction.Now)), owner.Key.Version);
+            }
+
+            var result = new PackWriter();
+            var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, new(owner.Context.Ids.IsFull, owner.Key.Plan), out var undo);
+            transaction.StoreBeforeAnswer(PendingChange.Of(effect, returned, undo));
+            return new(result, owner.Key.Version);
+        }
+    }
+
+    private static OpReply WasUsed(ReceivedOp reset, long rulesVersion) =>
+        reset.Op is ResetOnceOp once ? OpReply.Of(once, (true, false), rulesVersion) : OpReply.Of(new ResetOp(), true, rulesVersion);
+}

@@ -1,0 +1,450 @@
+using System.Diagnostics;
+using Throttle.Client.Buckets;
+using Throttle.Core.Buckets;
+using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>Owns the bucket of one key, from its first call to the end of its activation. Use it only on the grain's scheduler.</summary>
+/// <remarks>
+/// Every change happens in a turn, which begins with <see cref="Enter"/> and contains no await. <see cref="Exit"/> then works out the state, the
+/// timer and the keep-alive from the facts, so no change has to know what it affects.
+/// </remarks>
+internal sealed class BucketOwner
+{
+    private Task<Failure?>? _loading;
+    private KeepAlive _keepAlive;
+    private int _countedIds;
+    private bool _isFollowing;
+
+    public BucketOwner(BucketContext context, IActivation activation, bool isQueue)
+    {
+        (Context, Activation) = (context, activation);
+        (Key, Durable, Direct) = (new(context.Silo.Rules, activation, isQueue), new(this), new(this));
+        Work = isQueue ? new(this) : null;
+    }
+
+    public OwnerState State { get; private set; }
+
+    public BucketContext Context { get; }
+
+    public IActivation Activation { get; }
+
+    /// <summary>The rule of the key.</summary>
+    public KeyRule Key { get; }
+
+    /// <summary>The bucket and its record.</summary>
+    public DurableBucket Durable { get; }
+
+    /// <summary>The bucket's entry in the silo's table, and the lock of all turns.</summary>
+    public DirectCalls Direct { get; }
+
+    /// <summary>The queued work; null unless the grain is a <see cref="LeakyBucketGrain"/>.</summary>
+    public DurableWork? Work { get; }
+
+    /// <summary>The callers that wait for permits; null if nobody waits.</summary>
+    public WaitQueue? WaitQueue { get; set; }
+
+    /// <summary>The number of grain calls that have begun and are not answered yet.</summary>
+    public int OpenCalls { get; set; }
+
+    /// <summary>Whether there is queued work that must continue elsewhere when this activation ends.</summary>
+    public bool HasWork => Work is { HasMore: true };
+
+    public long Now => Context.Silo.Clock.Now;
+
+    private bool IsLoaded => Key.Rule is { } rule && Durable is { Bucket: not null, MustRead: false } && Work?.IsLoaded(rule) != false;
+
+    /// <summary>Loads the bucket if necessary, runs an operation on it, and waits until storage covers the operation's changes.</summary>
+    /// <returns>
+    /// The operation's result, and the reply to give instead if the bucket could not be loaded or the changes could not be stored. In the first case
+    /// the operation has not run.
+    /// </returns>
+    /// <exception cref="ArgumentException">There is no such rule, and the caller has no rules.</exception>
+    /// <exception cref="SiloUnavailableException">Another silo may own the bucket by now. The caller asks again.</exception>
+    public async ValueTask<(TResult? Result, BucketReply? Failure)> ExecuteAsync<TResult>(
+        BucketAccess access, Func<BucketTransaction, TResult> operation, CancellationToken cancellationToken)
+    {
+        CheckOwnership();
+        var rules = Context.Silo.Rules;
+        await rules.Ready.WaitAsync(cancellationToken);
+        if (access.RulesVersion > rules.Current.Version && !await rules.EnsureAsync(access.RulesVersion, cancellationToken))
+        {
+            // This is no failure: the caller asks again while it has time.
+            return (default, BucketReply.Stale(rules.Current.Version));
+        }
+
+        while (true)
+        {
+            (TResult Result, ValueTask<Failure?> Stored)? done = null;
+            using (var turn = Enter())
+            {
+                if (TryBegin(access, turn.Now) is { } transaction)
+                {
+                    done = (operation(transaction), Durable.ConfirmAsync(transaction.Changes, cancellationToken));
+                }
+            }
+
+            if (done is var (result, stored))
+            {
+                return (result, Failed(await stored));
+            }
+
+            if (await LoadAsync(access, cancellationToken) is { } failure)
+            {
+                return (default, failure);
+            }
+
+            CheckOwnership();
+        }
+    }
+
+    /// <summary>Begins a turn, in which direct calls wait. A turn within another one is a part of that.</summary>
+    public Turn Enter()
+    {
+        if (Monitor.IsEntered(Direct))
+        {
+            return new(null, Now);
+        }
+
+        Monitor.Enter(Direct);
+        return new(this, Now);
+    }
+
+    /// <summary>Runs a read of storage, unless one is under way. In that case it waits for that one, and the caller must check again.</summary>
+    /// <returns>The reason for a failure, or null.</returns>
+    public Task<Failure?> ReadOnceAsync(Func<Task> read)
+    {
+        var loading = _loading ?? ReadAsync(read);
+        using (Enter())
+        {
+            _loading = loading.IsCompleted ? null : loading;
+        }
+
+        return loading;
+    }
+
+    /// <summary>Does the work that is due. Call it when the timer fires.</summary>
+    /// <returns>False if another silo may own the bucket by now.</returns>
+    public bool Wake()
+    {
+        using var turn = Enter();
+        if (turn.Now > Context.Owned.OpenUntil)
+        {
+            return false;
+        }
+
+        CatchUpWithRules();
+        Durable.Bucket?.Serve(turn.Now);
+        WaitQueue?.RemoveAbsentCallers();
+        if (Durable.Storage is { } storage && storage.FlushAt <= turn.Now)
+        {
+            // Nobody waits for this write. If storage does not answer, that would keep the silo from stopping.
+            storage.FlushAsync().Ignore();
+        }
+
+        return true;
+    }
+
+    /// <summary>Applies the silo's new rules if callers or work wait. Other buckets do so with their next call.</summary>
+    public void CatchUpWithRules()
+    {
+        using var turn = Enter();
+        if (_isFollowing)
+        {
+            FollowRules(turn.Now);
+        }
+    }
+
+    /// <summary>Drops the state in memory. A caller that knows the instant of its permits keeps them. Other waiting callers ask again.</summary>
+    public void Forget()
+    {
+        using var turn = Enter();
+        Work?.Forget();
+        Durable.Forget();
+        CloseWaitQueue();
+    }
+
+    /// <summary>Lists the bucket in the silo's table, even if there is no room for it.</summary>
+    public void Register() => Context.Owned.Add(Key.GrainKey, Direct, isMoved: true);
+
+    /// <summary>Whether the next activation would find the same bucket.</summary>
+    public bool CanLeave(long now) => !HasWork && WaitQueue is null && Durable.IsReplaceable(now);
+
+    /// <summary>Makes room for other buckets, unless a call has used this one since it was chosen.</summary>
+    public void LeaveForRoom()
+    {
+        using var turn = Enter();
+        if (CanLeave(turn.Now))
+        {
+            Leave(isIdle: true);
+        }
+        else if (State != OwnerState.Ended)
+        {
+            Register();
+        }
+    }
+
+    /// <inheritdoc cref="IActivation.End"/>
+    public void Leave(bool isIdle = false)
+    {
+        using var turn = Enter();
+        State = State == OwnerState.Ended ? State : OwnerState.Leaving;
+        Activation.End(isIdle);
+    }
+
+    /// <summary>Ends all use of the bucket, because its activation ends.</summary>
+    public void End()
+    {
+        using var turn = Enter();
+        State = OwnerState.Ended;
+        CloseWaitQueue();
+        Context.Owned.Remove(Key.GrainKey, Direct);
+    }
+
+    /// <summary>Gives the bucket the limit that the key has for this operation.</summary>
+    /// <returns>Null if the bucket cannot answer.</returns>
+    private BucketTransaction? TryBegin(in BucketAccess access, long now)
+    {
+        FollowRules(now);
+        if (access.MaySkipBucket && Key.FindBucketless(access.Caller, now) is { } bucketless)
+        {
+            return new(this, Bucket.Create(bucketless.Limit, now), now, bucketless);
+        }
+
+        Durable.FollowCaller(access.IsLook ? null : access.Caller, now);
+        Work?.FollowLimit();
+        if (Durable.Bucket is not { } bucket)
+        {
+            return null;
+        }
+
+        if (access.NeedsRecord(bucket, Key.Rule, now))
+        {
+            Durable.CheckForRecord(now, isWanted: true);
+        }
+
+        if (!IsLoaded && !(NeedsNoRule(access) && !Durable.MustRead && ContinueWithoutRule(bucket, now)))
+        {
+            return null;
+        }
+
+        return new(this, access is { IsLook: true, Caller: { } caller } ? Key.AsSeenBy(caller, bucket, now) : bucket, now);
+    }
+
+    /// <returns>The reply for a bucket that cannot be loaded, or null.</returns>
+    private async ValueTask<BucketReply?> LoadAsync(BucketAccess access, CancellationToken cancellationToken)
+    {
+        if (Key.Rule is null && !(NeedsNoRule(access) && (Durable.Bucket is null || Durable.MustRead)))
+        {
+            return access.RulesVersion > 0 ? BucketReply.Stale(Key.Version) : throw Key.NoRule(Now);
+        }
+
+        if (Key.Rule is not null && Context.Owned.Add(Key.GrainKey, Direct, isMoved: Durable.Arrived is not null || HasWork) is { } noRoom)
+        {
+            Leave();
+            return Failed(noRoom);
+        }
+
+        return Failed(await ReadOnceAsync(() => BucketLoader.LoadAsync(this)).InTimeAsync(Context.Silo, cancellationToken));
+    }
+
+    private async Task<Failure?> ReadAsync(Func<Task> read)
+    {
+        try
+        {
+            await read();
+            return null;
+        }
+        catch (Exception e)
+        {
+            Durable.IsDamaged = e is DamagedRecordException or FormatException or ArgumentOutOfRangeException;
+            return Context.Silo.Failures.Tell(FailureReason.Storage, Activation.Id.ToString(), e);
+        }
+        finally
+        {
+            using var turn = Enter();
+            _loading = null;
+        }
+    }
+
+    private bool NeedsNoRule(in BucketAccess access) => Key.Rule is null && Work is null && access.OutlivesRule;
+
+    /// <returns>Whether the bucket still has state from its removed rule.</returns>
+    private bool ContinueWithoutRule(Bucket bucket, long now)
+    {
+        // Anybody can name a rule that never existed, so such an activation must not stay.
+        if (bucket.IsFresh(now))
+        {
+            Leave();
+            return false;
+        }
+
+        Register();
+        return Key.Marks.PurgedAt <= Durable.BucketVersion;
+    }
+
+    /// <summary>
+    /// Applies the silo's current rules. If they have none for the key, a balance or a quota stays for the return of its rule, and so does a record
+    /// that was not read. Any other bucket is dropped.
+    /// </summary>
+    private void FollowRules(long now)
+    {
+        if (!Key.IsBehind)
+        {
+            return;
+        }
+
+        Key.FollowRules(now);
+        if (Key.Rule is not null)
+        {
+            Durable.Adapt(now);
+        }
+        else if (Durable.Bucket is { } bucket)
+        {
+            WaitQueue?.SendLineAway();
+            CloseWaitQueue();
+            if (!bucket.IsBalance && !KeyLimit.IsLasting(bucket, now))
+            {
+                Forget();
+                Durable.DropRecord();
+            }
+        }
+
+        Work?.OnRules();
+    }
+
+    private void CloseWaitQueue()
+    {
+        (var closing, WaitQueue) = (WaitQueue, null);
+        closing?.Close();
+    }
+
+    private void CheckOwnership()
+    {
+        if (!Context.Owned.IsOpen)
+        {
+            throw new SiloUnavailableException(CallFailures.NotTheOwner);
+        }
+    }
+
+    private BucketReply? Failed(Failure? error) => error is null ? null : BucketReply.Failed(error, Key.Version);
+
+    /// <summary>Ends a turn. Only this method sets the timer and the keep-alive, and allows direct calls.</summary>
+    private void Exit(long now)
+    {
+        if (WaitQueue is { IsEmpty: true })
+        {
+            CloseWaitQueue();
+        }
+
+        var (hasEnded, bucket) = (State == OwnerState.Ended, Durable.Bucket);
+        State = NextState();
+        Direct.LastRemaining = bucket?.Peek(0, now).Remaining ?? 0;
+        Context.Ids.Update(ref _countedIds, hasEnded ? null : bucket?.Ids);
+        FollowRulesAtOnce(!hasEnded && (WaitQueue is not null || HasWork));
+
+        // The end of a write is another turn. A timer that was removed now would only have to be created again then.
+        if ((hasEnded ? Ticks.Never : NextEvent(now)) is var at && (at != Ticks.Never || State != OwnerState.Writing))
+        {
+            Activation.SetTimer(at);
+        }
+
+        if (!hasEnded)
+        {
+            _keepAlive.Update(Activation, now, Math.Max(Durable.TimeToKeep(now, Direct.NeedsTurn), (Work?.KeptUntil ?? 0) - now));
+        }
+
+        Direct.Allow(State != OwnerState.Direct ? null : Key.IsInline ? Key.Rule!.Limit : Key.Rule, _keepAlive.Until);
+        AssertInvariants(bucket, now);
+    }
+
+    private OwnerState NextState()
+    {
+        if (State is OwnerState.Leaving or OwnerState.Ended)
+        {
+            return State;
+        }
+
+        if (!IsLoaded)
+        {
+            return _loading is null ? OwnerState.Unloaded : OwnerState.Loading;
+        }
+
+        if (Durable.IsWriting)
+        {
+            return OwnerState.Writing;
+        }
+
+        var needsGrain = WaitQueue is not null || Key.Rule is { AcrossRegions: true } or { Limit: QueueSpec } || !Context.Silo.Options.AskDirectly;
+        return needsGrain ? OwnerState.Ready : OwnerState.Direct;
+    }
+
+    private long NextEvent(long now)
+    {
+        var at = Math.Min(
+            Math.Min(Work?.WakeAt ?? Ticks.Never, WaitQueue?.CheckAt(now) ?? Ticks.Never),
+            Math.Min(Durable.Bucket?.NextDueAt ?? Ticks.Never, Durable.Storage?.FlushAt ?? Ticks.Never));
+
+        // While another silo may own the bucket, the event stays due.
+        return at <= now && now > Context.Owned.OpenUntil ? Ticks.Add(now, Ticks.PerSecond) : at;
+    }
+
+    private void FollowRulesAtOnce(bool isFollowing)
+    {
+        if (isFollowing != _isFollowing)
+        {
+            _isFollowing = isFollowing;
+            Context.SetFollowing(this, isFollowing);
+
+            // New rules may have arrived since the turn began.
+            if (isFollowing && Key is { Version: > 0, IsBehind: true })
+            {
+                Activation.Post(CatchUpWithRules);
+            }
+        }
+    }
+
+    [Conditional("DEBUG")]
+    private void AssertInvariants(Bucket? bucket, long now)
+    {
+        Debug.Assert(bucket is null || Durable.Arrived is null, "A key has one state.");
+        Debug.Assert(!IsLoaded || bucket!.Spec.Kind == Key.Rule!.Limit.Kind, "A bucket that answers has the algorithm of its rule.");
+        Debug.Assert(!IsLoaded || Durable.Storage is not null || !Key.Rule!.IsPersisted(), "A bucket that answers for a persisted rule has storage.");
+        Debug.Assert(WaitQueue is null || (bucket is not null && Key.Rule is not null && State != OwnerState.Ended), "Callers wait only where they can be served.");
+        Debug.Assert(State == OwnerState.Ended || bucket?.IsFresh(now) != false || _keepAlive.Until >= now, "Orleans must not collect a used bucket.");
+    }
+
+    /// <summary>A stretch of code without an await, in which only the owner uses the bucket.</summary>
+    /// <param name="owner">The owner; null within another turn.</param>
+    /// <param name="now">The instant at which the turn began.</param>
+    public readonly struct Turn(BucketOwner? owner, long now) : IDisposable
+    {
+        public long Now => now;
+
+        public void Dispose()
+        {
+            if (owner is null)
+            {
+                return;
+            }
+
+            try
+            {
+                owner.Exit(now);
+            }
+            finally
+            {
+                Monitor.Exit(owner.Direct);
+            }
+
+            // Storage can take a while to accept a write, and direct calls must not wait for that.
+            owner.Durable.StartWrite();
+        }
+    }
+}

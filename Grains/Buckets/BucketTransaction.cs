@@ -1,0 +1,40 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>One operation on a bucket. Its changes are stored before it is answered, and undone if that fails.</summary>
+/// <param name="owner">The bucket's owner.</param>
+/// <param name="bucket">The bucket.</param>
+/// <param name="now">The current instant in ticks.</param>
+/// <param name="bucketless">The rule with <c>block</c> or <c>unlimited</c> that answers, if any. The bucket is then a temporary one.</param>
+internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long now, Rule? bucketless = null)
+{
+    public Bucket Bucket => bucket;
+
+    public long Now => now;
+
+    /// <summary>The changes; null for none.</summary>
+    public List<PendingChange>? Changes { get; private set; }
+
+    public void StoreBeforeAnswer(PendingChange change) => (Changes ??= []).Add(change);
+
+    /// <summary>Records the permits of a decision. A refusal has none, and is answered at once.</summary>
+    public void StoreBeforeAnswer(in Grant grant)
+    {
+        if (grant.Permits > 0 && bucketless is null)
+        {
+            StoreBeforeAnswer(PendingChange.Of(owner.Durable.Bucket!, grant));
+        }
+    }
+
+    /// <summary>Adds the end of a block to a decision.</summary>
+    public LimiterDecision Complete(in LimiterDecision decision) =>
+        bucketless is null ? decision : RuleAnswers.WithEndOfBlock(bucketless, decision, owner.Context.Silo.Clock);
+
+    public BucketReply Reply(in LimiterDecision decision) => new(Complete(decision), owner.Key.Version, owner.Context.Silo.Owner);
+}

@@ -1,0 +1,107 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+using Throttle.Grains.Ownership;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>
+/// Answers callers in the same process from the bucket, without a message. They lock this object, and so does the owner during its turns. Any
+/// thread may call it.
+/// </summary>
+internal sealed class DirectCalls(BucketOwner owner) : IOwnedBucket
+{
+    // The rule that callers must have, or the limit if it comes with their calls; null unless the owner's state is Direct. The other fields are
+    // copies, so that a call reads no further object.
+    private object? _terms;
+    private Bucket? _bucket;
+    private BucketStorage? _storage;
+    private long _until;
+    private bool _isUsed;
+
+    public long LastRemaining { get; set; }
+
+    /// <summary>Whether a call has taken permits that the owner's timer or keep-alive does not cover yet.</summary>
+    public bool NeedsTurn { get; private set; }
+
+    /// <summary>Allows calls with these terms, or none with null. The owner holds the lock.</summary>
+    /// <param name="terms">See <see cref="IOwnedBucket.TryAcquire"/>.</param>
+    /// <param name="until">An instant until which the activation is certain to stay in memory.</param>
+    public void Allow(object? terms, long until) =>
+        (_terms, _bucket, _storage, _until, NeedsTurn) = (terms, owner.Durable.Bucket, owner.Durable.Storage, until, false);
+
+    public bool TryAcquire(object terms, long permits, long now, out LimiterDecision decision)
+    {
+        lock (this)
+        {
+            decision = default;
+            if (_storage is null ? !Allows(terms, now) : !TryPeekLocked(terms, permits, now, out decision))
+            {
+                return false;
+            }
+
+            if (_storage is null || decision.IsAllowed)
+            {
+                decision = TakeLocked(permits, now);
+            }
+
+            return true;
+        }
+    }
+
+    public bool TryPeekLocked(object terms, long permits, long now, out LimiterDecision decision)
+    {
+        decision = default;
+        return Allows(terms, now) && _bucket!.TryPeek(permits, now, mustBeDurable: _storage is not null, out decision);
+    }
+
+    public LimiterDecision TakeLocked(long permits, long now)
+    {
+        var decision = permits == 0 && _storage is not null ? _bucket!.Peek(0, now) : _bucket!.Acquire(permits, now);
+        if (decision.Grant.Permits == 0)
+        {
+            return decision;
+        }
+
+        var mustStayLonger = Ticks.Add(now, Math.Min(decision.ResetAfterTicks, _storage is null ? KeepAlive.Longest : KeepAlive.OfStored)) > _until
+            || (_storage is not null && decision.Remaining == 0);
+        if (!NeedsTurn && (mustStayLonger || _storage is { IsDirty: false }))
+        {
+            NeedsTurn = true;
+            owner.Activation.Post(() => owner.Enter().Dispose());
+        }
+
+        (_isUsed, LastRemaining) = (true, decision.Remaining);
+        _storage?.Touch(now, decision.Grant.Permits);
+        return decision;
+    }
+
+    public bool TryEnd(long now, bool isUrgent)
+    {
+        lock (this)
+        {
+            // A spent bucket stays if it can, because it refuses without a read, also while calls are shed.
+            (var wasUsed, _isUsed) = (_isUsed, false);
+            var mayEnd = _terms is null ? owner.Durable.Arrived is not null : isUrgent || (!wasUsed && _bucket!.Peek(0, now).Remaining > 0);
+            if (!mayEnd || !owner.CanLeave(now))
+            {
+                return false;
+            }
+
+            _terms = null;
+            owner.Activation.Post(owner.LeaveForRoom);
+            return true;
+        }
+    }
+
+    public Task MoveAsync(SiloAddress silo)
+    {
+        var moving = new TaskCompletionSource<Task>();
+        owner.Activation.Post(() => moving.SetResult(
+            owner is { State: not OwnerState.Ended, WaitQueue: null, Work: null } ? owner.Activation.MoveAsync(silo) : Task.CompletedTask));
+        return moving.Task.Unwrap();
+    }
+
+    private bool Allows(object terms, long now) => now <= _until && (ReferenceEquals(_terms, terms) || (terms is LimiterSpec && terms.Equals(_terms)));
+}

@@ -1,0 +1,127 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Inline;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>
+/// Answers calls that bring their own limit. The limit of the last call becomes a rule, so that the bucket behaves like any other: in its
+/// durability, after a loss, and in a move to another silo. A restored bucket keeps its stored limit until a call brings another one.
+/// </summary>
+internal static class InlineCalls
+{
+    /// <summary>Answers calls in their order.</summary>
+    public static async ValueTask<BucketReply[]> AnswerAsync(BucketOwner owner, InlineCallWire[] wires, CancellationToken cancellationToken)
+    {
+        var (key, calls, replies) = (owner.Key, Array.ConvertAll(wires, wire => Read(owner.Key, wire)), new BucketReply[wires.Length]);
+        if (key.Rule is null && calls is [{ Limit: null }, ..]
+            && await owner.ReadOnceAsync(() => ReadLimitAsync(owner)).InTimeAsync(owner.Context.Silo, cancellationToken) is { } error)
+        {
+            Array.Fill(replies, BucketReply.Failed(error, key.Version));
+            return replies;
+        }
+
+        // The bucket does not exist before the first call with a limit.
+        var first = 0;
+        while (first < calls.Length && (key.Rule ??= RuleOf(owner, calls[first].Limit)) is null)
+        {
+            replies[first++] = new(InlineCall.NoBucket, key.Version);
+        }
+
+        if (first == calls.Length)
+        {
+            return replies;
+        }
+
+        var (results, failure) = await owner.ExecuteAsync(
+            default, transaction => Array.ConvertAll(calls[first..], call => Run(owner, transaction, call)), cancellationToken);
+        for (var i = first; i < calls.Length; i++)
+        {
+            replies[i] = failure is { } failed && results?[i - first].MustBeStored != false ? failed : results![i - first].Reply;
+        }
+
+        return replies;
+    }
+
+    /// <summary>Returns the bucket with the limit of a call.</summary>
+    public static Bucket ChangeLimit(string space, Bucket bucket, Rule rule, long now)
+    {
+        if (ReferenceEquals(bucket.Spec, rule.Limit))
+        {
+            return bucket;
+        }
+
+        return rule.OnChange == OnChange.Reset || (bucket.Spec.Kind != rule.Limit.Kind && bucket.IsFresh(now))
+            ? bucket.ChangeTo(rule.Limit, OnChange.Reset, now)
+            : InlineChange.Apply(space[1..], bucket, rule.Limit, now);
+    }
+
+    private static (LimiterSpec? Limit, InlineOp Op) Read(KeyRule key, InlineCallWire call)
+    {
+        if (!key.IsInline)
+        {
+            throw new ArgumentException($"The bucket '{key.GrainKey}' belongs to a rule; a call with its own limit needs another bucket.", nameof(call));
+        }
+
+        BucketGrain.CheckPermits(call.Permits);
+        var action = call.ToAction();
+        if (call.Limit is null && action is not (InlineAction.Look or InlineAction.Forget))
+        {
+            throw new ArgumentException($"{action} needs a limit; only {InlineAction.Look} and {InlineAction.Forget} work without one.", nameof(call));
+        }
+
+        return (call.Limit?.ToSpec(), new(action, call.Permits));
+    }
+
+    private static Rule? RuleOf(BucketOwner owner, LimiterSpec? limit) => limit is null
+        ? null
+        : new() { Id = InlineCall.CountedAs(owner.Key.Name.RuleId[1..]), Limit = owner.Context.InlineLimits.Of(limit), OnChange = OnChange.KeepUse };
+
+    /// <summary>Continues with the limit that the bucket had before this activation, unless a call brings one meanwhile.</summary>
+    private static async Task ReadLimitAsync(BucketOwner owner)
+    {
+        var limit = owner.Durable.Arrived?.Limit ?? (await owner.Durable.OpenStorage().ReadAsync())?.Limit;
+        owner.Key.Rule ??= RuleOf(owner, limit?.ToSpec());
+    }
+
+    private static (BucketReply Reply, bool MustBeStored) Run(BucketOwner owner, BucketTransaction transaction, (LimiterSpec? Limit, InlineOp Op) call)
+    {
+        var (now, action) = (transaction.Now, call.Op.Action);
+        if (call.Limit is not null && call.Limit != owner.Key.Rule!.Limit)
+        {
+            Follow(owner, RuleOf(owner, call.Limit)!, now);
+        }
+
+        // A refused drain also takes the remaining permits.
+        var bucket = owner.Durable.Bucket!;
+        var before = action == InlineAction.Drain ? bucket.Peek(0, now).Remaining : 0;
+        var decision = bucket.Run(call.Op, now);
+        var taken = action == InlineAction.Drain && !decision.IsAllowed ? new Grant(before, now) : decision.Grant;
+        var effect = call.Op.EffectOf(decision);
+        if (effect is OpEffect.SaveLater or OpEffect.SaveExactlyFirst)
+        {
+            transaction.StoreBeforeAnswer(PendingChange.Of(effect));
+        }
+
+        transaction.StoreBeforeAnswer(taken);
+        return (transaction.Reply(decision), effect == OpEffect.SaveExactlyFirst || taken.Permits > 0);
+    }
+
+    private static void Follow(BucketOwner owner, Rule rule, long now)
+    {
+        // Orleans could have collected a full bucket. It therefore continues as a new one would.
+        var durable = owner.Durable;
+        owner.Key.Rule = durable.Bucket!.IsFresh(now) ? rule with { OnChange = OnChange.Reset } : rule;
+        durable.Adapt(now);
+
+        // After the loss of a silo, the bucket only knew how much the limit of its first caller allowed. A new one under this limit may have less.
+        if (durable is { Storage: null, IsPresumed: true, Bucket: { } bucket }
+            && bucket.Peek(0, now).Remaining - BucketLoader.CreateAfterLosses(owner, bucket.Spec, now).Peek(0, now).Remaining is > 0 and var excess)
+        {
+            bucket.TakeUpTo(excess, now);
+        }
+    }
+}

@@ -1,0 +1,201 @@
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+using Throttle.Grains.Interfaces;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>
+/// The callers that wait for one bucket, with an open call or between two calls. The bucket keeps their order, and this class keeps their calls.
+/// It exists only while callers wait.
+/// </summary>
+internal sealed class WaitQueue(BucketOwner owner)
+{
+    // Both times are real times, like the time-outs of calls.
+    private static readonly TimeSpan LongestCall = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LongestAbsence = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<Guid, WaitPlace> _places = [];
+    private readonly CancellationTokenSource _closing = CancellationTokenSource.CreateLinkedTokenSource(owner.Context.Silo.Draining);
+
+    // Whether a caller has no open call and may not return, so that the places must be checked.
+    private bool _hasAbsent;
+
+    public bool IsEmpty => _places.Count == 0;
+
+    private TimeProvider RealTime => owner.Context.Silo.RealTime;
+
+    /// <summary>Answers a caller at once, or gives it a place and keeps its call open.</summary>
+    public static Task<WaitReply> WaitAsync(
+        BucketOwner owner, BucketTransaction transaction, Guid ticket, long permits, long maxWaitTicks, CancellationToken cancellationToken)
+    {
+        // A second call with the same ticket may have arrived while the bucket was loaded.
+        if (owner.WaitQueue?.Find(ticket) is not { } place)
+        {
+            var waiter = transaction.Bucket.Wait(permits, transaction.Now, maxWaitTicks);
+            if (waiter is { IsInLine: false, Decision: not { IsAllowed: true, DelayTicks: > 0 } })
+            {
+                transaction.StoreBeforeAnswer(waiter.Decision.Grant);
+                return Task.FromResult(new WaitReply(WaitStatus.Answered, transaction.Reply(waiter.Decision)));
+            }
+
+            var queue = owner.WaitQueue ??= new(owner);
+            place = queue._places[ticket] = new(ticket, waiter);
+            place.Answer = queue.AnswerAsync(place);
+        }
+
+        return owner.WaitQueue.KeepOpenAsync(place, cancellationToken);
+    }
+
+    public WaitPlace? Find(Guid ticket) => _places.GetValueOrDefault(ticket);
+
+    /// <summary>Returns the instant at which to call <see cref="RemoveAbsentCallers"/>.</summary>
+    public long CheckAt(long now) => _hasAbsent ? now + LongestAbsence.Ticks : Ticks.Never;
+
+    /// <summary>Keeps a call open until its caller gets an answer, the call has lasted long enough, or the queue closes.</summary>
+    public async Task<WaitReply> KeepOpenAsync(WaitPlace place, CancellationToken cancellationToken)
+    {
+        place.OpenCalls++;
+        using (var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closing.Token))
+        {
+            await ((Task)place.Answer)
+                .WaitAsync(LongestCall, RealTime, ending.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        return EndCall(place, cancellationToken);
+    }
+
+    /// <summary>Removes a caller that has left, or that is not expected to return.</summary>
+    /// <returns>Whether the caller's permits were given back.</returns>
+    public bool Leave(WaitPlace place)
+    {
+        using var turn = owner.Enter();
+        if (place.HasLeft || owner.Durable.Bucket is not { } bucket)
+        {
+            return place.HasLeft;
+        }
+
+        if (place is { Waiter.IsInLine: true, Answer: { IsCompletedSuccessfully: true, Result: { Status: BucketStatus.Answered, IsAllowed: true } lease } })
+        {
+            (place.HasLeft, place.Answer) = (bucket.Return(lease.Grant, turn.Now), Task.FromCanceled<BucketReply>(new(canceled: true)));
+        }
+        else
+        {
+            place.HasLeft = bucket.Leave(place.Waiter, turn.Now, CancellationToken.None);
+        }
+
+        // The place stays for a while, so that a repeated call to leave gets the same answer.
+        _hasAbsent = true;
+        owner.Durable.Storage?.Touch(turn.Now);
+        return place.HasLeft;
+    }
+
+    /// <summary>Removes callers whose last call ended so long ago that they will not return.</summary>
+    public void RemoveAbsentCallers()
+    {
+        var absent = _places.Values.Where(place => place.OpenCalls == 0).ToList();
+        _hasAbsent = absent.Count > 0;
+        foreach (var place in absent.FindAll(place => RealTime.GetElapsedTime(place.LastCallAt) >= LongestAbsence))
+        {
+            Leave(place);
+            _places.Remove(place.Ticket);
+        }
+    }
+
+    /// <summary>Sends callers without permits away, because the rule was removed or the key is erased. They then ask again.</summary>
+    public void SendLineAway()
+    {
+        foreach (var place in _places.Values.Where(place => place.Waiter.IsInLine && !place.Answer.IsCompleted).ToArray())
+        {
+            if (owner.Durable.Bucket!.Leave(place.Waiter, owner.Now, CancellationToken.None))
+            {
+                place.Answer = Task.FromResult(BucketReply.Stale(owner.Key.Version));
+            }
+        }
+    }
+
+    /// <summary>
+    /// Ends all open calls, and callers ask again. A caller that knows the instant of its permits keeps them, whatever happens to the bucket, so
+    /// they are counted now.
+    /// </summary>
+    public void Close()
+    {
+        foreach (var place in _places.Values.Where(place => place.IsPromised && !place.Answer.IsCompleted))
+        {
+            Count(place, place.Waiter.Decision);
+        }
+
+        _closing.Cancel();
+        _closing.Dispose();
+    }
+
+    /// <summary>Returns the answer for a waiting caller, which does not depend on the number of its calls.</summary>
+    private async Task<BucketReply> AnswerAsync(WaitPlace place)
+    {
+        // A reservation is stored when it is made, and a lease when it is granted.
+        var waiter = place.Waiter;
+        if (!waiter.IsInLine && await owner.Durable.ConfirmAsync(waiter.Decision.Grant, waiter) is { } refusal)
+        {
+            return BucketReply.Failed(refusal, owner.Key.Version);
+        }
+
+        place.IsPromised = !waiter.IsInLine;
+        var answer = await waiter.Task;
+        if (answer.IsStale)
+        {
+            return BucketReply.Stale(owner.Key.Version);
+        }
+
+        if (waiter.IsInLine && answer.Value.Grant.Permits > 0 && await owner.Durable.ConfirmAsync(answer.Value.Grant) is { } error)
+        {
+            return BucketReply.Failed(error, owner.Key.Version);
+        }
+
+        Count(place, answer.Value);
+        return new(answer.Value, owner.Key.Version);
+    }
+
+    private WaitReply EndCall(WaitPlace place, CancellationToken cancellationToken)
+    {
+        using var turn = owner.Enter();
+        (place.OpenCalls, place.LastCallAt) = (place.OpenCalls - 1, RealTime.GetTimestamp());
+        if (cancellationToken.IsCancellationRequested && place.OpenCalls == 0)
+        {
+            Leave(place);
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        if (!place.Answer.IsCompleted)
+        {
+            _hasAbsent = true;
+            return StillWaiting(place, turn.Now);
+        }
+
+        if (place.Answer.IsCanceled)
+        {
+            return new(WaitStatus.Left, default);
+        }
+
+        _places.Remove(place.Ticket);
+        return new(WaitStatus.Answered, place.Answer.Result);
+    }
+
+    private void Count(WaitPlace place, in LimiterDecision decision)
+    {
+        RegionShare.Count(owner, place.IsCounted ? 0 : decision.Grant.Permits, decision.ResetAfterTicks);
+        place.IsCounted = true;
+    }
+
+    private WaitReply StillWaiting(WaitPlace place, long now)
+    {
+        var decision = place.Waiter.Decision;
+        if (place.IsPromised)
+        {
+            var left = Math.Max(0, place.Waiter.DueAt - now);
+            var resetAfter = Math.Max(0, decision.ResetAfterTicks - Math.Max(0, decision.DelayTicks - left));
+            decision = LimiterDecision.Allowed(decision.Limit, decision.Remaining, left, resetAfter, decision.Grant with { ValidAt = place.Waiter.DueAt });
+        }
+
+        return new(place.IsPromised ? WaitStatus.Waiting : WaitStatus.InLine, new(decision, owner.Key.Version, owner.Context.Silo.Owner));
+    }
+}

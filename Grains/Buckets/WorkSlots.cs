@@ -1,0 +1,27 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Queues;
+using Throttle.Core.Time;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>Gives queued work its turns, in the same line as the callers that ask the queue's bucket for permits.</summary>
+internal sealed class WorkSlots(BucketOwner owner) : IWorkSlots
+{
+    public LimiterDecision Take(long now) => Change(now).Acquire(1, now, Ticks.Never);
+
+    public LimiterDecision Peek(long now) => owner.Durable.Bucket!.Peek(1, now, Ticks.Never);
+
+    public void GiveBack(in Grant slot, long now) => Change(now).Return(slot, now);
+
+    public void Release(IReadOnlyCollection<long> slots, long now) => Change(now).Run(new ReleaseSlotsOp(slots), now);
+
+    /// <summary>Returns the bucket, and marks both records for writing.</summary>
+    private Bucket Change(long now)
+    {
+        owner.Work!.Touch();
+        owner.Durable.Storage?.Touch(now);
+        return owner.Durable.Bucket!;
+    }
+}
