@@ -98,8 +98,15 @@ internal sealed class DirectCalls(BucketOwner owner) : IOwnedBucket
     public Task MoveAsync(SiloAddress silo)
     {
         var moving = new TaskCompletionSource<Task>();
-        owner.Activation.Post(() => moving.SetResult(
-            owner is { State: not OwnerState.Ended, WaitQueue: null, Work: null } ? owner.Activation.MoveAsync(silo) : Task.CompletedTask));
+        owner.Activation.Post(() =>
+        {
+            var mayMove = owner is { State: not OwnerState.Ended, WaitQueue: null, Work: null };
+            moving.SetResult(mayMove ? owner.Activation.Ended : Task.CompletedTask);
+            if (mayMove)
+            {
+                owner.Activation.Move(silo);
+            }
+        });
         return moving.Task.Unwrap();
     }
 

@@ -182,7 +182,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     public void Sleep()
     {
         (_stay, _arrived) = (Stay.Sleeping, null);
-        Memory.NoteSleeper();
+        Memory.NoteLeaving(owner.Activation.Ended);
         owner.Leave(isIdle: true);
     }
 
@@ -356,11 +356,12 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
             _deadLetters.Learn(isCertain: storage.IsSaved);
         }
 
-        Measure();
         if (mustSleep)
         {
             Sleep();
         }
+
+        Measure();
     }
 
     private void Measure() => Memory.Count(

@@ -14,6 +14,8 @@ internal sealed class GrainActivation(IGrainContext grain, SiloContext silo) : I
 
     public MembershipVersion RegisteredAt => grain.Address.MembershipVersion;
 
+    public Task Ended => grain.Deactivated;
+
     private BucketGrain Grain => (BucketGrain)grain.GrainInstance!;
 
     public void SetTimer(long at)
@@ -39,11 +41,7 @@ internal sealed class GrainActivation(IGrainContext grain, SiloContext silo) : I
         new(isIdle ? DeactivationReasonCode.ActivationIdle : DeactivationReasonCode.ApplicationRequested, "The bucket's owner has asked for it."),
         CancellationToken.None);
 
-    public Task MoveAsync(SiloAddress silo)
-    {
-        grain.Migrate(new(StringComparer.Ordinal) { [IPlacementDirector.PlacementHintKey] = silo }, CancellationToken.None);
-        return grain.Deactivated;
-    }
+    public void Move(SiloAddress silo) => grain.Migrate(new(StringComparer.Ordinal) { [IPlacementDirector.PlacementHintKey] = silo }, CancellationToken.None);
 
     // A grain timer supports no longer delay.
     private static void Change(IGrainTimer timer, TimeSpan delay) =>

@@ -8,6 +8,9 @@ internal interface IActivation
     /// <summary>The version of the cluster's members that the grain directory knew when it registered the activation.</summary>
     MembershipVersion RegisteredAt { get; }
 
+    /// <summary>Completes when the activation has ended.</summary>
+    Task Ended { get; }
+
     /// <summary>Sets the only timer to an instant in ticks; <see cref="Core.Time.Ticks.Never"/> removes it. It may fire earlier.</summary>
     void SetTimer(long at);
 
@@ -21,6 +24,6 @@ internal interface IActivation
     /// <param name="isIdle">Whether to end it as if it were idle, so that stored state does not move to another silo.</param>
     void End(bool isIdle);
 
-    /// <summary>Moves the activation to another silo, and waits until it has ended here.</summary>
-    Task MoveAsync(SiloAddress silo);
+    /// <summary>Moves the activation to another silo.</summary>
+    void Move(SiloAddress silo);
 }

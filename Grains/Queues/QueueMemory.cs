@@ -31,6 +31,7 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
 
     // The timestamp at which each rule last had a queue that could not wake.
     private readonly Dictionary<string, long> _backlogs = new(StringComparer.Ordinal);
+    private Task _leaving = Task.CompletedTask;
     private long _idleBytes;
     private long? _rotatedAt;
     private long? _warnedAt;
@@ -56,6 +57,17 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
 
     /// <summary>Returns <see cref="HasSleepers"/>, and leaves the waking to the caller.</summary>
     public bool TakeSleepers() => Interlocked.Exchange(ref _hasSleepers, 0) == 1;
+
+    /// <summary>Notes that a queue goes to sleep. It still counts until its activation has ended.</summary>
+    public void NoteLeaving(Task ended)
+    {
+        lock (_lock)
+        {
+            _leaving = Task.WhenAll(_leaving, ended);
+        }
+
+        NoteSleeper();
+    }
 
     /// <summary>Notes that a queue with work has left memory, or has not entered it.</summary>
     public void NoteSleeper()
@@ -89,7 +101,12 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
         await _reads.WaitAsync(CancellationToken.None);
         try
         {
-            await (_budget.IsExhausted && !_budget.IsSmall(rule) ? throw new FailureException(Failure.Of(FailureReason.NoRoom)) : read());
+            for (var leaving = PendingLeaves(); _budget.IsExhausted && !_budget.IsSmall(rule); leaving = PendingLeaves())
+            {
+                await (leaving ?? throw new FailureException(Failure.Of(FailureReason.NoRoom)));
+            }
+
+            await read();
         }
         finally
         {
@@ -159,6 +176,8 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
     }
 
     private static int ReadsOf(SiloContext silo) => (int)Math.Clamp(silo.Options.MaxQueuedBytes / BytesPerRead, 2, 256);
+
+    private Task? PendingLeaves() => Volatile.Read(ref _leaving) is { IsCompleted: false } leaving ? leaving : null;
 
     private bool IsWithin(long? timestamp, TimeSpan time) => timestamp is { } start && silo.RealTime.GetElapsedTime(start) < time;
 

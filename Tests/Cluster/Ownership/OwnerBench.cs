@@ -68,6 +68,8 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
 
     public MembershipVersion RegisteredAt => default;
 
+    public Task Ended => throw new NotSupportedException();
+
     /// <summary>The time until the timer fires; null without a timer.</summary>
     public TimeSpan? Timer { get; private set; }
 
@@ -126,7 +128,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
 
     public void End(bool isIdle) => IsEnding = true;
 
-    public Task MoveAsync(SiloAddress silo) => throw new NotSupportedException();
+    public void Move(SiloAddress silo) => throw new NotSupportedException();
 
     public async ValueTask DisposeAsync()
     {

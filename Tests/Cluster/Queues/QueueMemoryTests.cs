@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core.Failures;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains.Queues;
@@ -62,6 +63,23 @@ public sealed class QueueMemoryTests
 
         Assert.All(Enumerable.Range(0, Keys), key => Assert.Equal(["0", "1", "2"], worker.Of($"{key}")));
         Assert.InRange(most, MaxBytes / 2, 2 * MaxBytes);
+    }
+
+    [Fact]
+    public async Task Read_WhileLeavingQueuesTakeAllTheRoom_WaitsForThem()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(Small(new()));
+        var (memory, queue, left) = (MemoryOf(cluster), new ResidentQueue(("mail", "1"), _ => { }), new TaskCompletionSource());
+        memory.Count(queue, QueueState.Stored, 2 * MaxBytes, hasDeadLetters: false);
+        await Assert.ThrowsAsync<FailureException>(() => memory.ReadAsync("mail", () => Task.CompletedTask));
+
+        memory.NoteLeaving(left.Task);
+        var reading = memory.ReadAsync("mail", () => Task.CompletedTask);
+        Assert.False(reading.IsCompleted);
+
+        memory.Count(queue, QueueState.Absent, 0, hasDeadLetters: false);
+        left.SetResult();
+        await reading;
     }
 
     [Fact]
