@@ -7,11 +7,9 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>The cluster's answers to calls with an idempotency key.</summary>
-internal sealed partial class ClusterAnswers(IGrainFactory grains, ClusterFormat format, ILogger<ClusterAnswers> log) : IAnswerStore
+internal sealed partial class ClusterAnswers(IGrainFactory grains, ILogger<ClusterAnswers> log) : IAnswerStore
 {
     private readonly FailureLog _failures = new((failure, _, thrown) => LogFailed(log, thrown, failure.Id), TimeProvider.System);
-
-    public bool IsAvailable => format.Has(ClusterFormat.Ledger);
 
     public async ValueTask<StoredAnswer?> BeginAsync(StoredAnswer call, bool isEdit)
     {

@@ -16,7 +16,7 @@ namespace Throttle.Client;
 internal sealed partial class ClusterFormat(
     ILogger<ClusterFormat> log, IClusterManifestProvider? manifests = null, IClusterMembershipService? membership = null)
 {
-    /// <summary>The format of version 0.1.0.</summary>
+    /// <summary>The format of version 0.1.0, whose silos cannot share a cluster with this version.</summary>
     public const int First = 1;
 
     /// <summary>Adds resting limits, pages of ids, receipts and the secrets of holds, with their operations and rule fields.</summary>
@@ -38,7 +38,7 @@ internal sealed partial class ClusterFormat(
     public static readonly GrainType RuleGrain = GrainType.Create("throttle-rules");
 
     private readonly Lock _looking = new();
-    private volatile Seen _seen = new(null, null, First);
+    private volatile Seen _seen = new(null, null, Ledger);
 
     /// <summary>Whether every silo reads this format.</summary>
     public bool Has(int format)

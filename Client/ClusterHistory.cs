@@ -8,11 +8,9 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>The history of the cluster's rules, and its audit log.</summary>
-internal sealed partial class ClusterHistory(IGrainFactory grains, ClusterFormat format, ILogger<ClusterHistory> log) : IRuleHistory, IAuditLog, IIdempotentAuditLog
+internal sealed partial class ClusterHistory(IGrainFactory grains, ILogger<ClusterHistory> log) : IRuleHistory, IAuditLog, IIdempotentAuditLog
 {
     private readonly FailureLog _failures = new((failure, whose, thrown) => LogFailed(log, thrown, whose, failure.Id), TimeProvider.System);
-
-    public bool IsAvailable => format.Has(ClusterFormat.Ledger);
 
     private IAuditGrain Audit => grains.GetGrain<IAuditGrain>(IAuditGrain.Key);
 

@@ -76,8 +76,7 @@ internal sealed partial class SiloContext(
         SafeKeyStorage.Around(
             services.GetKeyedService<IGrainStorage>(StorageName) ?? throw new InvalidOperationException(
                 $"The silo has no grain storage named '{StorageName}', which Throttle's grains need for rules and buckets; add it, "
-                + $"for example with AddMemoryGrainStorage(\"{StorageName}\") or AddRedisGrainStorage(\"{StorageName}\", …)."),
-            () => services.GetRequiredService<ClusterFormat>().Has(ClusterFormat.Ledger)),
+                + $"for example with AddMemoryGrainStorage(\"{StorageName}\") or AddRedisGrainStorage(\"{StorageName}\", …).")),
         new(clock, realTime));
 
     [LoggerMessage(41, LogLevel.Warning, "{Whose} could not be prepared or stored (failure {Id})")]

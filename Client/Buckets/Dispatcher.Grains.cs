@@ -15,10 +15,9 @@ internal sealed partial class Dispatcher
     /// <summary>Runs an operation. Only one that takes permits can be shed.</summary>
     public async ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
-        if (ForEverySilo(call, op) is not { } readable)
+        if ((format.Has(ClusterFormat.RequestLife) ? op : OpRows.InSecondFormat(op)) is not { } readable)
         {
-            // Silos of version 0.1.0 have no resting buckets.
-            return call.IsToResting ? Answer<TResult>.Stale : Answer<TResult>.Failed(Failure.Of(FailureReason.Upgrading));
+            return Answer<TResult>.Failed(Failure.Of(FailureReason.Upgrading));
         }
 
         var bucket = call.IsToResting ? new(Grains.OfResting(call)) : Grains.Find(call);
@@ -49,13 +48,6 @@ internal sealed partial class Dispatcher
         await rules.EnsureAsync(rulesVersion, cancellationToken).ConfigureAwait(false);
         return !ReferenceEquals(rules.Current, call.Set);
     }
-
-    /// <summary>Returns an operation in the newest format that all silos read; null if that format cannot express it.</summary>
-    private IBucketOp<TResult>? ForEverySilo<TResult>(in BucketCall call, IBucketOp<TResult> op) =>
-        format.Has(ClusterFormat.RequestLife) ? op
-        : format.Has(ClusterFormat.Ledger) ? OpRows.InSecondFormat(op)
-        : call.IsToResting ? null
-        : OpRows.InFirstFormat(op);
 
     private async ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {

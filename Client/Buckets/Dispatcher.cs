@@ -108,7 +108,7 @@ internal sealed partial class Dispatcher(
         }
 
         var deadline = calls.Deadline(CancellationToken.None).Token;
-        var lane = owner == 0 || silo?.Is(owner) == true || !format.Has(ClusterFormat.Ledger) ? null : LaneTo(owner, firsts[0]);
+        var lane = owner == 0 || silo?.Is(owner) == true ? null : LaneTo(owner, firsts[0]);
         var isAlone = firsts is [{ Next: null, MayBeImmediate: true }] && lane?.TryGoAlone() == true;
         if (lane is not null && !isAlone && OpenOf(firsts, static ask => ask.MayBeImmediate) is { Length: > 0 } asks)
         {
@@ -143,7 +143,7 @@ internal sealed partial class Dispatcher(
             return;
         }
 
-        var isWorthABatch = load is null ? format.Has(ClusterFormat.Ledger) : firsts.Length >= LeastTogether && silo?.Is(owner) != true;
+        var isWorthABatch = load is null || (firsts.Length >= LeastTogether && silo?.Is(owner) != true);
         if (isWorthABatch && OpenOf(firsts, static ask => ask.FitsBatch) is { Length: >= LeastTogether } asks)
         {
             Accept(asks, await batches.AskAsync(asks, immediateAt: null, deadline).ConfigureAwait(false));
@@ -178,8 +178,7 @@ internal sealed partial class Dispatcher(
         {
             Inline = ask.Inline is { } inline ? (inline.Space, inline.Wire with { Permits = 0, Action = null }) : null,
         };
-        return format.Has(ClusterFormat.Ledger)
-            && (await LaneTo(ask.Bucket.Owner, look).AskAsync([look], deadline).ConfigureAwait(false))[0] is var reply
+        return (await LaneTo(ask.Bucket.Owner, look).AskAsync([look], deadline).ConfigureAwait(false))[0] is var reply
             && reply is { Status: BucketStatus.Answered } or { Status: BucketStatus.Unasked, Owner: not 0 }
             && reply.Remaining < ask.Call.Permits;
     }

@@ -24,7 +24,6 @@ public sealed partial class ClusterRules
     {
         ArgumentNullException.ThrowIfNull(value);
         value = value.StoredFor(Current);
-        Gate?.Check(value);
         Overrides.MakeRoomFor(value, TimeProvider.System.GetUtcNow().UtcTicks);
         return ChangeOverrideAsync(value.Rule, value.Key, OverrideWire.From(value), cancellationToken);
     }

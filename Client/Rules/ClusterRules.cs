@@ -160,7 +160,6 @@ public sealed partial class ClusterRules : IRules, IDisposable
     public async ValueTask<RuleSet> PurgeAsync(string ruleId, long? expectedVersion = null, EditNote? note = null, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        Gate?.CheckPurge();
         var (grain, (author, comment)) = (Grain.AsReference<IPurgeGrain>(), (note ?? EditNote.Program).ForPurge(ruleId));
         return await EditAsync(() => grain.PurgeAsync(ruleId, expectedVersion, author, comment, cancellationToken), expectedVersion, cancellationToken).ConfigureAwait(false);
     }

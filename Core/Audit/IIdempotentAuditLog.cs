@@ -3,9 +3,6 @@ namespace Throttle.Core.Audit;
 /// <summary>An audit log that lists a change once, however often it is reported.</summary>
 internal interface IIdempotentAuditLog
 {
-    /// <summary>Whether the log can do this now. It cannot during an upgrade from a version that could not.</summary>
-    bool IsAvailable { get; }
-
     /// <summary>Stores an entry unless the log has it; see <see cref="RecordedChanges.TryAdd"/>.</summary>
     ValueTask<bool> AddOnceAsync(AuditEntry entry, bool isRepeat);
 }

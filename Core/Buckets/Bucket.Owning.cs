@@ -48,9 +48,6 @@ public abstract partial class Bucket
     /// <summary>Like <see cref="SaveAhead(long, long)"/>, but can leave out the ids that are stored in pages.</summary>
     internal abstract SavedBucket SaveAhead(long permits, long now, bool isPaged);
 
-    /// <summary>Returns the bytes that version 0.1.0 can read, of the exact state or of one that was just saved ahead.</summary>
-    internal abstract byte[] SaveInFirstFormat(SavedBucket? ahead = null);
-
     /// <summary>
     /// Whether the bucket <see cref="IsDurable"/>, and a crash would cost at most twice the permits that were spent ahead. Without this margin,
     /// each request that another rule refuses would need two writes.

@@ -45,13 +45,6 @@ internal static class BucketFormat
     public static byte[] WithPause(byte[] saved, Pause? pause) =>
         pause is null ? saved : [.. new StateWriter(Paused).Add(pause.Until).Add(pause.NextAt).Add(pause.IntervalTicks).ToArray(), .. saved];
 
-    /// <summary>Saves the part of a bucket that version 0.1.0 knows, in its format.</summary>
-    public static byte[] WriteFirst(byte[] state, RememberedIds? ids)
-    {
-        var requests = ids?.All.OfType<RequestEntry>().Where(request => request.EndsAt > ids.ExpiredUntil).ToArray();
-        return requests is null or [] ? state : [.. EntryFormat.WriteFirst(new(First), requests).ToArray(), .. state];
-    }
-
     public static byte[] WritePage(IReadOnlyCollection<LedgerEntry> entries) => EntryFormat.Write(new(Page), entries).ToArray();
 
     /// <exception cref="FormatException">The bytes were not written by <see cref="WritePage"/>.</exception>

@@ -199,12 +199,6 @@ internal sealed class Bucket<TState> : Bucket
 
     public override byte[] Save() => BucketFormat.WithPause(BucketFormat.Write(Limiter.Save(StateToSave()), Ids, Resting), Pause);
 
-    internal override byte[] SaveInFirstFormat(SavedBucket? ahead = null)
-    {
-        var state = ahead?.State ?? StateToSave();
-        return BucketFormat.WriteFirst(Limiter.Save((TState)(state is CreditsState balance ? Credits.InFirstFormat(balance) : state)), Ids);
-    }
-
     public override SavedBucket SaveAhead(long permits, long now) => SaveAhead(permits, now, isPaged: false);
 
     internal override SavedBucket SaveAhead(long permits, long now, bool isPaged)

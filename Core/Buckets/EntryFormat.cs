@@ -67,13 +67,6 @@ internal static class EntryFormat
         return entries;
     }
 
-    public static StateWriter WriteFirst(StateWriter writer, RequestEntry[] requests)
-    {
-        writer.Add((long)requests.Length);
-        Array.ForEach(requests, request => Columns.Of(request).Write(writer));
-        return writer;
-    }
-
     /// <summary>Reads requests of format 1. It does not tell holds from other requests, so every open request counts as one.</summary>
     public static LedgerEntry[] ReadFirst(ref StateReader reader, bool isOfBalance)
     {

@@ -1,6 +1,5 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -85,7 +84,7 @@ public sealed partial class ThrottleEngine
             {
                 CreditOp credit => (Answer<TResult>)(object)await BookAsync(call, credit with { Call = RequestNote.NextCall() }, credit.Plan, cancellationToken).ConfigureAwait(false),
                 DebitOp debit => (Answer<TResult>)(object)await BookAsync(call, debit with { Call = RequestNote.NextCall() }, debit.Plan, cancellationToken).ConfigureAwait(false),
-                ResetOnceOp reset => (Answer<TResult>)(object)await ResetAsync(call, reset with { Call = RequestNote.NextCall() }, cancellationToken).ConfigureAwait(false),
+                ResetOnceOp reset => (Answer<TResult>)(object)await _buckets.RunAsync(call, reset with { Call = RequestNote.NextCall() }, cancellationToken).ConfigureAwait(false),
                 _ => await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false),
             };
             if (!answer.IsStale)
@@ -137,19 +136,6 @@ public sealed partial class ThrottleEngine
         return standing.Value is { IsUsed: false }
             ? throw new ArgumentException($"Rule '{rule.Id}' has no key '{ShownText.Of(key)}': {obstacle}.", nameof(key))
             : standing;
-    }
-
-    /// <summary>Resets a bucket once. While the cluster has silos of version 0.1.0, the id is not remembered.</summary>
-    private async ValueTask<Answer<(bool WasUsed, bool IsRepeated)>> ResetAsync(BucketCall call, ResetOnceOp op, CancellationToken cancellationToken)
-    {
-        var answer = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
-        if (answer.Error?.Reason != FailureReason.Upgrading)
-        {
-            return answer;
-        }
-
-        var plain = await _buckets.RunAsync(call, new ResetOp(), cancellationToken).ConfigureAwait(false);
-        return plain.IsAnswered ? new((plain.Value, false)) : plain.Without<(bool, bool)>();
     }
 
     /// <summary>Reads a bucket's state under the current rules; null when there is no such rule.</summary>

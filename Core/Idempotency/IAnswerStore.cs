@@ -3,9 +3,6 @@ namespace Throttle.Core.Idempotency;
 /// <summary>Keeps answers for all servers of a cluster. <see cref="AnswerTable"/> describes the methods.</summary>
 internal interface IAnswerStore
 {
-    /// <summary>Whether all servers can use the store. They cannot during an upgrade from a version without it.</summary>
-    bool IsAvailable { get; }
-
     /// <exception cref="Failures.FailureException">The cluster did not answer.</exception>
     ValueTask<StoredAnswer?> BeginAsync(StoredAnswer call, bool isEdit);
 

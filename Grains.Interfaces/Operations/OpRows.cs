@@ -216,17 +216,6 @@ internal static class OpRows
         _ => (object)op,
     });
 
-    /// <summary>Returns an operation without the parts that version 0.1.0 cannot read; null if that version does not have the operation.</summary>
-    public static IBucketOp<TResult>? InFirstFormat<TResult>(IBucketOp<TResult> op) => (IBucketOp<TResult>?)(op switch
-    {
-        ReturnOp back => back with { IsOfBalance = null },
-        CreditOp credit => credit with { Call = 0 },
-        AcquireOnceOp once => once with { Request = once.Request with { Secret = default, IsHold = false }, IsWithdrawable = false },
-        SettleOp settle => settle with { NeedsSecret = false, HasUnusedAttributes = false, FixedPrice = null },
-        DebitOp or FindReceiptOp or PauseOp or RefundOp or ResetOnceOp or StandingOp or WithdrawOp => null,
-        _ => (object)op,
-    });
-
     /// <summary>Returns the row with this name.</summary>
     /// <exception cref="FormatException">There is none.</exception>
     public static OpRow Named(string name) => ByName.TryGetValue(name, out var row)

@@ -97,12 +97,10 @@ internal static partial class BucketLoader
             return null;
         }
 
-        var (state, whole) = BucketStorage.ForEverySilo(owner.Context.Silo.Format, bucket);
         var moved = new MovedBucket
         {
             Limit = LimitWire.From(bucket.Spec),
-            State = state,
-            WholeState = whole,
+            State = bucket.Save(),
             ResetAfterTicks = bucket.FreshAfter(owner.Now),
             Heard = RegionShare.ToWire(durable.Heard),
             Own = RegionShare.OwnCount(owner),

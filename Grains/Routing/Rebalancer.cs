@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Throttle.Client;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
@@ -14,7 +13,6 @@ namespace Throttle.Grains.Routing;
 internal sealed class Rebalancer(
     OwnedBuckets owned,
     SiloAgents agents,
-    ClusterFormat format,
     SiloDrain drain,
     ILocalSiloDetails self,
     IOptions<BucketGrainOptions> options,
@@ -51,7 +49,7 @@ internal sealed class Rebalancer(
         return Task.CompletedTask;
     }
 
-    private Task StopAsync(CancellationToken cancellationToken) => cancellationToken.IsCancellationRequested || !format.Has(ClusterFormat.Ledger)
+    private Task StopAsync(CancellationToken cancellationToken) => cancellationToken.IsCancellationRequested
         ? Task.CompletedTask
         : agents.AskAsync(agents.ActiveSilos.Except([self.SiloAddress]), agent => agent.ExcludeAsync(self.SiloAddress), cancellationToken);
 
@@ -68,9 +66,8 @@ internal sealed class Rebalancer(
         }
     }
 
-    // Silos of version 0.1.0 place buckets by another hash.
     private bool IsSettled(SiloAddress[] silos) =>
-        silos.SequenceEqual(agents.ActiveSilos) && silos.Contains(self.SiloAddress) && owned.IsOpen && format.Has(ClusterFormat.Ledger);
+        silos.SequenceEqual(agents.ActiveSilos) && silos.Contains(self.SiloAddress) && owned.IsOpen;
 
     /// <returns>Whether every bucket was asked to move.</returns>
     private async Task<bool> MoveAllAsync(SiloAddress[] silos, CancellationToken stopping)

@@ -103,7 +103,6 @@ internal sealed partial class RuleGrain(
 
     public ValueTask<RuleEditReply> PurgeAsync(string ruleId, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken = default)
     {
-        Pass(_gate.CheckPurge);
         return EditAsync(
             version => (_current with { Version = version - 1 }).ToRuleSet().Purged(ruleId), expectedVersion, author, comment, cancellationToken);
     }
@@ -145,11 +144,6 @@ internal sealed partial class RuleGrain(
 
     public async ValueTask<OverrideWire?> SetOverrideAsync(string rule, string key, OverrideWire? value, CancellationToken cancellationToken = default)
     {
-        if (value is not null)
-        {
-            Pass(() => _gate.Check(value.ToOverride()));
-        }
-
         var isStored = context.Rules.Current is var set && set.Version == _current.Version && set.IndexOfBuckets(rule) is >= 0 and var index
             && set.Rules[index].IsPersisted();
         var isMarked = !isStored && context.Format.Has(ClusterFormat.RequestLife);

@@ -27,7 +27,7 @@ public sealed class BucketRecord : IKeyedRecord
     [Id(4)]
     public long WrittenAt { get; set; }
 
-    /// <summary>The whole state, if <see cref="State"/> holds only the part that older silos of the cluster can read; otherwise null.</summary>
+    /// <summary>The whole state, if version 0.2.0 has put only the part for 0.1.0 into <see cref="State"/>; otherwise null.</summary>
     [Id(5)]
     public byte[]? WholeState { get; set; }
 

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Throttle.Client;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
@@ -57,14 +56,6 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     {
         var spec = wire.ToSpec();
         return SharedLimiter.Of(spec == limit ? limit : spec).Restore(state, paged);
-    }
-
-    /// <summary>Returns a state that every silo can read, and the whole one if that differs.</summary>
-    public static (byte[] State, byte[]? Whole) ForEverySilo(ClusterFormat format, Bucket bucket, SavedBucket? saved = null)
-    {
-        var whole = saved?.Bytes ?? bucket.Save();
-        var state = format.Has(ClusterFormat.Ledger) ? whole : bucket.SaveInFirstFormat(saved);
-        return (state, state.AsSpan().SequenceEqual(whole) ? null : whole);
     }
 
     /// <summary>Records that the bucket has changed, and how many permits it has granted by that.</summary>
@@ -271,7 +262,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
 
     private async Task WriteRecordAsync(long ahead)
     {
-        if (_pages is not null || (owner.Bucket?.Ids?.All.Count >= IdPages.PageSize && Silo.Format.Has(ClusterFormat.Ledger)))
+        if (_pages is not null || owner.Bucket?.Ids?.All.Count >= IdPages.PageSize)
         {
             await (_pages ??= new(Silo, Grain)).WriteAsync(owner.Bucket?.Ids);
         }
@@ -281,13 +272,11 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         _pages?.Follow(bucket.Ids);
         _last = (_last.Sequence + 1, Silo.Clock.Now);
         var (spec, version, saved) = (bucket.Spec, owner.BucketVersion, bucket.SaveAhead(ahead, _last.At, isPaged: _pages is not null));
-        var (state, whole) = _pages is null ? ForEverySilo(Silo.Format, bucket, saved) : (saved.Bytes, null);
         bucket.ReportStored(null);
         await Record.WriteAsync(new()
         {
             Limit = LimitWire.From(spec),
-            State = state,
-            WholeState = whole,
+            State = saved.Bytes,
             Heard = owner.Heard,
             RulesVersion = version,
             WrittenAt = _last.At,

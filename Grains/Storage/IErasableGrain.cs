@@ -1,6 +1,6 @@
 namespace Throttle.Grains.Storage;
 
-/// <summary>A grain with data about customers. Silos of version 0.1.0 lack this interface.</summary>
+/// <summary>A grain with data about customers.</summary>
 [Alias("throttle.IErasableGrain")]
 internal interface IErasableGrain : IGrainWithStringKey
 {

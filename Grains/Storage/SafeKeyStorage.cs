@@ -9,12 +9,11 @@ namespace Throttle.Grains.Storage;
 /// <c>#</c> into <c>_</c>. Such a key is replaced by its hash, and its record contains it. Other keys pass unchanged.
 /// </summary>
 /// <remarks>
-/// Version 0.1.0 stored every record under its plain key. A read falls back to that record, and writes go there until all silos know the hashed
-/// keys. The plain record stays until a clear, because the provider may share it with another key. The tag says which record is in use.
+/// Version 0.1.0 stored every record under its plain key. A read falls back to that record, and the next write goes to the hashed key. The plain
+/// record stays until a clear, because the provider may share it with another key. The tag says which record is in use.
 /// </remarks>
 /// <param name="inner">The provider.</param>
-/// <param name="allSilosHash">Whether every silo looks under hashed keys.</param>
-internal sealed class SafeKeyStorage(IGrainStorage inner, Func<bool> allSilosHash) : IGrainStorage
+internal sealed class SafeKeyStorage(IGrainStorage inner) : IGrainStorage
 {
     private const int MostPlainLength = 200;
     private const string HashedTag = "hashed:";
@@ -24,8 +23,8 @@ internal sealed class SafeKeyStorage(IGrainStorage inner, Func<bool> allSilosHas
     private static readonly string[] ExactProviders = ["Orleans.Persistence.RedisGrainStorage", "Orleans.Storage.MemoryGrainStorage", "Throttle.Silo.Stores.RecordStorage"];
 
     /// <summary>Returns the provider itself if it keeps any key, and otherwise this class around it.</summary>
-    public static IGrainStorage Around(IGrainStorage provider, Func<bool> allSilosHash) =>
-        ExactProviders.Contains(provider.GetType().FullName) ? provider : new SafeKeyStorage(provider, allSilosHash);
+    public static IGrainStorage Around(IGrainStorage provider) =>
+        ExactProviders.Contains(provider.GetType().FullName) ? provider : new SafeKeyStorage(provider);
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => HashOf(grainId) is { } hashed
         ? FindAsync(new(stateName, grainId, hashed), grainState)
@@ -60,36 +59,20 @@ internal sealed class SafeKeyStorage(IGrainStorage inner, Func<bool> allSilosHas
     private static void Copy<T>(GrainState<T> from, IGrainState<T> to, bool isHashed) =>
         (to.State, to.ETag, to.RecordExists) = (from.State, isHashed ? HashedTag + from.ETag : from.ETag, from.RecordExists);
 
-    private static InconsistentStateException Conflict() => new("Another activation has written the record.");
-
     private async Task FindAsync<T>(Place place, IGrainState<T> state)
     {
         var hashed = await ReadAsync<T>(place.State, place.Hashed);
         var plain = hashed.RecordExists ? null : await ReadPlainAsync<T>(place);
-        var isPlain = plain is not null && (plain.RecordExists || !allSilosHash());
+        var isPlain = plain is { RecordExists: true };
         Copy(isPlain ? plain! : hashed, state, !isPlain);
     }
 
     private async Task WriteAsync<T>(Place place, IGrainState<T> state)
     {
         var hashed = IsHashed(state.ETag) ? Unmarked(state) : await ReadAsync<T>(place.State, place.Hashed);
-        if (!IsHashed(state.ETag))
+        if (!IsHashed(state.ETag) && (hashed.RecordExists || (await ReadPlainAsync<T>(place) is { RecordExists: true } plain && plain.ETag != state.ETag)))
         {
-            if (hashed.RecordExists)
-            {
-                throw Conflict();
-            }
-
-            if (state.State is IKeyedRecord && !allSilosHash())
-            {
-                await inner.WriteStateAsync(place.State, place.Plain, state, CancellationToken.None);
-                return;
-            }
-
-            if (await ReadPlainAsync<T>(place) is { RecordExists: true } plain && plain.ETag != state.ETag)
-            {
-                throw Conflict();
-            }
+            throw new InconsistentStateException("Another activation has written the record.");
         }
 
         hashed.State = state.State;

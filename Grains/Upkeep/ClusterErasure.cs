@@ -20,11 +20,6 @@ internal sealed class ClusterErasure(
 
     public async Task<ErasureResult> EraseAsync(CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, bool isDryRun, CancellationToken cancellationToken)
     {
-        if (!context.Format.Has(ClusterFormat.Ledger))
-        {
-            throw new FailureException(Failure.Of(FailureReason.Upgrading));
-        }
-
         try
         {
             // The silos come first: a bucket that leaves memory during the search has a record by then.

@@ -33,8 +33,7 @@ internal sealed partial class RecordSweep(
     // A sweep that has failed continues here, so that an unsteady store is still read to its end.
     private string? _cursor;
 
-    // An owner of version 0.1.0 fails a call if its record is gone.
-    private bool IsOurs => self.SiloAddress.Equals(Array.Find(agents.ActiveSilos, CanSweep)) && context.Format.Has(ClusterFormat.Ledger);
+    private bool IsOurs => self.SiloAddress.Equals(Array.Find(agents.ActiveSilos, CanSweep));
 
     public void Participate(ISiloLifecycle observer) => observer.Subscribe(nameof(RecordSweep), ServiceLifecycleStage.Active + 1, Start, StopAsync);
 

@@ -26,7 +26,7 @@ internal sealed partial class AuditTrail(TimeProvider clock, ILogger<AuditTrail>
     {
         // The audit log can be a file.
         await SocketThreads.LeaveAsync();
-        if (entries is IIdempotentAuditLog { IsAvailable: true } idempotent)
+        if (entries is IIdempotentAuditLog idempotent)
         {
             await AddOnceAsync(idempotent, entry, isRepeat).ConfigureAwait(false);
         }

@@ -28,8 +28,6 @@ internal sealed class LocalAuditLog : IAuditLog, IIdempotentAuditLog
         }
     }
 
-    public bool IsAvailable => true;
-
     public ValueTask<bool> AddOnceAsync(AuditEntry entry, bool isRepeat)
     {
         lock (_gate)

@@ -1,6 +1,5 @@
 using Throttle.Core;
 using Throttle.Core.Limiters;
-using Throttle.Core.Time;
 
 namespace Throttle.Server.Envoy;
 
@@ -95,18 +94,10 @@ internal static class DescriptorCalls
             return;
         }
 
-        if (!await SettleAsync(throttle, used with { Cost = 0 }, used.Cost).ConfigureAwait(false))
+        var held = await throttle.ReserveAsync(used with { Cost = 0, Id = new($"{Guid.NewGuid()}") { Lifetime = TimeSpan.FromSeconds(10) } }).ConfigureAwait(false);
+        if (held.Hold is { } hold)
         {
-            // Silos of version 0.1.0 forget a hold of nothing. They grant one hit in debt if it may wait until the debt is repaid.
-            var wait = limit is TokenBucketSpec { Debt: > 0 and var debt, Bandwidths: [var only] } ? only.Refill.TicksFor(debt) : 0;
-            await SettleAsync(throttle, used with { Cost = 1, MaxWait = Ticks.ToTimeSpan(wait) }, used.Cost).ConfigureAwait(false);
+            await throttle.SettleAsync(hold, used.Cost, used.Attributes).ConfigureAwait(false);
         }
-    }
-
-    /// <returns>False if the bucket did not know the hold.</returns>
-    private static async Task<bool> SettleAsync(IThrottle throttle, ThrottleRequest estimate, long cost)
-    {
-        var held = await throttle.ReserveAsync(estimate with { Id = new($"{Guid.NewGuid()}") { Lifetime = TimeSpan.FromSeconds(10) } }).ConfigureAwait(false);
-        return held.Hold is not { } hold || await throttle.SettleAsync(hold, cost, estimate.Attributes).ConfigureAwait(false) is not [{ Settlement: null, Error: null }];
     }
 }

@@ -188,7 +188,7 @@ internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<Credits
             writer.Add(id);
         }
 
-        // Version 0.1.0 reads no further number; see InFirstFormat.
+        // Without a further number, the limit counts as funded.
         return (state.Funded > Limit ? writer.Add(state.Funded) : writer).ToArray();
     }
 
@@ -214,9 +214,6 @@ internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<Credits
         reader.End();
         return state;
     }
-
-    /// <summary>Returns the nearest state that version 0.1.0 can read once it is saved.</summary>
-    public static CreditsState InFirstFormat(in CreditsState state) => state with { Balance = Math.Max(0, state.Balance), Funded = 0 };
 
     // Part of a cryptographic hash, so that nobody can find another id with the same hash.
     private static Guid HashOf(string id)

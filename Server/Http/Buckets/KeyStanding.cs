@@ -1,7 +1,5 @@
 using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Failures;
-using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
 namespace Throttle.Server.Http;
@@ -13,11 +11,7 @@ internal static class KeyStanding
     public static async Task<Standing?> StandingOfAsync(this IThrottle throttle, RuleDecision bucket, CancellationToken cancellationToken)
     {
         var answer = bucket.Error is null ? await throttle.RunAsync(bucket.Rule.Id, bucket.Key, new StandingOp(), cancellationToken).ConfigureAwait(false) : null;
-
-        // A cluster with silos of version 0.1.0 does not know the operation, and has no debts.
-        return answer?.Error?.Reason == FailureReason.Upgrading
-            ? new(bucket.Rule.Limit.HasBuckets && bucket.Limiter.ResetAfterTicks > 0, bucket.Rule.AllLimits.All(limit => limit is CreditsSpec) ? bucket.Limiter.Remaining : null, null)
-            : answer?.Value;
+        return answer?.Value;
     }
 
     /// <summary>Names the plans whose limit the bucket has; null if there is none. An unused bucket has forgotten its plan.</summary>

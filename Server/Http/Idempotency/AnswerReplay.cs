@@ -33,8 +33,8 @@ internal sealed class AnswerReplay(ThrottleApiOptions options, IAnswerStore? clu
         }
 
         context.NoteId(id);
-        var (call, shared, own) = (CallOf(context, id, content), cluster is { IsAvailable: true } ? cluster : null, isEdit ? _edits : _others);
-        if ((shared is null ? own.Begin(call) : await shared.BeginAsync(call, isEdit).ConfigureAwait(false)) is { } earlier)
+        var (call, own) = (CallOf(context, id, content), isEdit ? _edits : _others);
+        if ((cluster is null ? own.Begin(call) : await cluster.BeginAsync(call, isEdit).ConfigureAwait(false)) is { } earlier)
         {
             return Replay(context, call, earlier);
         }
@@ -46,7 +46,7 @@ internal sealed class AnswerReplay(ThrottleApiOptions options, IAnswerStore? clu
         }
         finally
         {
-            await EndAsync(shared, own, call, isEdit).ConfigureAwait(false);
+            await EndAsync(cluster, own, call, isEdit).ConfigureAwait(false);
         }
     }
 

@@ -1,12 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
 using Throttle.Core;
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
-using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Membership;
-using Throttle.Grains.Storage;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Membership;
@@ -17,7 +14,7 @@ public sealed class ClusterFormatTests
     [Fact]
     public async Task NewFormat_IsUsedOnlyAfterTheLastOldSiloHasLeft()
     {
-        var format = ClusterFormat.First;
+        var format = ClusterFormat.Ledger;
         await using var cluster = await ThrottleCluster.StartAsync(new()
         {
             Silos = 1,
@@ -26,27 +23,37 @@ public sealed class ClusterFormatTests
         });
         format = ClusterFormat.Latest;
         var (old, upgraded) = (cluster.Silos[0], await cluster.Host.StartAdditionalSiloAsync());
-        var (throttle, grain) = (cluster.ThrottleOf(upgraded), cluster.Bucket("paid", "1").GetGrainId());
+        var (throttle, request) = (cluster.ThrottleOf(upgraded), new ThrottleRequest([("user", "1")], 10) { Id = new("a") });
         await cluster.PlaceAsync(upgraded, "paid", "1");
-        var holds = await Task.WhenAll(Enumerable.Range(0, 2 * IdPages.PageSize).Select(_ => throttle.HoldAsync(new([("user", "1")], 10)).AsTask()));
+        Assert.Equal(990, (await throttle.AcquireAsync(request)).Remaining);
 
-        Assert.Equal((200, false), await StoredAsync());
-        Assert.Equal(FailureReason.Upgrading, (await throttle.RunAsync("paid", "1", new DebitOp(5, "a")))?.Error?.Reason);
-        Assert.Equal(FailureReason.Upgrading, (await cluster.Throttle.RunAsync("paid", "1", new DebitOp(5, "a")))?.Error?.Reason);
-        Assert.Equal(365, (await throttle.ReturnAsync(new ThrottleRequest([("user", "1")], 5))).Remaining);
+        Assert.Equal(FailureReason.Upgrading, (await throttle.PauseAsync(request, TimeSpan.FromMinutes(1))).Error?.Reason);
+        Assert.Equal(FailureReason.Upgrading, (await cluster.Throttle.PauseAsync(request, TimeSpan.FromMinutes(1))).Error?.Reason);
+
+        // The second format cannot refund a request, but it can cancel it.
+        Assert.Equal(1_000, (await throttle.ReturnAsync(request)).Remaining);
+        Assert.Equal(1_000, (await throttle.ReturnAsync(request)).Remaining);
 
         await cluster.Host.StopSiloAsync(old);
-        await Eventually.IsTrueAsync(() => upgraded.ServiceProvider.GetRequiredService<ClusterFormat>().Has(ClusterFormat.Ledger), "the new format is in use");
+        await Eventually.IsTrueAsync(() => upgraded.ServiceProvider.GetRequiredService<ClusterFormat>().Has(ClusterFormat.Latest), "the new format is in use");
 
-        Assert.Equal((CreditOutcome.Added, 370), ((await throttle.RunAsync("paid", "1", new DebitOp(5, "a")))!.Value.Value.Outcome, (await holds[0].SettleAsync(0))[0].Remaining));
-        Assert.Equal((201, true), await StoredAsync());
+        Assert.Null((await throttle.PauseAsync(request, TimeSpan.FromMinutes(1))).Error);
+    }
 
-        async Task<(int Kind, bool HasPages)> StoredAsync()
+    [Fact]
+    public async Task RequestWithAnId_RefusedInTheSecondFormat_CostsNothing()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
         {
-            var record = new GrainState<BucketRecord>();
-            await cluster.Storage.ReadStateAsync("bucket", grain, record);
-            return (record.State!.State![0], record.State.Pages is not null);
-        }
+            Silos = 1,
+            Rules = [LimitBy.Credits("large", 1_000, 1_000, "user"), LimitBy.Credits("small", 1_000, 5, "user")],
+            Services = services => services.AddSingleton(new SiloFormat(ClusterFormat.Ledger)),
+        });
+        var throttle = cluster.ThrottleOf(cluster.Silos[0]);
+
+        Assert.False((await throttle.AcquireAsync(new ThrottleRequest([("user", "1")], 10) { Id = new("a") })).IsAllowed);
+
+        Assert.Equal(1_000, (await throttle.InspectAsync("large", "1"))?.Limiter.Remaining);
     }
 
     [Fact]

@@ -21,12 +21,12 @@ public sealed class SavedStateTests
         Assert.Equal(Saved(live), Saved(restored));
         if (release == "0.1.0")
         {
-            // Silos of this release read these bytes during a rolling upgrade.
+            // The comparison above leaves out nothing that this release has stored.
             Assert.Equal(StatesOf(release)[name], Saved(live), ignoreCase: true);
         }
 
         // The same history now leaves more behind than 0.1.0 kept, such as the amounts of credits.
-        string Saved(Bucket bucket) => Convert.ToHexString(release == "0.1.0" ? bucket.SaveInFirstFormat() : bucket.Save());
+        string Saved(Bucket bucket) => Convert.ToHexString(release == "0.1.0" ? FirstFormat.Save(bucket) : bucket.Save());
     }
 
     [Fact]

@@ -1,12 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
-using Throttle.Grains.Interfaces;
-using Throttle.Grains.Membership;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Rules;
@@ -81,36 +78,13 @@ public sealed class RenameAndPurgeTests : IAsyncLifetime
         Assert.Equal(TimeSpan.FromDays(25), (await Throttle.AcquireAsync([("team", "1")])).ResetAfter);
     }
 
-    [Fact]
-    public async Task NewFieldsAndPurges_WithAnOldSilo_AreRefusedByCallerAndGrain()
-    {
-        await CrashAsync(ClusterFormat.First);
-        var grain = _cluster.Client.GetRuleGrain();
-        KeyOverride owing = new("paid", "1", new CreditsSpec(5, 0) { Debt = 1 }, EditNote.Program);
-        foreach (var rule in new[] { Billed, Paid with { Buckets = "old" }, Paid with { Plans = new("plan", [new("gold", owing.Limit)]) } })
-        {
-            await RefusedAsync<InvalidRulesException>(async () => await Rules.ReplaceAsync([rule]));
-            await RefusedAsync<ArgumentException>(async () => await grain.ReplaceAsync([RuleWire.From(rule)], null, "test", null));
-        }
-
-        await RefusedAsync<InvalidRulesException>(async () => await Rules.SetOverrideAsync(owing));
-        await RefusedAsync<ArgumentException>(async () => await grain.SetOverrideAsync("paid", "1", OverrideWire.From(owing)));
-        await RefusedAsync<InvalidRulesException>(async () => await Rules.PurgeAsync("paid"));
-        await RefusedAsync<ArgumentException>(async () => await grain.AsReference<IPurgeGrain>().PurgeAsync("paid", null, "test", null));
-        Assert.Equal(2, (await Rules.ReplaceAsync([Paid])).Version);
-
-        static async Task RefusedAsync<T>(Func<Task> edit)
-            where T : Exception => Assert.Contains("finish the upgrade", (await Assert.ThrowsAsync<T>(edit)).Message, StringComparison.Ordinal);
-    }
-
-    private async Task CrashAsync(int format = ClusterFormat.Latest)
+    private async Task CrashAsync()
     {
         var setup = _cluster.Setup with
         {
             Storage = _cluster.Storage.Copy(),
             Start = _cluster.Time.GetUtcNow(),
             Stop = new(),
-            Services = services => services.AddSingleton(new SiloFormat(format)),
         };
         await _cluster.DisposeAsync();
         _cluster = await ThrottleCluster.StartAsync(setup);

@@ -1,8 +1,5 @@
-using Microsoft.Extensions.DependencyInjection;
-using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Rules;
-using Throttle.Grains.Membership;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Rules;
@@ -43,18 +40,5 @@ public sealed class StoredLockoutTests
         await cluster.Host.MigrateAsync(cluster.Bucket("logins", "ada").GetGrainId(), cluster.Silos[1].SiloAddress);
 
         Assert.Equal(Lockout, (await cluster.Throttle.AcquireAsync([("user", "ada")])).RetryAfter);
-    }
-
-    [Fact]
-    public async Task Lockout_WithAnOldSilo_IsRefusedInRulesAndOverrides()
-    {
-        await using var cluster = await ThrottleCluster.StartAsync(
-            new() { Silos = 1, Rules = [Logins.WithLockout(TimeSpan.Zero)], Services = services => services.AddSingleton(new SiloFormat(ClusterFormat.First)) });
-        var rules = ThrottleCluster.RulesOf(cluster.Silos[0]);
-
-        var refused = await Assert.ThrowsAsync<InvalidRulesException>(async () => await rules.ReplaceAsync([Logins]));
-        await Assert.ThrowsAsync<InvalidRulesException>(async () => await rules.SetOverrideAsync(new("logins", "ada", Logins.Limit, EditNote.Program)));
-
-        Assert.Contains("lockout needs version 0.2.0", refused.Message, StringComparison.Ordinal);
     }
 }

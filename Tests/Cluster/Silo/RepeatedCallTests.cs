@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.Client;
 using Throttle.Core.Audit;
 using Throttle.Server;
 using Throttle.Silo;
@@ -60,7 +59,6 @@ public sealed class RepeatedCallTests
 
     private static async Task SendAsync(ThrottleServer node, string[] calls, bool areRepeated)
     {
-        await Eventually.IsTrueAsync(() => node.Services.GetRequiredService<ClusterFormat>().Has(ClusterFormat.Ledger), "the silo knows the format of the cluster");
         using var client = new HttpClient { BaseAddress = new(node.Addresses[0]) };
         foreach (var (index, call) in calls.Index())
         {

@@ -8,9 +8,8 @@ public sealed class SafeKeyTests
 {
     private readonly NarrowProvider _provider = new();
     private readonly IGrainStorage _safe;
-    private bool _isUpgraded = true;
 
-    public SafeKeyTests() => _safe = SafeKeyStorage.Around(_provider, () => _isUpgraded);
+    public SafeKeyTests() => _safe = SafeKeyStorage.Around(_provider);
 
     [Fact]
     public async Task Keys_OfAnyKind_StayApartAndAreInTheirRecords()
@@ -41,15 +40,12 @@ public sealed class SafeKeyTests
     }
 
     [Fact]
-    public async Task OldRecord_IsSharedDuringTheUpgradeAndMovesAfterIt()
+    public async Task OldRecord_MovesAtItsNextWrite()
     {
-        _isUpgraded = false;
-        Assert.Null(await SwapAsync(_safe, "team/7", 1));
-        Assert.Equal(1, await SwapAsync(_provider, "team/7", 2));
+        await SwapAsync(_provider, "team/7", 2);
         var stale = StoreOf(_safe, "team/7");
         await stale.ReadAsync();
 
-        _isUpgraded = true;
         Assert.Equal(2, await SwapAsync(_safe, "team/7", 3));
         await Assert.ThrowsAsync<InconsistentStateException>(() => stale.WriteAsync(new()));
         Assert.Equal(3, await SwapAsync(_safe, "team/7", null));

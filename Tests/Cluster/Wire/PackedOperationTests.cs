@@ -152,12 +152,9 @@ public sealed class PackedOperationTests
             var wire = OpWire.From(op);
             Assert.Equal(packed, $"{wire.Name} {Show(wire.Numbers, wire.Texts)}".TrimEnd());
             Assert.Equal(op, wire.ToOp().Op);
-            foreach (var (older, pins) in new[] { (OpRows.InFirstFormat(op), FirstPins), (OpRows.InSecondFormat(op), SecondPins) })
+            if (OpRows.InSecondFormat(op) is { } older && OpWire.From(older) is var old)
             {
-                if (older is not null && OpWire.From(older) is var old)
-                {
-                    Assert.Contains($"{old.Name} {Show(old.Numbers, old.Texts)}".TrimEnd(), pins.Select(pin => pin.Packed));
-                }
+                Assert.Contains($"{old.Name} {Show(old.Numbers, old.Texts)}".TrimEnd(), SecondPins.Select(pin => pin.Packed));
             }
 
             Assert.NotEmpty(results);
