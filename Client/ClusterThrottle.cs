@@ -10,6 +10,7 @@ using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
+using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client;
 
@@ -36,7 +37,7 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
     {
         (Time, _storage) = (time, services.GetService<IStorageProbe>());
         var clock = new MonotonicClock(time);
-        var buckets = Buckets = new ClusterBuckets(dispatcher, calls, options.Value.Timeout, time, clock);
+        var buckets = Buckets = new ClusterBuckets(dispatcher, calls, prefetcher, services.GetService<IOwnedBuckets>(), clock);
         prefetcher.Use(buckets);
 
         // A silo counts queued work in the same object, so that it is reported, too.

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
@@ -26,4 +27,7 @@ public interface IOwnedBuckets
     /// the bucket has is answered.
     /// </summary>
     bool TryAsk(in InlineCall call, out LimiterDecision decision);
+
+    /// <inheritdoc cref="IBuckets.TryAcquireAll"/>
+    internal bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers) => false;
 }

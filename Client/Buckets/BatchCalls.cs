@@ -1,17 +1,14 @@
-using Microsoft.Extensions.Options;
 using Throttle.Core.Failures;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client.Buckets;
 
 /// <summary>Asks many buckets in one message. The nearest silo splits it, and sends one message to each silo that owns some of the buckets.</summary>
-internal sealed class BatchCalls(IGrainFactory grains, IOptions<ThrottleClientOptions> options, GrainCalls calls, ILocalSilo? silo = null)
+internal sealed class BatchCalls(IGrainFactory grains, GrainCalls calls, ILocalSilo? silo = null)
 {
     // A client always reaches the same grain through the same silo. Several grains spread the batches over several silos.
     private readonly IBatchGrain?[] _grains = new IBatchGrain?[16];
 
-    // The share of the time-out that silos get. The rest lets the other silos' answers arrive if one silo does not answer.
-    private readonly TimeSpan _patience = options.Value.Timeout * 0.9;
     private uint _next;
 
     /// <summary>Makes calls of one kind.</summary>
@@ -19,11 +16,11 @@ internal sealed class BatchCalls(IGrainFactory grains, IOptions<ThrottleClientOp
     /// <param name="immediateAt">The <see cref="BatchWire.Silo"/> of a batch that <see cref="BatchWire.IsImmediate"/>; null for any other.</param>
     /// <param name="deadline">Ends the wait. The buckets may have carried out the calls all the same.</param>
     /// <returns>The replies in order.</returns>
-    public async Task<BucketReply[]> AskAsync(BucketAsk[] asks, int? immediateAt, CancellationToken deadline)
+    public async Task<BucketReply[]> AskAsync(RemoteCall[] asks, int? immediateAt, CancellationToken deadline)
     {
         var (replies, error) = await calls.CallAsync(
             asks[0].Whose,
-            (Calls: this, Batch: BucketAsk.ToWire(asks) with { IsImmediate = immediateAt is not null, Silo = immediateAt ?? 0 }),
+            (Calls: this, Batch: RemoteCall.ToWire(asks) with { IsImmediate = immediateAt is not null, Silo = immediateAt ?? 0 }),
             static (asked, token) => new ValueTask<BucketReply[]>(asked.Calls.SendAsync(asked.Batch).AsTask().WaitAsync(token)),
             asks[0].Repeat,
             deadline,
@@ -36,6 +33,7 @@ internal sealed class BatchCalls(IGrainFactory grains, IOptions<ThrottleClientOp
     private ValueTask<BucketReply[]> SendAsync(BatchWire batch)
     {
         var next = Interlocked.Increment(ref _next) % _grains.Length;
-        return silo?.AskEachAsync(batch, _patience) ?? (_grains[next] ??= grains.GetGrain<IBatchGrain>(next)).AskEachAsync(batch, _patience, CancellationToken.None);
+        return silo?.AskEachAsync(batch, calls.Shares.Batch)
+            ?? (_grains[next] ??= grains.GetGrain<IBatchGrain>(next)).AskEachAsync(batch, calls.Shares.Batch, CancellationToken.None);
     }
 }

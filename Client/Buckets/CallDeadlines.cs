@@ -5,7 +5,6 @@ namespace Throttle.Client.Buckets;
 /// <summary>Creates deadlines for calls. Calls that start within the same eighth of the time-out share one timer.</summary>
 internal sealed class CallDeadlines
 {
-    private const int Parts = 8;
     private const int MaxStripes = 16;
     private readonly TimeSpan _timeout;
     private readonly TimeProvider _time;
@@ -17,7 +16,7 @@ internal sealed class CallDeadlines
     public CallDeadlines(TimeSpan timeout, TimeProvider time)
     {
         (_timeout, _time) = (timeout, time);
-        _part = timeout.Ticks * time.TimestampFrequency / TimeSpan.TicksPerSecond / Parts;
+        _part = new TimeShares(timeout).SharedTimer.Ticks * time.TimestampFrequency / TimeSpan.TicksPerSecond;
         _shared = new SharedDeadline?[(int)BitOperations.RoundUpToPowerOf2((uint)Math.Min(Environment.ProcessorCount, MaxStripes))];
     }
 

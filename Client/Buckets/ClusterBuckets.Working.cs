@@ -12,8 +12,8 @@ internal sealed partial class ClusterBuckets
     public ValueTask<(TReply? Reply, Failure? Error)> WorkAsync<TReply>(
         BucketCall call, Func<ILeakyBucketGrain, long, CancellationToken, ValueTask<TReply>> ask, CancellationToken cancellationToken)
     {
-        var bucket = _dispatcher.Grains.Find(call);
-        return _calls.CallAsync(
+        var bucket = dispatcher.Grains.Find(call);
+        return calls.CallAsync(
             bucket, call.Rule.Id, bucket, (known, token) => ask((ILeakyBucketGrain)known.Grain, call.Set.Version, token), CallRepeat.AfterLoss, cancellationToken);
     }
 
@@ -21,7 +21,7 @@ internal sealed partial class ClusterBuckets
     /// <returns>Whether the rules changed, so that the caller should match its request again.</returns>
     public async ValueTask<bool> FollowAsync(BucketCall call, long rulesVersion, CancellationToken cancellationToken)
     {
-        using var deadline = _calls.Deadline(cancellationToken);
-        return await _dispatcher.IsOutdatedAsync(call, rulesVersion, deadline.Token).ConfigureAwait(false);
+        using var deadline = calls.Deadline(cancellationToken);
+        return await dispatcher.IsOutdatedAsync(call, rulesVersion, deadline.Token).ConfigureAwait(false);
     }
 }

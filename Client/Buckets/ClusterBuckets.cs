@@ -1,86 +1,167 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
-using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
-using Throttle.Core.Rules;
+using Throttle.Core.Prefetching;
 using Throttle.Core.Time;
+using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client.Buckets;
 
-/// <summary>Buckets that are grains of a cluster, as the engine sees them. The <see cref="Dispatcher"/> reaches them.</summary>
-/// <param name="dispatcher">Asks the buckets.</param>
-/// <param name="grainCalls">Makes the calls of waiting callers and of work queues.</param>
-/// <param name="timeout">The longest wait for an answer.</param>
-/// <param name="time">The time provider for waits in this process.</param>
-/// <param name="clock">The clock of the engine, which shows the same time.</param>
-internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls grainCalls, TimeSpan timeout, TimeProvider time, MonotonicClock clock) : IBuckets
+/// <summary>
+/// Buckets that are grains of a cluster. A call takes the first step that can answer it: a direct call if the bucket is in this process, prefetched
+/// permits, or a message, which the <see cref="Dispatcher"/> sends. Safe for concurrent use.
+/// </summary>
+internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls calls, Prefetcher prefetcher, IOwnedBuckets? owned, MonotonicClock clock) : IBuckets
 {
-    // Bounds the memory and the messages that an outage causes.
-    private const int MaxRepeating = 10_000;
-
-    private readonly Dispatcher _dispatcher = dispatcher;
-    private readonly GrainCalls _calls = grainCalls;
-    private readonly TimeSpan _timeout = timeout;
-    private readonly TimeProvider _time = time;
-    private readonly MonotonicClock _clock = clock;
     private int _waiterCount;
-    private int _repeating;
 
     /// <summary>The number of callers of this process that wait in a queue.</summary>
     public int WaiterCount => Volatile.Read(ref _waiterCount);
 
-    public bool TryAcquire(in BucketCall call, out LimiterDecision decision) => _dispatcher.TryAcquire(call, _clock, out decision, out _, out _);
+    (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => (calls.Shares.Shadows, calls.Time);
 
-    public ValueTask<Answer<LimiterDecision>> AcquireAsync(
-        BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
+    public bool TryAcquire(in BucketCall call, out LimiterDecision decision) =>
+        owned?.TryAcquire(call, out decision) == true || TryAnswerWithoutBucket(call, out decision) || prefetcher.TryAcquire(dispatcher.Grains.Find(call), call, out decision);
+
+    bool IBuckets.TryAcquireAll(ReadOnlySpan<BucketCall> request, Span<Answer<LimiterDecision>> answers) => owned?.TryAcquireAll(request, answers) == true;
+
+    async ValueTask<bool> IBuckets.AnswerAsync(BucketRequests all, Range[] requests, CancellationToken cancellationToken)
     {
-        if (Dispatcher.TryAnswerWithoutBucket(call, _clock, out var decision))
+        var batch = new CallBatch(dispatcher, all.Answers);
+        foreach (var request in requests)
+        {
+            Add(batch, all, request);
+        }
+
+        await CancellablyAsync(
+            batch.SendAsync(), () => new AllOrNone(this, clock).ReturnAsync(all, all.PlacesOf(Range.All)), cancellationToken).ConfigureAwait(false);
+        return false;
+    }
+
+    async Task<Answer<LimiterDecision>[]> IBuckets.ReturnAsync(BucketRequests all, List<int> places)
+    {
+        var states = new Answer<LimiterDecision>[all.Calls.Length];
+        var batch = new CallBatch(dispatcher, states);
+        foreach (var i in places)
+        {
+            var (call, granted) = (all.Calls[i], all.Answers[i].Value);
+            if (all.Sources?[i] is ({ } prefetch, var reports) && prefetch.TryPutBack(granted.Grant.Permits, reports))
+            {
+                states[i] = new(granted.Plus(granted.Grant.Permits).With(default));
+            }
+            else if (call.Rule.Limit.HasBuckets)
+            {
+                batch.Add(dispatcher.Grains.NameOf(call), new(dispatcher.Grains.Find(call), call) { Place = i, Return = ReturnOp.Of(granted) });
+            }
+            else
+            {
+                states[i] = new(granted.With(default));
+            }
+        }
+
+        await batch.SendAsync().ConfigureAwait(false);
+        return states;
+    }
+
+    public async ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
+        BucketCall[] request, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
+    {
+        var all = new BucketRequests(request, [Range.All]) { MaxWaitTicks = maxWaitTicks, WaitUntilDue = waitUntilDue };
+        await new AllOrNone(this, clock).AcquireAsync(all, cancellationToken).ConfigureAwait(false);
+        return all.Answers;
+    }
+
+    public ValueTask<Answer<LimiterDecision>> AcquireAsync(BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
+    {
+        if (TryAnswerWithoutBucket(call, out var decision))
         {
             return new(new Answer<LimiterDecision>(decision));
         }
 
         if (maxWaitTicks > 0 && call.Permits > 0 && (call.KeepsLimit || call.Rule.Limit is not CreditsSpec) && (waitUntilDue || call.Rule.Limit is ConcurrencySpec))
         {
-            return new(WaitUntilDueAsync(call, maxWaitTicks, cancellationToken));
+            return WaitAsync(call, maxWaitTicks, cancellationToken);
         }
 
-        var asking = _dispatcher.AskAsync(new BucketAsk(_dispatcher.Grains.Find(call), call) { MaxWaitTicks = maxWaitTicks });
+        var asking = dispatcher.AskAsync(new RemoteCall(dispatcher.Grains.Find(call), call) { MaxWaitTicks = maxWaitTicks });
         return cancellationToken.CanBeCanceled ? CancellablyAsync(call, asking.AsTask(), cancellationToken) : asking;
     }
 
     public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
-        !call.IsToResting && !call.Rule.Limit.HasBuckets ? new(new Answer<TResult>(Bucket.Create(call.Rule.Limit, _clock.Now).Run(op, _clock.Now)))
-        : op is WithdrawOp ? RunUntilAnsweredAsync(call, op)
-        : _dispatcher.RunAsync(call, op, cancellationToken);
+        call.IsToResting || call.Rule.Limit.HasBuckets
+            ? dispatcher.RunAsync(call, op, cancellationToken)
+            : new(new Answer<TResult>(Bucket.Create(call.Rule.Limit, clock.Now).Run(op, clock.Now)));
 
-    /// <summary>Runs a repeatable operation. After a failure it continues in the background, for longer than a lost owner needs to be replaced.</summary>
-    private async ValueTask<Answer<TResult>> RunUntilAnsweredAsync<TResult>(BucketCall call, IBucketOp<TResult> op)
+    /// <summary>Answers the calls of one request without a message if possible, and adds the others to a batch.</summary>
+    private void Add(CallBatch batch, BucketRequests all, Range request)
     {
-        var answer = await _dispatcher.RunAsync(call, op, CancellationToken.None).ConfigureAwait(false);
-        if (answer.Error is { Reason: not FailureReason.Upgrading } && call.Rule.IsPersisted())
+        // No call may overtake one that the batch has for the same bucket.
+        var (start, count) = request.GetOffsetAndLength(all.Calls.Length);
+        var isFree = count > 1 && all is { IsSingle: false, MaxWaitTicks: 0 };
+        for (var i = start; i < start + count; i++)
         {
-            RepeatAsync().Ignore();
+            all.Sources?[i] = default;
+            isFree = isFree && !batch.Has(dispatcher.Grains.NameOf(all.Calls[i]));
         }
 
-        return answer;
-
-        async Task RepeatAsync()
+        if (isFree && owned?.TryAcquireAll(all.Calls.AsSpan(request), all.Answers.AsSpan(request)) == true)
         {
-            try
+            return;
+        }
+
+        for (var i = start; i < start + count; i++)
+        {
+            // A call that has failed in an earlier round may have taken permits, and has used its time.
+            if (all.Answers[i].Error is null)
             {
-                var isOpen = Interlocked.Increment(ref _repeating) <= MaxRepeating;
-                for (var seconds = 1; isOpen && seconds <= 16; seconds *= 2)
-                {
-                    await Task.Delay(TimeSpan.FromSeconds(seconds), _calls.Time, CancellationToken.None).ConfigureAwait(false);
-                    isOpen = await _calls.MayRepeatAsync(1, CancellationToken.None).ConfigureAwait(false)
-                        && (await _dispatcher.RunAsync(call, op, CancellationToken.None).ConfigureAwait(false)).Error is not null;
-                }
+                Add(batch, all, i);
             }
-            finally
-            {
-                Interlocked.Decrement(ref _repeating);
-            }
+        }
+    }
+
+    private void Add(CallBatch batch, BucketRequests all, int place)
+    {
+        var call = all.Calls[place];
+        var name = dispatcher.Grains.NameOf(call);
+        var isFree = all.MaxWaitTicks == 0 && !batch.Has(name);
+        if (TryAnswerWithoutBucket(call, out var decision) || (isFree && owned?.TryAcquire(call, out decision) == true))
+        {
+            all.Answers[place] = new(decision);
+            return;
+        }
+
+        var bucket = dispatcher.Grains.Find(call);
+        var source = bucket.Prefetch is { } prefetch ? (prefetch, prefetch.Reports) : default;
+        if (isFree && prefetcher.TryAcquire(bucket, call, out decision))
+        {
+            (all.Answers[place], (all.Sources ??= new (PermitSupply?, long)[all.Calls.Length])[place]) = (new(decision), source);
+        }
+        else
+        {
+            batch.Add(name, new(bucket, call) { Place = place, MaxWaitTicks = all.MaxWaitTicks });
+        }
+    }
+
+    /// <summary>Answers if the rule has no buckets, so that nobody keeps anything about the key.</summary>
+    private bool TryAnswerWithoutBucket(in BucketCall call, out LimiterDecision decision)
+    {
+        var limit = call.Rule.Limit;
+        decision = limit.HasBuckets ? default : Bucket.Create(limit, clock.Now).Acquire(call.Permits, clock.Now);
+        return !limit.HasBuckets;
+    }
+
+    private async ValueTask<Answer<LimiterDecision>> WaitAsync(BucketCall call, long maxWaitTicks, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        Interlocked.Increment(ref _waiterCount);
+        try
+        {
+            return await new WaitingCall(dispatcher, calls, clock, call, Ticks.Add(clock.Now, maxWaitTicks)).RunAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiterCount);
         }
     }
 
@@ -107,7 +188,7 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls g
         await asking.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!asking.IsCompleted)
         {
-            await ReturnAsync().WaitAsync(_timeout / 8, _calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ReturnAsync().WaitAsync(calls.Shares.Cancellation, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw new OperationCanceledException(cancellationToken);
         }
 

@@ -45,21 +45,21 @@ internal sealed class ClusterInlineLimits(Dispatcher dispatcher, ClusterThrottle
         cancellationToken.ThrowIfCancellationRequested();
         Array.ForEach(calls, Check);
         var answers = new Answer<LimiterDecision>[calls.Length];
-        var dispatch = new Dispatch(dispatcher, answers);
+        var batch = new CallBatch(dispatcher, answers);
         for (var i = 0; i < calls.Length; i++)
         {
             var name = dispatcher.Grains.NameOf(calls[i]);
-            if (owned is not null && !dispatch.Has(name) && owned.TryAsk(calls[i], out var decision))
+            if (owned is not null && !batch.Has(name) && owned.TryAsk(calls[i], out var decision))
             {
                 answers[i] = new(decision);
             }
             else
             {
-                dispatch.Add(name, AskOf(calls[i], i));
+                batch.Add(name, AskOf(calls[i], i));
             }
         }
 
-        await dispatch.SendAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        await batch.SendAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         for (var i = 0; i < calls.Length; i++)
         {
             _usage.Count(calls[i], answers[i]);
@@ -77,7 +77,7 @@ internal sealed class ClusterInlineLimits(Dispatcher dispatcher, ClusterThrottle
 
     private LimitWire? LimitOf(in InlineCall call) => call.Limit is null ? null : _limits.Of(call.Limit);
 
-    private BucketAsk AskOf(in InlineCall call, int place) => new(dispatcher.Grains.Find(call), new() { Key = call.Key, Permits = call.Permits })
+    private RemoteCall AskOf(in InlineCall call, int place) => new(dispatcher.Grains.Find(call), new() { Key = call.Key, Permits = call.Permits })
     {
         Place = place,
         Inline = (call.Space, InlineCallWire.From(call, LimitOf(call))),

@@ -2,8 +2,8 @@ using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
-using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 
@@ -12,33 +12,37 @@ namespace Throttle.Client.Buckets;
 /// <content>The last step: a message to one bucket's grain.</content>
 internal sealed partial class Dispatcher
 {
+    // Bounds the memory and the messages that an outage causes.
+    private const int MaxRepeating = 10_000;
+
+    private int _repeating;
+
     /// <summary>Runs an operation. Only one that takes permits can be shed.</summary>
     public async ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
         if ((format.Has(ClusterFormat.RequestLife) ? op : OpRows.InSecondFormat(op)) is not { } readable)
         {
-            return Answer<TResult>.Failed(Failure.Of(FailureReason.Upgrading));
+            return await SecondFormat.RunAsync(this, call, op, cancellationToken).ConfigureAwait(false);
         }
 
-        var bucket = call.IsToResting ? new(Grains.OfResting(call)) : Grains.Find(call);
-        var load = op is AcquireOnceOp { Given: null } ? calls.LoadOf(call.Rule.Id) : null;
-        long startedAt = 0;
-        if (load?.TryBegin(out startedAt) == false)
-        {
-            return await IsSpentAsync(new(bucket, call), calls.Deadline(CancellationToken.None).Token).ConfigureAwait(false)
-                ? await RunAsync(bucket, call, readable, cancellationToken).ConfigureAwait(false)
-                : Answer<TResult>.Failed(calls.ExplainOverload(call.Rule.Id));
-        }
-
+        var ask = new RemoteCall(Find(call), call);
+        var (_, load) = op is AcquireOnceOp { Given: null } ? await AdmitAsync([ask], calls.Deadline(CancellationToken.None).Token).ConfigureAwait(false) : default;
         var answer = Answer<TResult>.Stale;
         try
         {
-            return answer = await RunAsync(bucket, call, readable, cancellationToken).ConfigureAwait(false);
+            answer = ask.Answer?.Without<TResult>() ?? await RunAsync(ask.Bucket, call, readable, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            load?.End(startedAt, answer.IsAnswered);
+            load.End(answer.IsAnswered);
         }
+
+        if (op is WithdrawOp && answer.Error is not null && call.Rule.IsPersisted())
+        {
+            RepeatAsync(call, readable).Ignore();
+        }
+
+        return answer;
     }
 
     /// <summary>Updates the rules of this process after a bucket has reported that it has others.</summary>
@@ -49,6 +53,27 @@ internal sealed partial class Dispatcher
         return !ReferenceEquals(rules.Current, call.Set);
     }
 
+    /// <summary>Repeats an operation that has failed, for longer than a lost owner needs to be replaced.</summary>
+    private async Task RepeatAsync<TResult>(BucketCall call, IBucketOp<TResult> op)
+    {
+        var isOpen = Interlocked.Increment(ref _repeating) <= MaxRepeating;
+        try
+        {
+            for (var seconds = 1; isOpen && seconds <= 16; seconds *= 2)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(seconds), calls.Time, CancellationToken.None).ConfigureAwait(false);
+                isOpen = await calls.MayRepeatAsync(1, CancellationToken.None).ConfigureAwait(false)
+                    && (await RunAsync(Find(call), call, op, CancellationToken.None).ConfigureAwait(false)).Error is not null;
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _repeating);
+        }
+    }
+
+    private KnownBucket Find(in BucketCall call) => call.IsToResting ? new(Grains.OfResting(call)) : Grains.Find(call);
+
     private async ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
         var messages = 0;
@@ -58,7 +83,7 @@ internal sealed partial class Dispatcher
         if (op is not PrefetchOp)
         {
             // The operation may have made permits available.
-            bucket.Supply?.ForgetRefusal();
+            bucket.Prefetch?.ForgetRefusal();
         }
 
         var answer = error is null ? reply.ToAnswer(op) : Answer<TResult>.Failed(error);
@@ -76,7 +101,7 @@ internal sealed partial class Dispatcher
 
     /// <summary>Makes the unanswered calls to one bucket. Calls in a row by the same plan share a message.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask AskGrainAsync(BucketAsk first, CancellationToken deadline)
+    private async ValueTask AskGrainAsync(RemoteCall first, CancellationToken deadline)
     {
         for (var ask = first.FirstOpen; ask is not null; ask = ask.FirstOpen)
         {
@@ -99,17 +124,15 @@ internal sealed partial class Dispatcher
             }
         }
 
-        static BucketAsk[] RowOf(BucketAsk ask) => OpenOf([ask], other => other.Call.Caller == ask.Call.Caller);
+        static RemoteCall[] RowOf(RemoteCall ask) => OpenOf([ask], other => other.Call.Caller == ask.Call.Caller);
     }
 
     /// <summary>Sends one message. The deadline stays here, because a call that takes permits must not be cancelled on its way.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<bool> AttemptAsync(BucketAsk[] asks, CancellationToken deadline)
+    private async ValueTask<bool> AttemptAsync(RemoteCall[] asks, CancellationToken deadline)
     {
         deadline.ThrowIfCancellationRequested();
-        var replies = asks is [{ MaySpendBalance: false } only]
-            ? [await PendingCall.Until(SendAsync(only), deadline).ConfigureAwait(false)]
-            : await UntilOrGiveBackAsync(asks, deadline).ConfigureAwait(false);
+        var replies = await UntilOrGiveBackAsync(asks, deadline).ConfigureAwait(false);
 
         // The bucket's rules differ for all of these calls, or for none.
         if (replies[0].Status == BucketStatus.Stale && !await IsOutdatedAsync(asks[0].Call, replies[0].RulesVersion, deadline).ConfigureAwait(false))
@@ -125,13 +148,10 @@ internal sealed partial class Dispatcher
         return true;
     }
 
-    private static ValueTask<BucketReply> SendAsync(BucketAsk ask) => ask.Inline is { } inline
-        ? ((ITokenBucketGrain)ask.Bucket.Grain).AskAsync(inline.Wire, CancellationToken.None)
-        : ask.Bucket.Grain.AcquireAsync(ask.Call.Permits, new TimeSpan(ask.MaxWaitTicks), ask.Call.Set.Version, ask.Call.Caller, CancellationToken.None);
-
-    private static async Task<BucketReply[]> SendAsync(BucketAsk[] asks) => asks[0] switch
+    private static async Task<BucketReply[]> SendAsync(RemoteCall[] asks) => asks[0] switch
     {
-        var only when asks.Length == 1 => [await SendAsync(only).ConfigureAwait(false)],
+        { Inline: null, Call: var call } only when asks.Length == 1 =>
+            [await only.Bucket.Grain.AcquireAsync(call.Permits, new(only.MaxWaitTicks), call.Set.Version, call.Caller, CancellationToken.None).ConfigureAwait(false)],
         { Inline: not null, Bucket.Grain: ITokenBucketGrain grain } =>
             await grain.AskEachAsync(Array.ConvertAll(asks, static ask => ask.Inline!.Value.Wire), CancellationToken.None).ConfigureAwait(false),
         var first => await first.Bucket.Grain.AcquireEachAsync(
@@ -139,20 +159,20 @@ internal sealed partial class Dispatcher
     };
 
     /// <summary>Waits for replies until the deadline. Permits of a balance that are granted later go back, because they never refill.</summary>
-    private async Task<BucketReply[]> UntilOrGiveBackAsync(BucketAsk[] asks, CancellationToken deadline)
+    private async Task<BucketReply[]> UntilOrGiveBackAsync(RemoteCall[] asks, CancellationToken deadline)
     {
         var asking = SendAsync(asks);
         try
         {
             return await asking.WaitAsync(deadline).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (asks[0].MaySpendBalance)
+        catch (OperationCanceledException)
         {
             GiveBackLateAsync().Ignore();
             throw;
         }
 
-        async Task GiveBackLateAsync() => await Task.WhenAll((await asking.ConfigureAwait(false)).Where(static reply => reply.Permits > 0)
+        async Task GiveBackLateAsync() => await Task.WhenAll((await asking.ConfigureAwait(false)).Where(reply => reply.Permits > 0 && asks[0].MaySpendBalance)
             .Select(reply => RunAsync(asks[0].Call, ReturnOp.Of(reply.ToAnswer().Value), CancellationToken.None).AsTask())).ConfigureAwait(false);
     }
 

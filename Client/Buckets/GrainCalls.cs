@@ -28,20 +28,21 @@ internal sealed partial class GrainCalls(
 
     private readonly FailureLog _failures = new((failure, whose, thrown) => LogFailed(log, thrown, whose, failure.Id), TimeProvider.System);
     private readonly CallDeadlines _deadlines = new(options.Value.Timeout, time);
-    private readonly CallDeadlines _attempts = new(options.Value.Timeout / 3, time);
+    private readonly CallDeadlines _attempts = new(new TimeShares(options.Value.Timeout).Attempt, time);
     private readonly ConcurrentDictionary<string, CallLoad> _loads = new(StringComparer.Ordinal);
-    private readonly TimeSpan _timeout = options.Value.Timeout;
     private readonly Backoff _backoff = new(options.Value.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue));
     private volatile bool _isDisposed;
 
     /// <summary>The time provider for time-outs and retries. It is real time, whatever clock the buckets have.</summary>
     public TimeProvider Time { get; } = time;
 
+    public TimeShares Shares { get; } = new(options.Value.Timeout);
+
     /// <summary>Creates the exception of an attempt whose bucket does not have the caller's rules yet. The call is retried.</summary>
     public static Exception RulesDiffer() => new FailureException(Failure.Of(FailureReason.RulesDiffer));
 
     /// <summary>Returns the load on the buckets of a rule or a space.</summary>
-    public CallLoad LoadOf(string whose) => _loads.GetOrAdd(whose, static (_, calls) => new(calls.Time, calls._timeout / 4), this);
+    public CallLoad LoadOf(string whose) => _loads.GetOrAdd(whose, static (_, calls) => new(calls.Time, calls.Shares.Overload), this);
 
     /// <summary>Logs that a call was shed, and returns the reason.</summary>
     public Failure ExplainOverload(string whose) => Explain(whose, TooMany);

@@ -1,6 +1,3 @@
-using Throttle.Core.Buckets;
-using Throttle.Core.Engine;
-using Throttle.Core.Limiters;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client.Buckets;
@@ -10,9 +7,6 @@ internal interface ILocalSilo
 {
     /// <summary>Whether a bucket is on this silo, as far as the <see cref="KnownBucket.Owner"/> tells.</summary>
     bool Is(int owner);
-
-    /// <inheritdoc cref="IDistantBuckets.TryAcquireAll"/>
-    bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers, bool withShadows);
 
     /// <summary>Does the work of <see cref="IBatchGrain.AskEachAsync"/> without a message to that grain.</summary>
     ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience);

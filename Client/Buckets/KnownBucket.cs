@@ -7,7 +7,7 @@ namespace Throttle.Client.Buckets;
 internal sealed class KnownBucket(IBucketGrain grain)
 {
     private CallFrequency _frequency;
-    private BucketSupply? _supply;
+    private BucketPrefetch? _prefetch;
     private int _owner;
 
     /// <summary>The reference to the bucket's grain. Creating one costs about as much as a call.</summary>
@@ -16,8 +16,8 @@ internal sealed class KnownBucket(IBucketGrain grain)
     /// <summary>The silo that last answered for the bucket, as a <see cref="BucketReply.Owner"/>; 0 if none has.</summary>
     public int Owner => Volatile.Read(ref _owner);
 
-    /// <summary>The permits that this process has taken ahead; null while it does not do that.</summary>
-    public BucketSupply? Supply => Volatile.Read(ref _supply);
+    /// <summary>The permits that this process has prefetched; null while it does not do that.</summary>
+    public BucketPrefetch? Prefetch => Volatile.Read(ref _prefetch);
 
     /// <inheritdoc cref="CallFrequency.IsOftenAt"/>
     public bool IsAskedOften(long now, bool isTwiceEnough) => _frequency.IsOftenAt(now, isTwiceEnough);
@@ -32,6 +32,6 @@ internal sealed class KnownBucket(IBucketGrain grain)
         }
     }
 
-    /// <summary>Replaces the supply, unless another thread has done so.</summary>
-    public bool TryReplace(BucketSupply? before, BucketSupply? after) => Interlocked.CompareExchange(ref _supply, after, before) == before;
+    /// <summary>Replaces the prefetch, unless another thread has done so.</summary>
+    public bool TryReplace(BucketPrefetch? before, BucketPrefetch? after) => Interlocked.CompareExchange(ref _prefetch, after, before) == before;
 }

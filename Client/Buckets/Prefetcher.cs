@@ -10,7 +10,7 @@ using Throttle.Core.Rules;
 namespace Throttle.Client.Buckets;
 
 /// <summary>
-/// Takes permits ahead from buckets that this process asks often, so that most of these calls need no message. Unused permits go back when
+/// Prefetches permits from buckets that this process asks often, so that most of these calls need no message. Unused permits go back when
 /// nobody has asked for a while, and when the host stops.
 /// </summary>
 internal sealed class Prefetcher(IOptions<ThrottleClientOptions> options, [FromKeyedServices(TimeProviderNames.Grains)] TimeProvider time)
@@ -22,7 +22,7 @@ internal sealed class Prefetcher(IOptions<ThrottleClientOptions> options, [FromK
     /// <summary>Sets the buckets to ask.</summary>
     public void Use(IBuckets buckets) => _buckets = buckets;
 
-    /// <summary>Answers a call without a message, if the bucket is asked often and permits were taken ahead.</summary>
+    /// <summary>Answers a call without a message, if the bucket is asked often and permits were prefetched.</summary>
     public bool TryAcquire(KnownBucket bucket, in BucketCall call, out LimiterDecision decision)
     {
         decision = default;
@@ -32,8 +32,8 @@ internal sealed class Prefetcher(IOptions<ThrottleClientOptions> options, [FromK
         }
 
         var now = _supplies.Now;
-        var supply = bucket.Supply ?? (bucket.IsAskedOften(now, call.Rule.Prefetch.Permits > 0) ? Start(bucket, call) : null);
-        return supply?.TryAnswer(call, now, out decision) == true;
+        var prefetch = bucket.Prefetch ?? (bucket.IsAskedOften(now, call.Rule.Prefetch.Permits > 0) ? Start(bucket, call) : null);
+        return prefetch?.TryAnswer(call, now, out decision) == true;
     }
 
     /// <summary>Learns from an answer that came from the bucket itself, if the bucket is asked often.</summary>
@@ -42,7 +42,7 @@ internal sealed class Prefetcher(IOptions<ThrottleClientOptions> options, [FromK
     {
         if (answer.IsAnswered)
         {
-            bucket.Supply?.Learn(permits, answer.Value);
+            bucket.Prefetch?.Learn(permits, answer.Value);
         }
 
         return answer;
@@ -55,21 +55,21 @@ internal sealed class Prefetcher(IOptions<ThrottleClientOptions> options, [FromK
 
     public void Dispose() => _supplies.Dispose();
 
-    /// <returns>The new supply; null if the rule does not allow one.</returns>
-    private BucketSupply? Start(KnownBucket bucket, in BucketCall call)
+    /// <returns>The new prefetch; null if the rule does not allow one.</returns>
+    private BucketPrefetch? Start(KnownBucket bucket, in BucketCall call)
     {
         if (!call.Rule.MayPrefetch())
         {
             return null;
         }
 
-        var supply = new BucketSupply(_supplies, _buckets!, bucket, call);
-        if (!bucket.TryReplace(null, supply))
+        var prefetch = new BucketPrefetch(_supplies, _buckets!, bucket, call);
+        if (!bucket.TryReplace(null, prefetch))
         {
             return null;
         }
 
-        _supplies.Add(supply);
-        return supply;
+        _supplies.Add(prefetch);
+        return prefetch;
     }
 }

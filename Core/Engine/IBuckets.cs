@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Engine;
@@ -12,6 +13,9 @@ namespace Throttle.Core.Engine;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBuckets
 {
+    /// <summary>How long a decision waits for its shadow rules, and on which clock; null if they answer without a message.</summary>
+    internal (TimeSpan Longest, TimeProvider Time)? ShadowWait => null;
+
     /// <summary>
     /// Takes permits from one bucket without waiting, if the bucket can answer at once. This is the fast path for buckets in this process.
     /// </summary>
@@ -71,4 +75,69 @@ public interface IBuckets
     /// <param name="op">The operation.</param>
     /// <param name="cancellationToken">Stops waiting for the answer. The operation may still run.</param>
     ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken);
+
+    /// <summary>The direct call for a request with several rules: it takes all permits or none, if all buckets answer at once.</summary>
+    /// <returns>Whether there are answers. If not, no permits were taken.</returns>
+    internal bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers) => false;
+
+    /// <summary>Answers a list of requests. Each bucket gets its calls in order. By default this uses the public members.</summary>
+    /// <param name="all">Receives the answers.</param>
+    /// <param name="requests">Those of its requests to answer.</param>
+    /// <param name="cancellationToken">Lets the caller go. Its permits are returned.</param>
+    /// <returns>Whether each request has all of its permits or none. If not, <see cref="AllOrNone"/> sees to that.</returns>
+    internal async ValueTask<bool> AnswerAsync(BucketRequests all, Range[] requests, CancellationToken cancellationToken)
+    {
+        List<int>? singles = null;
+        foreach (var request in requests)
+        {
+            var (start, count) = request.GetOffsetAndLength(all.Calls.Length);
+            if (count == 1 && all.MaxWaitTicks == 0)
+            {
+                if (singles is null && TryAcquire(all.Calls[start], out var decision))
+                {
+                    all.Answers[start] = new(decision);
+                }
+                else
+                {
+                    (singles ??= []).Add(start);
+                }
+            }
+            else if (count > 0)
+            {
+                if (singles?.Select(all.BucketOf).Intersect(all.PlacesOf(request).Select(all.BucketOf)).Any() == true)
+                {
+                    await AnswerSinglesAsync().ConfigureAwait(false);
+                }
+
+                var calls = count == all.Calls.Length ? all.Calls : all.Calls[request];
+                (await AcquireAllAsync(calls, all.MaxWaitTicks, all.WaitUntilDue, cancellationToken).ConfigureAwait(false)).CopyTo(all.Answers, start);
+            }
+        }
+
+        await AnswerSinglesAsync().ConfigureAwait(false);
+        return true;
+
+        async ValueTask AnswerSinglesAsync()
+        {
+            if (singles is { } places)
+            {
+                singles = null;
+                all.CopyAnswers(await AcquireEachAsync([.. places.Select(i => all.Calls[i])], cancellationToken).ConfigureAwait(false), places);
+            }
+        }
+    }
+
+    /// <summary>Returns the permits of some calls, in this order.</summary>
+    /// <returns>The states of their buckets afterwards, at the indexes of the calls.</returns>
+    internal async Task<Answer<LimiterDecision>[]> ReturnAsync(BucketRequests all, List<int> places)
+    {
+        var states = new Answer<LimiterDecision>[all.Calls.Length];
+        foreach (var i in places)
+        {
+            var returned = await RunAsync(all.Calls[i], ReturnOp.Of(all.Answers[i].Value), CancellationToken.None).ConfigureAwait(false);
+            states[i] = returned.IsAnswered ? new(returned.Value.Present) : returned.Without<LimiterDecision>();
+        }
+
+        return states;
+    }
 }

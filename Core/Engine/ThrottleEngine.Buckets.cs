@@ -70,7 +70,7 @@ public sealed partial class ThrottleEngine
         var factor = call.Rule.Limit is LeakyBucketSpec { Adaptive: not null } && answer.Error is null
             ? (await _buckets.RunAsync(call, new FactorOp(null), cancellationToken).ConfigureAwait(false)).Value
             : null;
-        return AnswerOf(call, answer) with { Factor = factor };
+        return _decisions.AnswerOf(call, answer) with { Factor = factor };
     }
 
     /// <inheritdoc/>
@@ -115,7 +115,7 @@ public sealed partial class ThrottleEngine
 
         // The numbers of an override count under every plan.
         var keepsPlan = plan is null || rule.Plans is null
-            || (!rule.LimitFor(plan).HasBuckets && KeyLimit.Choose(new(call.Set, call.Index), call.Key, plan, _overrides, _clock.Now).Override is not null);
+            || (!rule.LimitFor(plan).HasBuckets && KeyLimit.Choose(new(call.Set, call.Index), call.Key, plan, _rules.Overrides, _clock.Now).Override is not null);
         var answer = await _buckets.RunAsync(keepsPlan ? call : call.By(plan), op, cancellationToken).ConfigureAwait(false);
         return plan is null && answer.Value.Outcome == CreditOutcome.NotCredits && Array.Find(plans, one => rule.LimitFor(one) is CreditsSpec) is { } prepaid
             ? await _buckets.RunAsync(call.By(prepaid), op, cancellationToken).ConfigureAwait(false)
@@ -142,7 +142,7 @@ public sealed partial class ThrottleEngine
     private async ValueTask<(BucketCall Call, Answer<LimiterDecision> Answer)?> ShowAsync(
         string ruleId, string key, CancellationToken cancellationToken)
     {
-        while (CallFor(ruleId, key)?.With(_overrides, _clock) is { } call)
+        while (CallFor(ruleId, key)?.With(_rules.Overrides, _clock) is { } call)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var answer = await _buckets.RunAsync(call, new PeekOp(0), cancellationToken).ConfigureAwait(false);

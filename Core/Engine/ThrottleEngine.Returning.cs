@@ -1,6 +1,5 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
@@ -12,13 +11,10 @@ public sealed partial class ThrottleEngine
 {
     /// <inheritdoc/>
     public ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default) =>
-        ReturnAsync(decision, _buckets, decision.Request, cancellationToken);
+        ReturnAsync(decision, isUnseen: false, cancellationToken);
 
-    /// <summary>Takes back a decision that its caller never gets. If it has only repeated a request, that request stays.</summary>
-    private ValueTask<bool> WithdrawAsync(Decision decision) => ReturnAsync(
-        decision, decision.Request is { } request ? new OnceBuckets(_buckets, _clock, request, decision.Granted) : _buckets, null, CancellationToken.None);
-
-    private async ValueTask<bool> ReturnAsync(Decision decision, IBuckets buckets, RequestNote? cancelled, CancellationToken cancellationToken)
+    /// <summary>Returns the permits of a decision. If its caller never gets it, and it has only repeated a request, that request stays.</summary>
+    private async ValueTask<bool> ReturnAsync(Decision decision, bool isUnseen, CancellationToken cancellationToken)
     {
         if (!decision.IsAllowed)
         {
@@ -32,7 +28,7 @@ public sealed partial class ThrottleEngine
             var answered = rules[i];
             if (answered.Limiter.Grant.Permits > 0 && CallToReturn(answered) is { } call)
             {
-                var answer = await ReturnAsync(buckets, call, ReturnOp.Of(answered.Limiter), cancelled?.Id, cancellationToken).ConfigureAwait(false);
+                var answer = await ReturnAsync(call, answered.Limiter, decision, isUnseen, cancellationToken).ConfigureAwait(false);
                 isReturned &= answer.Value || (call.IsToResting && answer.Error is null);
             }
         }
@@ -66,11 +62,10 @@ public sealed partial class ThrottleEngine
     public async ValueTask<Decision> ReturnAsync(
         ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default)
     {
-        Check(request);
         cancellationToken.ThrowIfCancellationRequested();
         request.Id?.Check();
         var validAt = at?.UtcTicks ?? _clock.Now;
-        var calls = Array.FindAll(Match(request), c => c.Rule.Limit is not ConcurrencySpec);
+        var calls = Array.FindAll(_matcher.Match(_rules.Current, request), c => c.Rule.Limit is not ConcurrencySpec);
         var (asked, answers, isRepeated) = (new List<BucketCall>(), new List<Answer<LimiterDecision>>(), (bool?)null);
         foreach (var call in calls.Select(matched => CallToRefund(matched, request, at)))
         {
@@ -85,7 +80,7 @@ public sealed partial class ThrottleEngine
             }
         }
 
-        return Combine([.. asked], [.. answers]).WithAnswerOfId(null, isRepeated == true);
+        return _decisions.Combine([.. asked], [.. answers]).WithAnswerOfId(null, isRepeated == true);
     }
 
     /// <summary>Leads a refund past an override without buckets, if the permits were taken before it. A blocked key cannot have taken others.</summary>
@@ -123,30 +118,26 @@ public sealed partial class ThrottleEngine
             throw new ArgumentException("The id was used for a refund of another amount. Use a new id for each refund.", nameof(request));
         }
 
-        if (refund.Error?.Reason != FailureReason.Upgrading)
-        {
-            Count(call, op.ReturnedBy(refund.Value));
-            return refund.IsAnswered ? new(refund.Value.Outcome == OnceOutcome.Repeated) : refund.Without<bool>();
-        }
-
-        // Older silos can only return the grant, or cancel the whole request.
-        var answer = await ReturnAsync(_buckets, call, new(grant), op.NeedsRequest ? op.Request : null, cancellationToken).ConfigureAwait(false);
-        return answer.IsAnswered ? new(false) : answer;
+        Count(call, op.ReturnedBy(refund.Value));
+        return refund.IsAnswered ? new(refund.Value.Outcome == OnceOutcome.Repeated) : refund.Without<bool>();
     }
 
     /// <summary>Returns a grant, or cancels the request that has it. Leases are not counted, because they always come back.</summary>
     /// <returns>Whether the permits came back.</returns>
-    private async ValueTask<Answer<bool>> ReturnAsync(IBuckets buckets, BucketCall call, ReturnOp op, Guid? request, CancellationToken cancellationToken)
+    private async ValueTask<Answer<bool>> ReturnAsync(
+        BucketCall call, LimiterDecision granted, Decision decision, bool isUnseen, CancellationToken cancellationToken)
     {
-        if (request is { } id)
+        if (decision.Request is { } request && !isUnseen)
         {
-            var settled = await buckets.RunAsync(call, new SettleOp(id, Units: 0), cancellationToken).ConfigureAwait(false);
+            var settled = await _buckets.RunAsync(call, new SettleOp(request.Id, Units: 0), cancellationToken).ConfigureAwait(false);
             Count(call, settled.Value.Returned);
             return settled.IsAnswered ? new(settled.Value.Settlement is { IsLate: false }) : settled.Without<bool>();
         }
 
-        var answer = await buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
-        Count(call, answer.Value.IsReturned && op.Grant.LeaseId == default ? op.Grant.Permits : 0);
+        var answer = decision.Request is { } unseen
+            ? new(new(await new OnceRequest(_buckets, unseen, decision.Granted).WithdrawAsync(call, WithdrawCause.Refused).ConfigureAwait(false) > 0, default))
+            : await _buckets.RunAsync(call, ReturnOp.Of(granted), cancellationToken).ConfigureAwait(false);
+        Count(call, answer.Value.IsReturned && granted.Grant.LeaseId == default ? granted.Grant.Permits : 0);
         return answer.IsAnswered ? new(answer.Value.IsReturned) : answer.Without<bool>();
     }
 

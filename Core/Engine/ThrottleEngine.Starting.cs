@@ -55,9 +55,8 @@ public sealed partial class ThrottleEngine : ICallSpacing
 
     private List<CallGrant> Granted(in ThrottleRequest request, DateTimeOffset at)
     {
-        Check(request);
         var grant = new Grant(1, at.UtcTicks);
-        return [.. Match(request).Select(call => new CallGrant(call, grant, 0))];
+        return [.. _matcher.Match(_rules.Current, request).Select(call => new CallGrant(call, grant, 0))];
     }
 
     private static bool IsSpaced(CallGrant granted) => granted.Call.Rule is { Mode: RuleMode.Enforce, Limit: SpacingSpec };
@@ -69,7 +68,7 @@ public sealed partial class ThrottleEngine : ICallSpacing
     private async ValueTask<StartDecision> StartAsync(List<CallGrant> granted, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (await ReadPauseAsync(granted.Select(each => each.Call), cancellationToken).ConfigureAwait(false) > 0)
+        if (await Pauses.ReadAsync(granted.Select(each => each.Call), cancellationToken).ConfigureAwait(false) > 0)
         {
             return StartDecision.Of(StartAnswer.Expired);
         }

@@ -12,11 +12,6 @@ internal sealed partial class LocalBuckets
     public ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
         BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
     {
-        if (LeaseFirstAcquisition.IsNeeded(calls, maxWaitTicks))
-        {
-            return new(new LeaseFirstAcquisition(this, Clock, calls).AcquireAsync(maxWaitTicks, waitUntilDue, cancellationToken));
-        }
-
         var maps = new IRuleBuckets[calls.Length];
         for (var i = 0; i < calls.Length; i++)
         {

@@ -73,7 +73,8 @@ public sealed class LocalThrottle : DelegatingThrottle, IClockedThrottle, IBucke
 
         _asked = options.RegionCounts is { } regionCounts ? new RegionBuckets(_buckets, regionCounts) : _buckets;
         options.RegionCounts?.Attach(_buckets);
-        _engine = new(rules, _asked, _buckets.Clock, _instruments, options.Unmatched, options.OnUnmatched) { IsAlone = true };
+        _engine = new(rules, _asked, _buckets.Clock, _instruments, options.Unmatched, options.OnUnmatched);
+        _engine.Pauses.AssumeNoOtherEngine();
         InlineLimits = new LocalInlineLimits(_buckets.Inline, _instruments.Usage);
         Usage = new LocalUsage(_instruments.Usage, options.NodeName, Ticks.ToInstant(_buckets.Clock.Now));
         _instruments.MeasureBuckets(

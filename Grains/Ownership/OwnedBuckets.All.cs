@@ -1,8 +1,8 @@
-using Throttle.Client.Buckets;
 using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Ownership;
 
@@ -12,19 +12,18 @@ internal sealed partial class OwnedBuckets
     // Callers lock in the order of their rules. While an edit changes that order, one of two callers must give way.
     private const int MostLockMilliseconds = 20;
 
-    /// <inheritdoc cref="ILocalSilo.TryAcquireAll"/>
-    public bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers, bool withShadows)
+    bool IOwnedBuckets.TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers)
     {
         var (now, isAllowed) = (clock.Now, true);
-        return IsOpenAt(now) && TryAcquireAll(calls, answers, withShadows, now, ref isAllowed);
+        return IsOpenAt(now) && TryAcquireAll(calls, answers, now, ref isAllowed);
     }
 
     /// <summary>Looks at each bucket on the way in. On the way out, all are known to answer, and it takes the permits if all allow it.</summary>
-    private bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers, bool withShadows, long now, ref bool isAllowed)
+    private bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers, long now, ref bool isAllowed)
     {
-        if (calls.IsEmpty || (!withShadows && calls[0].Rule.Mode != RuleMode.Enforce))
+        if (calls.IsEmpty)
         {
-            return calls.IsEmpty || TryAcquireAll(calls[1..], answers[1..], withShadows, now, ref isAllowed);
+            return true;
         }
 
         var (rule, permits) = (calls[0].Rule, calls[0].Permits);
@@ -41,7 +40,7 @@ internal sealed partial class OwnedBuckets
             }
 
             isAllowed &= decision.IsAllowed || rule.Mode != RuleMode.Enforce;
-            if (!TryAcquireAll(calls[1..], answers[1..], withShadows, now, ref isAllowed))
+            if (!TryAcquireAll(calls[1..], answers[1..], now, ref isAllowed))
             {
                 return false;
             }

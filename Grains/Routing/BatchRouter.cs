@@ -1,7 +1,4 @@
 using Throttle.Client.Buckets;
-using Throttle.Core.Buckets;
-using Throttle.Core.Engine;
-using Throttle.Core.Limiters;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
@@ -9,17 +6,11 @@ using Throttle.Grains.Ownership;
 namespace Throttle.Grains.Routing;
 
 /// <summary>Answers a batch for the buckets of this silo, and asks each other silo once for all of its buckets.</summary>
-internal sealed class BatchRouter(OwnedBuckets owned, BatchAnswers answers, SiloAgents agents, ILocalSiloDetails self) : ILocalSilo
+internal sealed class BatchRouter(BatchAnswers answers, SiloAgents agents, ILocalSiloDetails self) : ILocalSilo
 {
-    // The share of this silo's patience that other silos get. The rest is for the way back.
-    private const double PatienceElsewhere = 0.95;
-
     private readonly int _owner = self.SiloAddress.GetConsistentHashCode();
 
     public bool Is(int owner) => owner == _owner || (agents.ActiveSilos is [var only] && only.Equals(self.SiloAddress));
-
-    public bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers, bool withShadows) =>
-        owned.TryAcquireAll(calls, answers, withShadows);
 
     public async ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience)
     {
@@ -46,5 +37,5 @@ internal sealed class BatchRouter(OwnedBuckets owned, BatchAnswers answers, Silo
 
     private ValueTask<BucketReply[]> AskSiloAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) => silo.Equals(self.SiloAddress)
         ? answers.AskAsync(batch, patience)
-        : new(answers.TryAsync(silo, batch, batch.Keys.Length, () => agents.AskEachAsync(silo, batch, patience * PatienceElsewhere), patience));
+        : new(answers.TryAsync(silo, batch, batch.Keys.Length, () => agents.AskEachAsync(silo, batch, TimeShares.Forwarded(patience)), patience));
 }

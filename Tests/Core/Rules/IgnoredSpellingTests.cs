@@ -79,8 +79,8 @@ public sealed class IgnoredSpellingTests
         var set = new RuleSet(Enumerable.Range(0, 20).Select(i => Rule("path", $"/Path{i}/**") with { Id = $"rule-{i}" }));
 
         Attributes ignoring = new("path", "/path7");
-        Assert.Equal(7, set.MatchOnly(ignoring.Ignoring(All)));
-        Assert.Equal(-1, set.MatchOnly(ignoring));
+        Assert.Equal(7, set.MatchOnly(ignoring.Ignoring(All), out _));
+        Assert.Equal(-1, set.MatchOnly(ignoring, out _));
         Assert.Equal("rule-7", Assert.Single(set.Explain(ignoring.Ignoring(All)), explanation => explanation.Matches).Rule.Id);
     }
 
@@ -92,7 +92,7 @@ public sealed class IgnoredSpellingTests
         LimitBy.TokenBucket("rule", 1, "1/s") with { Match = [new(attribute, pattern)] };
 
     private static bool IsMatch(string attribute, string pattern, string value, IgnoredSpelling ignored) =>
-        new RuleSet([Rule(attribute, pattern)]).MatchOnly(new Attributes(attribute, value).Ignoring(ignored)) == 0;
+        new RuleSet([Rule(attribute, pattern)]).MatchOnly(new Attributes(attribute, value).Ignoring(ignored), out _) == 0;
 
     private static string Text(Random random, string letters, int most) =>
         new([.. Enumerable.Range(0, random.Next(most)).Select(_ => letters[random.Next(letters.Length)])]);

@@ -115,7 +115,7 @@ public sealed class RuleSetTests
         {
             var set = new RuleSet([SomeRules.Rule("a", new Condition(name, pattern))]);
             Assert.Equal(isMatch ? 1 : 0, SomeRules.Match(set, [(name, value)]).Length);
-            Assert.Equal(isMatch ? 0 : -1, set.MatchOnly([(name, value)]));
+            Assert.Equal(isMatch ? 0 : -1, set.MatchOnly([(name, value)], out _));
         }
     }
 

@@ -5,9 +5,9 @@ namespace Throttle.Client.Buckets;
 
 /// <summary>
 /// Lets the calls of concurrent callers to one silo share messages. While a message is under way, new calls collect for the next one, so an idle
-/// lane delays nobody. Each message <see cref="BatchWire.IsImmediate"/>: a bucket that waits for storage holds up no other. Safe for concurrent use.
+/// batcher delays nobody. Each message <see cref="BatchWire.IsImmediate"/>: a bucket that waits for storage holds up no other. Safe for concurrent use.
 /// </summary>
-internal sealed class SiloLane(int silo, BatchCalls batches, GrainCalls calls, ThrottleClientOptions options)
+internal sealed class SiloBatcher(int silo, BatchCalls batches, GrainCalls calls, ThrottleClientOptions options)
 {
     private const int EnoughForOneMessage = 1000;
 
@@ -16,13 +16,13 @@ internal sealed class SiloLane(int silo, BatchCalls batches, GrainCalls calls, T
     private bool _isSending;
     private bool _hasSingle;
 
-    /// <summary>Claims an idle lane for one plain grain call, which needs no second message if the bucket cannot answer at once.</summary>
-    public bool TryGoAlone() => !Volatile.Read(ref _isSending) && !Interlocked.Exchange(ref _hasSingle, true);
+    /// <summary>Claims an idle batcher for one plain grain call, which needs no second message if the bucket cannot answer at once.</summary>
+    public bool TryBypass() => !Volatile.Read(ref _isSending) && !Interlocked.Exchange(ref _hasSingle, true);
 
-    public void EndAlone() => Volatile.Write(ref _hasSingle, false);
+    public void EndBypass() => Volatile.Write(ref _hasSingle, false);
 
     /// <summary>Makes calls in one message, and returns their replies.</summary>
-    public async ValueTask<ArraySegment<BucketReply>> AskAsync(BucketAsk[] asks, CancellationToken deadline)
+    public async ValueTask<ArraySegment<BucketReply>> AskAsync(RemoteCall[] asks, CancellationToken deadline)
     {
         // The code of one caller must not run before the next caller has its answer.
         var part = new Part(asks, new(options.IsSingleThreaded ? default : TaskCreationOptions.RunContinuationsAsynchronously), deadline);
@@ -47,7 +47,7 @@ internal sealed class SiloLane(int silo, BatchCalls batches, GrainCalls calls, T
         while (TakeNext() is { Count: > 0 } parts)
         {
             // A lost message must not use up the time of the callers behind it.
-            await SendAsync(parts).WaitAsync(options.Timeout / 16, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await SendAsync(parts).WaitAsync(calls.Shares.NextBatch, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class SiloLane(int silo, BatchCalls batches, GrainCalls calls, T
         }
     }
 
-    private sealed record Part(BucketAsk[] Asks, TaskCompletionSource<ArraySegment<BucketReply>> Replies, CancellationToken Deadline)
+    private sealed record Part(RemoteCall[] Asks, TaskCompletionSource<ArraySegment<BucketReply>> Replies, CancellationToken Deadline)
     {
         public void TimeOut() => Replies.TrySetResult(BatchCalls.Failed(Failure.Of(FailureReason.NoAnswer), Asks.Length));
     }

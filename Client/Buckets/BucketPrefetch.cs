@@ -7,17 +7,17 @@ using Throttle.Core.Prefetching;
 
 namespace Throttle.Client.Buckets;
 
-/// <summary>The permits that this process has taken ahead from a bucket of the cluster.</summary>
+/// <summary>The permits that this process has prefetched from a bucket of the cluster.</summary>
 /// <param name="all">The supplies of this process.</param>
 /// <param name="buckets">The buckets to ask.</param>
 /// <param name="bucket">The bucket.</param>
 /// <param name="call">A call to it.</param>
-internal sealed class BucketSupply(PermitSupplies all, IBuckets buckets, KnownBucket bucket, in BucketCall call)
+internal sealed class BucketPrefetch(PermitSupplies all, IBuckets buckets, KnownBucket bucket, in BucketCall call)
     : PermitSupply(all, call.Rule.Prefetch)
 {
     private StrongBox<BucketCall> _call = new(call);
 
-    /// <summary>Answers a call, if it has the same rule. If its rule is newer, the supply ends.</summary>
+    /// <summary>Answers a call, if it has the same rule. If its rule is newer, the prefetch ends.</summary>
     public bool TryAnswer(in BucketCall asked, long now, out LimiterDecision decision)
     {
         decision = default;

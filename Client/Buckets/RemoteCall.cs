@@ -12,7 +12,7 @@ namespace Throttle.Client.Buckets;
 /// <summary>A call to a bucket that needs a message. It takes permits under a rule, returns them, or brings its own limit.</summary>
 /// <param name="bucket">The bucket.</param>
 /// <param name="call">The call under a rule. A call with its own limit has only the key.</param>
-internal sealed class BucketAsk(KnownBucket bucket, in BucketCall call)
+internal sealed class RemoteCall(KnownBucket bucket, in BucketCall call)
 {
     public KnownBucket Bucket => bucket;
 
@@ -27,17 +27,17 @@ internal sealed class BucketAsk(KnownBucket bucket, in BucketCall call)
     /// <summary>The space of a call with its own limit, and that call.</summary>
     public (string Space, InlineCallWire Wire)? Inline { get; init; }
 
-    /// <summary>The index of the call among those of its <see cref="Dispatch"/>.</summary>
+    /// <summary>The index of the call among those of its <see cref="CallBatch"/>.</summary>
     public int Place { get; init; }
 
     /// <summary>The next call to the same bucket, which must not overtake this one.</summary>
-    public BucketAsk? Next { get; set; }
+    public RemoteCall? Next { get; set; }
 
     /// <summary>The answer; null while there is none.</summary>
     public Answer<LimiterDecision>? Answer { get; set; }
 
     /// <summary>The first call to the bucket from this one on that has no answer.</summary>
-    public BucketAsk? FirstOpen
+    public RemoteCall? FirstOpen
     {
         get
         {
@@ -67,7 +67,7 @@ internal sealed class BucketAsk(KnownBucket bucket, in BucketCall call)
         && (Inline is { } inline ? inline.Wire.Action is null : !Call.Rule.AcrossRegions && !CallerText.HasCycle(Call.Caller));
 
     /// <summary>Writes calls of one kind as a message.</summary>
-    public static BatchWire ToWire(BucketAsk[] asks)
+    public static BatchWire ToWire(RemoteCall[] asks)
     {
         var (owners, ownerOf, isInline) = (new List<string>(), new int[asks.Length], asks[0].Inline is not null);
         for (var i = 0; i < asks.Length; i++)

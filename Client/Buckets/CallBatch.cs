@@ -6,19 +6,19 @@ namespace Throttle.Client.Buckets;
 
 /// <summary>Collects the calls of one caller that need a message, and sends them together. Each bucket receives its calls in order.</summary>
 /// <param name="dispatcher">Sends the calls.</param>
-/// <param name="answers">Receives each answer at the <see cref="BucketAsk.Place"/> of its call.</param>
-internal sealed class Dispatch(Dispatcher dispatcher, Answer<LimiterDecision>[] answers)
+/// <param name="answers">Receives each answer at the <see cref="RemoteCall.Place"/> of its call.</param>
+internal sealed class CallBatch(Dispatcher dispatcher, Answer<LimiterDecision>[] answers)
 {
     // The most buckets that share one time-out.
     private const int MostAtOnce = 1000;
 
-    private readonly List<BucketAsk> _firsts = [];
-    private Dictionary<GrainCache.Name, BucketAsk>? _lasts;
+    private readonly List<RemoteCall> _firsts = [];
+    private Dictionary<GrainCache.Name, RemoteCall>? _lasts;
 
     /// <summary>Whether a call to the bucket is collected. Later calls must then follow it.</summary>
     public bool Has(in GrainCache.Name bucket) => _lasts?.ContainsKey(bucket) == true;
 
-    public void Add(in GrainCache.Name bucket, BucketAsk ask)
+    public void Add(in GrainCache.Name bucket, RemoteCall ask)
     {
         ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_lasts ??= new(answers.Length - ask.Place), bucket, out _);
         if (last is null)

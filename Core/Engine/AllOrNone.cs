@@ -1,0 +1,180 @@
+using System.Runtime.CompilerServices;
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>Gives each request the permits of all its rules or of none, as if one request came after the other.</summary>
+/// <remarks>
+/// Buckets in one process do that themselves, under their locks. Other buckets are asked at once, and the grants of a refused request go back. A
+/// request with an id, or one that waits for a lease, asks its buckets in turn.
+/// </remarks>
+internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
+{
+    /// <summary>Whether a request waits in line for leases before it takes its other permits.</summary>
+    public static bool WaitsForLeases(BucketCall[] calls, long maxWaitTicks) => maxWaitTicks > 0 && Array.Exists(calls, IsLeased);
+
+    /// <summary>Answers requests whose rules are all enforced.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask AcquireAsync(BucketRequests all, CancellationToken cancellationToken)
+    {
+        if (all.Once is not null || WaitsForLeases(all.Calls, all.MaxWaitTicks))
+        {
+            await AcquireInTurnAsync(all, cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            // The first request of a round is always final, and most lists need one round.
+            var open = all.Requests;
+            while (open.Length > 0 && !await buckets.AnswerAsync(all, open, cancellationToken).ConfigureAwait(false) && IsAnyRefusedInPart(all, open))
+            {
+                open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        if (all is { WaitUntilDue: true, MaxWaitTicks: > 0, Calls.Length: > 0 })
+        {
+            await WaitUntilDueAsync(all, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Answers one request step by step. Leases come first if the caller waits for them, so that it holds no other permits meanwhile.</summary>
+    public async Task AcquireInTurnAsync(BucketRequests all, CancellationToken cancellationToken)
+    {
+        var (deadline, taken) = (Ticks.Add(clock.Now, all.MaxWaitTicks), new List<int>());
+        var leases = all.Once is null || all.MaxWaitTicks > 0 ? all.Where(i => IsLeased(all.Calls[i])) : [];
+        var others = all.Where(i => !leases.Contains(i));
+
+        // Waiting for leases is pointless if another rule refuses already.
+        await PeekAsync(all, leases.Count > 0 ? others : [], isWithPermits: true, cancellationToken).ConfigureAwait(false);
+        if (leases.Count > 0 && others.Exists(all.Stops))
+        {
+            await PeekAsync(all, leases, isWithPermits: true, cancellationToken).ConfigureAwait(false);
+            await PeekAsync(all, all.Where(i => all.Answers[i].IsGranted()), isWithPermits: false, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        foreach (var step in leases.Chunk(1).Concat(others.Chunk(all.Once is null ? int.MaxValue : 1)))
+        {
+            try
+            {
+                await TakeAsync(all, [.. step], Math.Max(0, deadline - clock.Now), cancellationToken).ConfigureAwait(false);
+            }
+            catch
+            {
+                await ReturnAsync(all, taken).ConfigureAwait(false);
+                throw;
+            }
+
+            if (Array.FindAll(step, all.Stops) is [var first, ..] stopping)
+            {
+                await ReturnAsync(all, taken, all.IsRefusal(first) ? WithdrawCause.Refused : WithdrawCause.Failed).ConfigureAwait(false);
+                await PeekAsync(all, all.Where(i => !stopping.Contains(i)), isWithPermits: false, cancellationToken).ConfigureAwait(false);
+                return;
+            }
+
+            taken.AddRange(step);
+        }
+    }
+
+    /// <summary>Gives the permits of calls back, the newest first. Their answers then show the state of their buckets.</summary>
+    /// <returns>The state of each bucket that took permits back.</returns>
+    public async Task<Dictionary<(int, string), LimiterDecision>> ReturnAsync(BucketRequests all, List<int> places, WithdrawCause cause = WithdrawCause.Failed)
+    {
+        if (all.Once is { } once)
+        {
+            // A request with an id must end even if its limit keeps the permits. Otherwise it would get the same grant again.
+            foreach (var i in Enumerable.Reverse(places))
+            {
+                await once.WithdrawAsync(all.Calls[i], cause).ConfigureAwait(false);
+            }
+
+            return [];
+        }
+
+        List<int> granted = [.. places.Where(i => all.PermitsOf(i) > 0).Reverse()];
+        var states = await buckets.ReturnAsync(all, granted).ConfigureAwait(false);
+        var present = granted.Where(i => states[i].IsAnswered).GroupBy(all.BucketOf, i => states[i].Value)
+            .ToDictionary(bucket => bucket.Key, bucket => bucket.MaxBy(state => state.Remaining));
+        foreach (var i in places.Where(i => all.Answers[i].IsAnswered))
+        {
+            var answer = all.Answers[i].Value;
+            if (present.TryGetValue(all.BucketOf(i), out var state) && (answer.IsAllowed || state.Remaining >= all.Calls[i].Permits))
+            {
+                all.Answers[i] = new(state);
+            }
+            else if (answer.IsAllowed)
+            {
+                all.Answers[i] = new(LimiterDecision.Allowed(answer.Limit, answer.Remaining, 0, answer.ResetAfterTicks, default));
+            }
+        }
+
+        return present;
+    }
+
+    /// <summary>Replaces some answers by those that the calls would get now, or by the plain state of their buckets.</summary>
+    public Task PeekAsync(BucketRequests all, List<int> places, bool isWithPermits, CancellationToken cancellationToken) => Task.WhenAll(places.Select(async i =>
+        all.Answers[i] = await buckets.RunAsync(
+            all.Calls[i], isWithPermits ? new PeekOp(all.Calls[i].Permits, all.MaxWaitTicks) : new PeekOp(0), cancellationToken).ConfigureAwait(false)));
+
+    private static bool IsLeased(BucketCall call) => call.Rule.Limit is ConcurrencySpec;
+
+    private static bool IsAnyRefusedInPart(BucketRequests all, Range[] requests) => Array.Exists(
+        requests, request => all.Calls.AsSpan(request).Length > 1 && all.IsRefused(request) && all.PlacesOf(request).Exists(i => all.PermitsOf(i) > 0));
+
+    private async Task TakeAsync(BucketRequests all, List<int> step, long maxWaitTicks, CancellationToken cancellationToken)
+    {
+        var first = all.Calls[step[0]];
+        if (all.Once is not null || IsLeased(first))
+        {
+            all.Answers[step[0]] = await (all.Once?.AcquireAsync(first, maxWaitTicks, cancellationToken)
+                ?? buckets.AcquireAsync(first, maxWaitTicks, waitUntilDue: true, cancellationToken)).ConfigureAwait(false);
+            return;
+        }
+
+        var together = all.Only(step) with { MaxWaitTicks = maxWaitTicks };
+        await AcquireAsync(together, cancellationToken).ConfigureAwait(false);
+        all.CopyAnswers(together.Answers, step);
+    }
+
+    private async Task WaitUntilDueAsync(BucketRequests all, CancellationToken cancellationToken) =>
+        (await GrantedWait.WaitAsync(all.Answers, clock.Now, clock.Time, clock, (place, _) => new(ReturnAsync(all, [place])), cancellationToken)
+            .ConfigureAwait(false)).CopyTo(all.Answers, 0);
+
+    /// <summary>
+    /// Gives back the permits of refused requests. A later request that was refused only for lack of such permits is asked again, with those behind
+    /// it in its buckets.
+    /// </summary>
+    /// <returns>The requests to ask again.</returns>
+    private async Task<Range[]> ReviewAsync(BucketRequests all, Range[] requests)
+    {
+        // The permits that go back to each bucket, and the buckets in which an earlier request is asked again.
+        var (surplus, undecided) = (new Dictionary<(int, string), long>(), new HashSet<(int, string)>());
+        var (again, back) = (new List<Range>(), new List<int>());
+        long SurplusOf(int place) => surplus.GetValueOrDefault(all.BucketOf(place));
+        foreach (var request in requests)
+        {
+            var places = all.PlacesOf(request);
+            if (!all.IsRefused(request) && !places.Exists(i => undecided.Contains(all.BucketOf(i))))
+            {
+                places.FindAll(i => all.Answers[i].IsAnswered).ForEach(i => all.Answers[i] = new(all.Answers[i].Value.Plus(SurplusOf(i))));
+                continue;
+            }
+
+            if (!places.Exists(i => all.Stops(i) && (!all.IsRefusal(i) || SurplusOf(i) == 0)))
+            {
+                again.Add(request);
+                undecided.UnionWith(places.Select(all.BucketOf));
+            }
+
+            // A refusal that did not depend on such permits must stand, whatever comes back later.
+            back.AddRange(places.Where(i => !all.IsRefusal(i) || SurplusOf(i) > 0));
+            places.ForEach(i => surplus[all.BucketOf(i)] = SurplusOf(i) + all.PermitsOf(i));
+        }
+
+        await ReturnAsync(all, back).ConfigureAwait(false);
+        return [.. again];
+    }
+}

@@ -1,0 +1,81 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
+using Throttle.Core.Prefetching;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>Requests on their way to the buckets, with their answers. Each request is a range of calls, one call for each of its rules.</summary>
+internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
+{
+    /// <summary>The ranges of a single request.</summary>
+    public static readonly Range[] One = [Range.All];
+
+    /// <summary>The answer to each call.</summary>
+    public Answer<LimiterDecision>[] Answers { get; init; } = new Answer<LimiterDecision>[Calls.Length];
+
+    /// <summary>Whether this is one request with all of its rules. The engine has then tried its direct call already.</summary>
+    public bool IsSingle => ReferenceEquals(Requests, One);
+
+    /// <summary>The longest delay that the caller accepts. Only a single request can have one.</summary>
+    public long MaxWaitTicks { get; init; }
+
+    /// <summary>Whether to answer at the granted instant instead of at once.</summary>
+    public bool WaitUntilDue { get; init; }
+
+    /// <summary>The id of a single request; null if it has none.</summary>
+    public OnceRequest? Once { get; init; }
+
+    /// <summary>For each call, the prefetched permits that have answered it, and their earlier reports; null if there are none.</summary>
+    public (PermitSupply? Prefetch, long Reports)[]? Sources { get; set; }
+
+    /// <summary>Returns the indexes of a request's calls.</summary>
+    public List<int> PlacesOf(Range request) => [.. Enumerable.Range(0, Calls.Length).Take(request)];
+
+    /// <summary>Returns the indexes of the calls that pass a test.</summary>
+    public List<int> Where(Predicate<int> isMeant) => PlacesOf(Range.All).FindAll(isMeant);
+
+    public (int Rule, string Key) BucketOf(int place) => (Calls[place].Index, Calls[place].Key);
+
+    public long PermitsOf(int place) => Answers[place].Value.Grant.Permits;
+
+    /// <inheritdoc cref="RuleAnswers.Stops"/>
+    public bool Stops(int place) => Answers[place].Stops(Calls[place].Rule);
+
+    /// <summary>Whether the bucket itself has refused, unlike one that has failed.</summary>
+    public bool IsRefusal(int place) => Answers[place] is { IsAnswered: true, Value.IsAllowed: false };
+
+    public bool IsRefused(Range request)
+    {
+        for (var (i, count) = request.GetOffsetAndLength(Calls.Length); count > 0; i++, count--)
+        {
+            if (Stops(i))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the same requests with only some of their calls, and without answers.</summary>
+    /// <param name="places">The indexes of these calls, in order.</param>
+    public BucketRequests Only(List<int> places)
+    {
+        int Rank(Index index) => places.BinarySearch(index.GetOffset(Calls.Length)) is var found && found < 0 ? ~found : found;
+        return this with
+        {
+            Calls = [.. places.Select(i => Calls[i])],
+            Requests = Array.ConvertAll(Requests, request => Rank(request.Start)..Rank(request.End)),
+            Answers = new Answer<LimiterDecision>[places.Count],
+        };
+    }
+
+    /// <summary>Takes over the answers to the calls at some indexes.</summary>
+    public void CopyAnswers(Answer<LimiterDecision>[] answers, List<int> places)
+    {
+        for (var i = 0; i < places.Count; i++)
+        {
+            Answers[places[i]] = answers[i];
+        }
+    }
+}

@@ -1,0 +1,117 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>One call of a request with an id. Each bucket charges the request only once.</summary>
+/// <remarks>
+/// If the request is sent again after some buckets granted it, those answer as before and the others decide now. So it ends up with the
+/// permits of all rules, or with none.
+/// </remarks>
+/// <param name="buckets">The buckets.</param>
+/// <param name="request">The request.</param>
+/// <param name="granted">The buckets that have granted the call so far.</param>
+internal sealed class OnceRequest(IBuckets buckets, RequestNote request, GrantedCall? granted = null)
+{
+    // A shadow rule may answer while the decision is being made, so the list is replaced atomically.
+    private GrantedCall? _granted = granted;
+
+    public RequestNote Request => request;
+
+    /// <summary>The buckets that have granted the call.</summary>
+    public GrantedCall? Granted => Volatile.Read(ref _granted);
+
+    /// <summary>Whether the bucket granted this request before, so that it must not be counted again.</summary>
+    public bool IsRepeated(in BucketCall call) => Granted?.Find(call.Rule.BucketsId, call.Key) is { IsRepeated: true };
+
+    /// <summary>Takes permits from one bucket. It waits only for a lease.</summary>
+    public async ValueTask<Answer<LimiterDecision>> AcquireAsync(BucketCall call, long maxWaitTicks, CancellationToken cancellationToken)
+    {
+        var isLeased = call.Rule.Limit is ConcurrencySpec;
+        var op = new AcquireOnceOp(request, call.Permits, isLeased ? 0 : maxWaitTicks) { IsWithdrawable = true };
+        var answer = await AskAsync(call, op, cancellationToken).ConfigureAwait(false);
+        if (!isLeased || maxWaitTicks == 0 || answer is not { IsAnswered: true, Value.RetryAfterTicks: > 0 })
+        {
+            return answer;
+        }
+
+        // The caller waits in line for a lease as usual, and the bucket notes the lease afterwards.
+        answer = await buckets.AcquireAsync(call, maxWaitTicks, waitUntilDue: true, cancellationToken).ConfigureAwait(false);
+        return answer.IsGranted() ? await AskAsync(call, op with { Given = answer.Value.Grant }, CancellationToken.None).ConfigureAwait(false) : answer;
+    }
+
+    /// <summary>Withdraws the call from a bucket, if that has granted it.</summary>
+    /// <returns>The permits that came back.</returns>
+    public async Task<long> WithdrawAsync(BucketCall call, WithdrawCause cause) => Granted?.Find(call.Rule.BucketsId, call.Key) is { } grant
+        ? (await buckets.RunAsync(call, new WithdrawOp(request.Id, grant.Call, cause) { IsFirstCall = !grant.IsRepeated }, CancellationToken.None)
+            .ConfigureAwait(false)).Value
+        : 0;
+
+    /// <summary>Whether an answer was lost, or another copy of the message could still be granted after a refusal.</summary>
+    private static bool MayBeGrantedUnseen(in Answer<OnceAnswer> answer) => answer.Error is { IsOutcomeUnknown: true }
+        || answer.Value is { WasResent: true } and ({ Outcome: OnceOutcome.NoRoom } or { Decision.IsAllowed: false });
+
+    private async ValueTask<Answer<LimiterDecision>> AskAsync(BucketCall call, AcquireOnceOp op, CancellationToken cancellationToken)
+    {
+        Answer<OnceAnswer> answer;
+        try
+        {
+            answer = await buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            await WithdrawUnseenAsync(call, op).ConfigureAwait(false);
+            throw;
+        }
+
+        if (MayBeGrantedUnseen(answer))
+        {
+            // The caller has waited long enough, so it does not wait for this, too.
+            _ = WithdrawUnseenAsync(call, op);
+        }
+
+        if (!answer.IsAnswered)
+        {
+            return answer.Without<LimiterDecision>();
+        }
+
+        switch (answer.Value.Outcome)
+        {
+            case OnceOutcome.OtherRequest:
+                throw new ArgumentException(
+                    "The id was used for another request: its cost or attributes differ. Use a new id for each request, and repeat a request unchanged.",
+                    nameof(RequestId));
+            case OnceOutcome.NoRoom:
+                return Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.NoRoom));
+            case OnceOutcome.Late:
+                return await AskAsync(call, op with { Request = op.Request.Again() }, cancellationToken).ConfigureAwait(false);
+        }
+
+        NoteGrant(call, op.Request.Call, answer.Value);
+        return new(answer.Value.Decision);
+    }
+
+    private void NoteGrant(in BucketCall call, long number, in OnceAnswer answer)
+    {
+        if (!answer.Decision.IsAllowed)
+        {
+            return;
+        }
+
+        // A bucket that knows this call's secret has only seen its message twice.
+        var isRepeated = answer.Outcome == OnceOutcome.Repeated && (answer.Secret == default || answer.Secret != request.Secret);
+        var hold = answer.Secret == default ? request.Id : answer.Secret;
+        GrantedCall? earlier;
+        do
+        {
+            earlier = Granted;
+        }
+        while (!ReferenceEquals(
+            earlier, Interlocked.CompareExchange(ref _granted, new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, earlier), earlier)));
+    }
+
+    private Task<Answer<long>> WithdrawUnseenAsync(BucketCall call, AcquireOnceOp op) =>
+        buckets.RunAsync(call, new WithdrawOp(request.Id, op.Request.Call, WithdrawCause.Failed), CancellationToken.None).AsTask();
+}

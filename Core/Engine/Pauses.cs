@@ -1,0 +1,94 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>Pauses buckets, and lets callers wait for the end of a pause. They hold no permits meanwhile, and then ask again.</summary>
+internal sealed class Pauses(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone)
+{
+    private const string Host = "host";
+
+    // A caller that was answered sooner has not waited. A pause since then is like one that begins while its call is on the way.
+    private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
+
+    private volatile bool _mayBePaused = true;
+
+    /// <summary>Declares that no other engine uses the buckets. Until this one pauses any, it then need not ask them for a pause.</summary>
+    public void AssumeNoOtherEngine() => _mayBePaused = false;
+
+    /// <summary>Pauses buckets of a request. A rule for all hosts together would also stop the calls to hosts that have asked for no pause.</summary>
+    /// <returns>The buckets that were asked, and their answers.</returns>
+    public async Task<(BucketCall[] Calls, Answer<LimiterDecision>[] Answers)> PauseAsync(
+        ThrottleRequest request, BucketCall[] matched, TimeSpan duration, CancellationToken cancellationToken)
+    {
+        _mayBePaused = true;
+        var all = Array.FindAll(matched, CanPause);
+        var calls = Array.FindAll(all, call => DependsOnHost(call.Rule));
+        if (calls.Length == 0 && all is [{ Set: var set }, ..])
+        {
+            var hasOtherHosts = request.Rule is null && request.Attributes.Find(Host) is not null && set.Rules.Any(DependsOnHost);
+            calls = Array.FindAll(all, call => !hasOtherHosts || call.Rule.Key.Count + call.Rule.Match.Count > 0);
+        }
+
+        // If only quotas pause, one of them spreads the callers at the rate of a rule that does not, and whose permits mean the same.
+        var intervals = Array.ConvertAll(calls, call => Pause.IntervalOf(call.Rule.Limit));
+        if (intervals is [_, ..] && intervals.Max() == 0)
+        {
+            intervals[0] = all.Where(call => call.Permits == calls[0].Permits).Max(call => Pause.IntervalOf(call.Rule.Limit));
+        }
+
+        var pausing = calls.Select((call, i) => buckets.RunAsync(call, new PauseOp(duration.Ticks, intervals[i]), cancellationToken).AsTask());
+        return (calls, await Task.WhenAll(pausing).ConfigureAwait(false));
+    }
+
+    /// <summary>Returns the ticks until the last pause of some buckets ends; 0 if there is none. A bucket that does not answer counts as not paused.</summary>
+    public async ValueTask<long> ReadAsync(IEnumerable<BucketCall> calls, CancellationToken cancellationToken)
+    {
+        var asking = calls.Where(call => _mayBePaused && CanPause(call)).Select(call => buckets.RunAsync(call, PauseOp.Read, cancellationToken).AsTask());
+        return (await Task.WhenAll(asking).ConfigureAwait(false)).Select(answer => answer.Value.RetryAfterTicks).DefaultIfEmpty().Max();
+    }
+
+    /// <summary>Handles the answers to a request that may wait, if a pause has refused it, or has begun while its caller waited.</summary>
+    /// <returns>Whether the caller must ask again. It then has no permits.</returns>
+    public ValueTask<bool> MustAskAgainAsync(BucketRequests request, long askedAt, CancellationToken cancellationToken) =>
+        request.IsRefused(Range.All) && request.Where(request.IsRefusal) is [_, ..] refusing ? WaitIfPausedAsync(request, refusing, askedAt, cancellationToken)
+        : request.WaitUntilDue && clock.Now - askedAt >= LeastWaitTicks ? ReturnIfPausedAsync(request)
+        : default;
+
+    private static bool CanPause(BucketCall call) => call.Rule is { Mode: RuleMode.Enforce, Limit.HasBuckets: true };
+
+    private static bool DependsOnHost(Rule rule) => rule.Key.Any(part => part.Attribute == Host) || rule.Match.Any(condition => condition.Attribute == Host);
+
+    /// <summary>A lockout or a full queue also refuses callers that could wait. A pause that has ended just now is known by its time having come.</summary>
+    private async ValueTask<bool> WaitIfPausedAsync(BucketRequests request, List<int> refusing, long askedAt, CancellationToken cancellationToken)
+    {
+        var (now, retryAfter) = (clock.Now, refusing.Max(i => request.Answers[i].Value is { NeverFits: false } refusal ? refusal.RetryAfterTicks : Ticks.Never));
+        if (retryAfter == Ticks.Never || retryAfter > Ticks.Add(askedAt, request.MaxWaitTicks) - now)
+        {
+            return false;
+        }
+
+        var left = await ReadAsync(refusing.Select(i => request.Calls[i]), cancellationToken).ConfigureAwait(false);
+        if (left > 0)
+        {
+            await GrantedWait.UntilAsync(clock.Time, clock, Ticks.Add(now, left), cancellationToken).ConfigureAwait(false);
+        }
+
+        return left > 0 || clock.Now >= Ticks.Add(askedAt, retryAfter);
+    }
+
+    private async ValueTask<bool> ReturnIfPausedAsync(BucketRequests request)
+    {
+        var granted = request.Where(i => request.Answers[i].IsGranted());
+        if (await ReadAsync(granted.Select(i => request.Calls[i]), CancellationToken.None).ConfigureAwait(false) == 0)
+        {
+            return false;
+        }
+
+        await allOrNone.ReturnAsync(request, granted).ConfigureAwait(false);
+        return true;
+    }
+}

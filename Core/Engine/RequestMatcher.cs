@@ -1,0 +1,91 @@
+using System.Runtime.CompilerServices;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>Checks a request, and finds its buckets: one for each matching rule, with the limit that the key has there.</summary>
+internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock clock)
+{
+    /// <summary>Returns the calls to all buckets of a request.</summary>
+    /// <param name="set">The rules.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="isFree">Whether to ask for no permits, so that the request need not have the attributes of its cost.</param>
+    public BucketCall[] Match(RuleSet set, in ThrottleRequest request, bool isFree = false) => MatchOnly(set, request, out var only, isFree) ?? [only];
+
+    /// <summary>The same without an array for the common case of one rule.</summary>
+    /// <returns>Null if there is exactly one call, which is then <paramref name="only"/>.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public BucketCall[]? MatchOnly(RuleSet set, in ThrottleRequest request, out BucketCall only, bool isFree = false)
+    {
+        Check(request);
+        var index = request.Rule is null ? set.MatchOnly(request.Attributes, out var several) : NamedRule(set, request.Rule, out several);
+        if (several is null)
+        {
+            only = CallFor(set, index, request, isFree);
+            return null;
+        }
+
+        only = default;
+        var calls = new BucketCall[several.Length];
+        for (var i = 0; i < calls.Length; i++)
+        {
+            calls[i] = CallFor(set, several[i], request, isFree);
+        }
+
+        return calls;
+    }
+
+    private static void Check(in ThrottleRequest request)
+    {
+        if (request.Cost is < 0 or > Limits.MaxPermits)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(request), request.Cost, $"cost is {request.Cost}; use 0 to {Limits.MaxPermits}.");
+        }
+
+        if (request.MaxWait < TimeSpan.Zero)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(request), request.MaxWait, $"MaxWait is {request.MaxWait}; use zero or more.");
+        }
+
+        if (request is { Key: not null, Rule: null })
+        {
+            throw new ArgumentException($"Key is '{request.Key}' without a rule; a key names a bucket of one rule.", nameof(request));
+        }
+    }
+
+    /// <summary>Finds a rule by its id. One that is off matches nothing.</summary>
+    private static int NamedRule(RuleSet set, string ruleId, out int[]? none)
+    {
+        var index = set.IndexOf(ruleId) is >= 0 and var found ? found : throw new UnknownRuleException(ruleId, set);
+        none = set.Rules[index].Mode == RuleMode.Off ? [] : null;
+        return index;
+    }
+
+    /// <summary>Returns the call as the rule holds for the caller. A request that names a bucket may not tell what its limit depends on.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static BucketCall ForCaller(in BucketCall call, in ThrottleRequest request) =>
+        call.By(CallerText.Of(
+            call.Rule.LimitBy is not { } attribute ? null : request.Attributes.Find(attribute) ?? (request.Key is null ? "" : null),
+            call.Set.CycleOf(call.Index, request.Attributes)));
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private BucketCall CallFor(RuleSet set, int index, in ThrottleRequest request, bool isFree)
+    {
+        var rule = set.Rules[index];
+        var permits = isFree ? 0 : set.CostsOne(index) ? request.Cost : rule.CostOf(request.Attributes, request.Cost);
+        var key = request.Rule is null ? rule.KeyOf(request.Attributes)
+            : request.Key is { } named ? rule.NormalizeKey(named)
+            : rule.KeyOf(request.Attributes, missing: "");
+        var call = new BucketCall(set, index, key, permits);
+        if (set.HasVariants(index))
+        {
+            call = ForCaller(call, request);
+        }
+
+        return overrides.Count > 0 ? call.With(overrides, clock) : call;
+    }
+}
