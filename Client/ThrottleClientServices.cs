@@ -65,6 +65,7 @@ public static class ThrottleClientServices
         services.AddSingleton<OwnerCircuits>();
         services.AddSingleton<GrainCalls>();
         services.AddSingleton<BatchCalls>();
+        services.AddSingleton<OpCalls>();
         services.AddSingleton<Dispatcher>();
         services.AddSingleton<Prefetcher>();
         services.AddHostedService(provider => provider.GetRequiredService<Prefetcher>());

@@ -14,7 +14,7 @@ internal sealed partial class ClusterBuckets
     {
         var bucket = dispatcher.Grains.Find(call);
         return calls.CallAsync(
-            bucket, call.Rule.Id, bucket, (known, token) => ask((ILeakyBucketGrain)known.Grain, call.Set.Version, token), CallRepeat.AfterLoss, cancellationToken);
+            bucket, call.Rule.Id, (ILeakyBucketGrain)bucket.Grain, (grain, token) => ask(grain, call.Set.Version, token), CallRepeat.AfterLoss, cancellationToken);
     }
 
     /// <summary>Updates the rules of this process after a queue has reported that the caller's rules are outdated.</summary>
@@ -22,6 +22,6 @@ internal sealed partial class ClusterBuckets
     public async ValueTask<bool> FollowAsync(BucketCall call, long rulesVersion, CancellationToken cancellationToken)
     {
         using var deadline = calls.Deadline(cancellationToken);
-        return await dispatcher.IsOutdatedAsync(call, rulesVersion, deadline.Token).ConfigureAwait(false);
+        return await dispatcher.Ops.IsOutdatedAsync(call, rulesVersion, deadline.Token).ConfigureAwait(false);
     }
 }

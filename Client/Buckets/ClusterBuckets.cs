@@ -12,7 +12,8 @@ namespace Throttle.Client.Buckets;
 /// Buckets that are grains of a cluster. A call takes the first step that can answer it: a direct call if the bucket is in this process, prefetched
 /// permits, or a message, which the <see cref="Dispatcher"/> sends. Safe for concurrent use.
 /// </summary>
-internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls calls, Prefetcher prefetcher, IOwnedBuckets? owned, MonotonicClock clock) : IBuckets
+internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls calls, Prefetcher prefetcher, IOwnedBuckets? owned, MonotonicClock clock)
+    : IBuckets
 {
     private int _waiterCount;
 
@@ -22,7 +23,8 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
     (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => (calls.Shares.Shadows, calls.Time);
 
     public bool TryAcquire(in BucketCall call, out LimiterDecision decision) =>
-        owned?.TryAcquire(call, out decision) == true || TryAnswerWithoutBucket(call, out decision) || prefetcher.TryAcquire(dispatcher.Grains.Find(call), call, out decision);
+        owned?.TryAcquire(call, out decision) == true || TryAnswerWithoutBucket(call, out decision)
+        || prefetcher.TryAcquire(dispatcher.Grains.Find(call), call, out decision);
 
     bool IBuckets.TryAcquireAll(ReadOnlySpan<BucketCall> request, Span<Answer<LimiterDecision>> answers) => owned?.TryAcquireAll(request, answers) == true;
 
@@ -79,7 +81,9 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
             return new(new Answer<LimiterDecision>(decision));
         }
 
-        if (maxWaitTicks > 0 && call.Permits > 0 && (call.KeepsLimit || call.Rule.Limit is not CreditsSpec) && (waitUntilDue || call.Rule.Limit is ConcurrencySpec))
+        // A balance never refills, and a lease has no instant that could be reserved.
+        var canWait = maxWaitTicks > 0 && call.Permits > 0 && (call.KeepsLimit || call.Rule.Limit is not CreditsSpec);
+        if (canWait && (waitUntilDue || call.Rule.Limit is ConcurrencySpec))
         {
             return WaitAsync(call, maxWaitTicks, cancellationToken);
         }
@@ -135,7 +139,8 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
         var source = bucket.Prefetch is { } prefetch ? (prefetch, prefetch.Reports) : default;
         if (isFree && prefetcher.TryAcquire(bucket, call, out decision))
         {
-            (all.Answers[place], (all.Sources ??= new (PermitSupply?, long)[all.Calls.Length])[place]) = (new(decision), source);
+            all.Sources ??= new (PermitSupply?, long)[all.Calls.Length];
+            (all.Answers[place], all.Sources[place]) = (new(decision), source);
         }
         else
         {
@@ -165,7 +170,8 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
         }
     }
 
-    private async ValueTask<Answer<LimiterDecision>> CancellablyAsync(BucketCall call, Task<Answer<LimiterDecision>> asking, CancellationToken cancellationToken)
+    private async ValueTask<Answer<LimiterDecision>> CancellablyAsync(
+        BucketCall call, Task<Answer<LimiterDecision>> asking, CancellationToken cancellationToken)
     {
         await CancellablyAsync(asking, ReturnAsync, cancellationToken).ConfigureAwait(false);
         return await asking.ConfigureAwait(false);

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Options;
-using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Grains.Interfaces;
@@ -14,11 +15,10 @@ namespace Throttle.Client.Buckets;
 /// concurrent use.
 /// </summary>
 /// <remarks><see cref="CallFailures"/> describes how failed calls are handled.</remarks>
-internal sealed partial class Dispatcher(
+internal sealed class Dispatcher(
     IGrainFactory factory,
     IOptions<ThrottleClientOptions> options,
-    ClusterRules rules,
-    ClusterFormat format,
+    OpCalls ops,
     GrainCalls calls,
     BatchCalls batches,
     Prefetcher prefetcher,
@@ -28,6 +28,8 @@ internal sealed partial class Dispatcher(
     private const int LeastTogether = 4;
 
     private readonly RecentCache<(int Silo, bool IsInline), SiloBatcher> _batchers = new(4096);
+
+    public OpCalls Ops => ops;
 
     public GrainCache Grains { get; } = new(factory, options.Value.MaxCachedGrains);
 
@@ -42,6 +44,26 @@ internal sealed partial class Dispatcher(
     /// <summary>Answers calls of one kind. The list has the first call to each bucket.</summary>
     public Task AskAsync(List<RemoteCall> firsts) =>
         Task.WhenAll(firsts.GroupBy(static ask => ask.Bucket.Owner).Select(group => AskSiloAsync(group.Key, [.. group]).AsTask()));
+
+    /// <summary>Runs an operation. Only one that takes permits can be shed.</summary>
+    public async ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        var ask = new RemoteCall(call.IsToResting ? new(Grains.OfResting(call)) : Grains.Find(call), call);
+        var (answer, load) = (Answer<TResult>.Stale, default(Admission));
+        if (op is AcquireOnceOp { Given: null })
+        {
+            (_, load) = await AdmitAsync([ask], calls.Deadline(CancellationToken.None).Token).ConfigureAwait(false);
+        }
+
+        try
+        {
+            return answer = ask.Answer?.Without<TResult>() ?? await ops.RunAsync(ask.Bucket, call, op, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            load.End(answer.IsAnswered);
+        }
+    }
 
     /// <summary>Returns the unanswered calls that pass a test, for each bucket up to the first that does not.</summary>
     private static RemoteCall[] OpenOf(RemoteCall[] firsts, Predicate<RemoteCall> fits)
@@ -158,6 +180,67 @@ internal sealed partial class Dispatcher(
             && reply.Remaining < ask.Call.Permits;
     }
 
+    /// <summary>Makes the unanswered calls to one bucket. Calls in a row by the same plan share a message.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    private async ValueTask AskGrainAsync(RemoteCall first, CancellationToken deadline)
+    {
+        for (var ask = first.FirstOpen; ask is not null; ask = ask.FirstOpen)
+        {
+            if (ask.Return is { } op)
+            {
+                var returned = await ops.RunAsync(ask.Bucket, ask.Call, op, CancellationToken.None).ConfigureAwait(false);
+                ask.Answer = returned.IsAnswered ? new(returned.Value.Present) : returned.Without<LimiterDecision>();
+                continue;
+            }
+
+            var asks = ask.Next is null ? [ask] : RowOf(ask);
+            var repeat = Array.Exists(asks, static each => each.Repeat == CallRepeat.Never) ? CallRepeat.Never : CallRepeat.AfterLoss;
+            var (_, error) = await calls.CallAsync(
+                ask.Whose, (Self: this, Asks: asks), static (asked, token) => asked.Self.AttemptAsync(asked.Asks, token), repeat, deadline, default)
+                .ConfigureAwait(false);
+            if (error is not null)
+            {
+                calls.Check(ask.Bucket, error);
+                Fail(OpenOf([ask], static _ => true), error);
+            }
+        }
+
+        static RemoteCall[] RowOf(RemoteCall ask) => OpenOf([ask], other => other.Call.Caller == ask.Call.Caller);
+    }
+
+    /// <summary>Sends one message. The deadline stays here, because a call that takes permits must not be cancelled on its way.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<bool> AttemptAsync(RemoteCall[] asks, CancellationToken deadline)
+    {
+        deadline.ThrowIfCancellationRequested();
+        var asking = RemoteCall.SendToGrainAsync(asks);
+        await ((Task)asking.WaitAsync(deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!asking.IsCompleted)
+        {
+            ReturnLateAsync(asks[0], asking).Ignore();
+            throw new OperationCanceledException(deadline);
+        }
+
+        // The bucket's rules differ for all of these calls, or for none.
+        var replies = await asking.ConfigureAwait(false);
+        if (replies[0].Status == BucketStatus.Stale && !await ops.IsOutdatedAsync(asks[0].Call, replies[0].RulesVersion, deadline).ConfigureAwait(false))
+        {
+            throw GrainCalls.RulesDiffer();
+        }
+
+        for (var i = 0; i < asks.Length; i++)
+        {
+            Accept(asks[i], replies[i]);
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns the permits of a balance that are granted after the deadline, because they never refill.</summary>
+    private async Task ReturnLateAsync(RemoteCall ask, Task<BucketReply[]> asking) => await Task.WhenAll(
+        (await asking.ConfigureAwait(false)).Where(reply => reply.Permits > 0 && ask.MaySpendBalance)
+            .Select(reply => ops.RunAsync(ask.Bucket, ask.Call, ReturnOp.Of(reply.ToAnswer().Value), CancellationToken.None).AsTask())).ConfigureAwait(false);
+
     /// <summary>Takes the replies to a batch. The grains are asked for those that are missing.</summary>
     private void Accept(RemoteCall[] asks, ReadOnlySpan<BucketReply> replies)
     {
@@ -175,7 +258,7 @@ internal sealed partial class Dispatcher(
         var answer = reply.ToAnswer();
         ask.Bucket.Learn(reply);
         calls.Check(ask.Bucket, answer.Error);
-        Notice(ask.Call, reply.RulesVersion);
+        ops.Notice(ask.Call, reply.RulesVersion);
         if (ask.Return is not null)
         {
             ask.Bucket.Prefetch?.ForgetRefusal();

@@ -57,14 +57,30 @@ internal sealed class RemoteCall(KnownBucket bucket, in BucketCall call)
     public bool MaySpendBalance => Inline is null && Return is null
         && (Call.Rule.Limit is CreditsSpec || (Call.KeepsLimit && Call.Rule.AllLimits.Any(static limit => limit is CreditsSpec)));
 
-    public CallRepeat Repeat => MaySpendBalance || Return is not null || Inline?.Wire.Action == nameof(InlineAction.GiveBack) ? CallRepeat.Never : CallRepeat.AfterLoss;
+    public CallRepeat Repeat =>
+        MaySpendBalance || Return is not null || Inline?.Wire.Action == nameof(InlineAction.GiveBack) ? CallRepeat.Never : CallRepeat.AfterLoss;
 
     /// <summary>Whether the call may travel with others. A batch that takes permits is sent again after the loss of a silo.</summary>
-    public bool FitsBatch => MaxWaitTicks == 0 && (Return is not null || Repeat != CallRepeat.Never) && (Inline is not null || Call.Rule.Limit is not QueueSpec);
+    public bool FitsBatch =>
+        MaxWaitTicks == 0 && (Return is not null || Repeat != CallRepeat.Never) && (Inline is not null || Call.Rule.Limit is not QueueSpec);
 
     /// <summary>Whether the owner can usually answer without the bucket's grain.</summary>
     public bool MayBeImmediate => Return is null && FitsBatch
         && (Inline is { } inline ? inline.Wire.Action is null : !Call.Rule.AcrossRegions && !CallerText.HasCycle(Call.Caller));
+
+    /// <summary>Sends calls for one bucket to its grain, in one message.</summary>
+    public static async Task<BucketReply[]> SendToGrainAsync(RemoteCall[] asks)
+    {
+        var (grain, call) = (asks[0].Bucket.Grain, asks[0].Call);
+        if (asks[0].Inline is not null)
+        {
+            return await ((ITokenBucketGrain)grain).AskEachAsync(Array.ConvertAll(asks, static ask => ask.Inline!.Value.Wire)).ConfigureAwait(false);
+        }
+
+        return asks is [var only]
+            ? [await grain.AcquireAsync(call.Permits, new(only.MaxWaitTicks), call.Set.Version, call.Caller).ConfigureAwait(false)]
+            : await grain.AcquireEachAsync(Array.ConvertAll(asks, static ask => ask.Call.Permits), call.Set.Version, call.Caller).ConfigureAwait(false);
+    }
 
     /// <summary>Writes calls of one kind as a message.</summary>
     public static BatchWire ToWire(RemoteCall[] asks)

@@ -82,7 +82,7 @@ internal sealed class WaitingCall(Dispatcher dispatcher, GrainCalls calls, Monot
         switch (waited.Status)
         {
             case WaitStatus.Answered when waited.Reply.Status == BucketStatus.Stale:
-                return await dispatcher.IsOutdatedAsync(call, waited.Reply.RulesVersion, cancellationToken).ConfigureAwait(false)
+                return await dispatcher.Ops.IsOutdatedAsync(call, waited.Reply.RulesVersion, cancellationToken).ConfigureAwait(false)
                     ? Answer<LimiterDecision>.Stale
                     : await FailAsync(Failure.Of(FailureReason.RulesDiffer), isWorthRepeating: true, cancellationToken).ConfigureAwait(false);
             case WaitStatus.Answered:

@@ -115,9 +115,12 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     }
 
     /// <summary>Replaces some answers by those that the calls would get now, or by the plain state of their buckets.</summary>
-    public Task PeekAsync(BucketRequests all, List<int> places, bool isWithPermits, CancellationToken cancellationToken) => Task.WhenAll(places.Select(async i =>
-        all.Answers[i] = await buckets.RunAsync(
-            all.Calls[i], isWithPermits ? new PeekOp(all.Calls[i].Permits, all.MaxWaitTicks) : new PeekOp(0), cancellationToken).ConfigureAwait(false)));
+    public Task PeekAsync(BucketRequests all, List<int> places, bool isWithPermits, CancellationToken cancellationToken) => Task.WhenAll(
+        places.Select(async i =>
+        {
+            var peek = isWithPermits ? new PeekOp(all.Calls[i].Permits, all.MaxWaitTicks) : new PeekOp(0);
+            all.Answers[i] = await buckets.RunAsync(all.Calls[i], peek, cancellationToken).ConfigureAwait(false);
+        }));
 
     private static bool IsLeased(BucketCall call) => call.Rule.Limit is ConcurrencySpec;
 

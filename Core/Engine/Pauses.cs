@@ -53,10 +53,15 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock, AllOrNone a
 
     /// <summary>Handles the answers to a request that may wait, if a pause has refused it, or has begun while its caller waited.</summary>
     /// <returns>Whether the caller must ask again. It then has no permits.</returns>
-    public ValueTask<bool> MustAskAgainAsync(BucketRequests request, long askedAt, CancellationToken cancellationToken) =>
-        request.IsRefused(Range.All) && request.Where(request.IsRefusal) is [_, ..] refusing ? WaitIfPausedAsync(request, refusing, askedAt, cancellationToken)
-        : request.WaitUntilDue && clock.Now - askedAt >= LeastWaitTicks ? ReturnIfPausedAsync(request)
-        : default;
+    public ValueTask<bool> MustAskAgainAsync(BucketRequests request, long askedAt, CancellationToken cancellationToken)
+    {
+        if (request.IsRefused(Range.All) && request.Where(request.IsRefusal) is [_, ..] refusing)
+        {
+            return WaitIfPausedAsync(request, refusing, askedAt, cancellationToken);
+        }
+
+        return request.WaitUntilDue && clock.Now - askedAt >= LeastWaitTicks ? ReturnIfPausedAsync(request) : new(false);
+    }
 
     private static bool CanPause(BucketCall call) => call.Rule is { Mode: RuleMode.Enforce, Limit.HasBuckets: true };
 
@@ -65,7 +70,8 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock, AllOrNone a
     /// <summary>A lockout or a full queue also refuses callers that could wait. A pause that has ended just now is known by its time having come.</summary>
     private async ValueTask<bool> WaitIfPausedAsync(BucketRequests request, List<int> refusing, long askedAt, CancellationToken cancellationToken)
     {
-        var (now, retryAfter) = (clock.Now, refusing.Max(i => request.Answers[i].Value is { NeverFits: false } refusal ? refusal.RetryAfterTicks : Ticks.Never));
+        var now = clock.Now;
+        var retryAfter = refusing.Max(i => request.Answers[i].Value is { NeverFits: false } refusal ? refusal.RetryAfterTicks : Ticks.Never);
         if (retryAfter == Ticks.Never || retryAfter > Ticks.Add(askedAt, request.MaxWaitTicks) - now)
         {
             return false;

@@ -37,7 +37,8 @@ internal sealed class ShadowRules(IBuckets buckets, AllOrNone allOrNone, Decisio
         {
             // If a rule was removed during the call, it must not affect the answer.
             await asking.ConfigureAwait(false);
-            all.CopyAnswers(Array.ConvertAll(shadows.Answers, answer => answer.IsStale ? Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.RulesDiffer)) : answer), shadowPlaces);
+            var removed = Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.RulesDiffer));
+            all.CopyAnswers(Array.ConvertAll(shadows.Answers, answer => answer.IsStale ? removed : answer), shadowPlaces);
         }
         else
         {
@@ -92,7 +93,8 @@ internal sealed class ShadowRules(IBuckets buckets, AllOrNone allOrNone, Decisio
             if (!asking.IsCompleted)
             {
                 Interlocked.Increment(ref _late);
-                _ = asking.ContinueWith(_ => Interlocked.Decrement(ref _late), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+                _ = asking.ContinueWith(
+                    _ => Interlocked.Decrement(ref _late), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
             }
         }
     }

@@ -80,13 +80,16 @@ public sealed partial class ThrottleEngine
         while (CallFor(ruleId, key) is { } call)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var answer = op switch
+            var numbered = (IBucketOp<TResult>)(op switch
             {
-                CreditOp credit => (Answer<TResult>)(object)await BookAsync(call, credit with { Call = RequestNote.NextCall() }, credit.Plan, cancellationToken).ConfigureAwait(false),
-                DebitOp debit => (Answer<TResult>)(object)await BookAsync(call, debit with { Call = RequestNote.NextCall() }, debit.Plan, cancellationToken).ConfigureAwait(false),
-                ResetOnceOp reset => (Answer<TResult>)(object)await _buckets.RunAsync(call, reset with { Call = RequestNote.NextCall() }, cancellationToken).ConfigureAwait(false),
-                _ => await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false),
-            };
+                CreditOp credit => credit with { Call = RequestNote.NextCall() },
+                DebitOp debit => debit with { Call = RequestNote.NextCall() },
+                ResetOnceOp reset => reset with { Call = RequestNote.NextCall() },
+                _ => (object)op,
+            });
+            var answer = numbered is IBucketOp<CreditResult> transfer and (CreditOp or DebitOp)
+                ? (Answer<TResult>)(object)await BookAsync(call, transfer, cancellationToken).ConfigureAwait(false)
+                : await _buckets.RunAsync(call, numbered, cancellationToken).ConfigureAwait(false);
             if (!answer.IsStale)
             {
                 _instruments.Usage.Count(ruleId, op is PrefetchOp prefetch ? prefetch.Answered : default);
@@ -98,10 +101,10 @@ public sealed partial class ThrottleEngine
     }
 
     /// <summary>Runs a credit or a debit under the plan that it names, or else under one that has a balance.</summary>
-    private async ValueTask<Answer<CreditResult>> BookAsync(BucketCall call, IBucketOp<CreditResult> op, string? plan, CancellationToken cancellationToken)
+    private async ValueTask<Answer<CreditResult>> BookAsync(BucketCall call, IBucketOp<CreditResult> op, CancellationToken cancellationToken)
     {
         const string DefaultPlan = "default";
-        var rule = call.Set.Rules[call.Index];
+        var (rule, plan) = (call.Set.Rules[call.Index], (op as CreditOp)?.Plan ?? (op as DebitOp)?.Plan);
         string[] plans = [DefaultPlan, .. rule.Plans?.All.Select(one => one.Value) ?? []];
         if (plan is not null && !plans.Contains(plan, StringComparer.Ordinal))
         {

@@ -36,7 +36,8 @@ public sealed partial class ThrottleEngine
         }
     }
 
-    private static bool Share(BucketCall[] some, BucketCall[] others) => Array.Exists(some, a => Array.Exists(others, b => a.Index == b.Index && a.Key == b.Key));
+    private static bool Share(BucketCall[] some, BucketCall[] others) =>
+        Array.Exists(some, a => Array.Exists(others, b => a.Index == b.Index && a.Key == b.Key));
 
     /// <summary>Answers the requests at <paramref name="places"/>, in order, and stores each decision at the same index.</summary>
     private async Task AskEachAsync(IReadOnlyList<ThrottleRequest> requests, List<int> places, Decision[] decisions, CancellationToken cancellationToken)

@@ -171,8 +171,13 @@ public sealed partial class ThrottleEngine : IThrottle
             Once = request.Id is null ? null : new(_buckets, RequestNote.Of(request)),
         };
         await AnswerAsync(all, cancellationToken).ConfigureAwait(false);
-        return _decisions.Decide(request, calls, all.Answers, all.Once)
-            ?? await DecideAsync(request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - _clock.Now)) }, waitUntilDue, cancellationToken).ConfigureAwait(false);
+        if (_decisions.Decide(request, calls, all.Answers, all.Once) is { } decision)
+        {
+            return decision;
+        }
+
+        request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - _clock.Now)) };
+        return await DecideAsync(request, waitUntilDue, cancellationToken).ConfigureAwait(false);
     }
 
     private ValueTask AnswerAsync(BucketRequests all, CancellationToken cancellationToken) =>

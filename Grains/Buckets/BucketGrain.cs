@@ -117,7 +117,8 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
 
         // After a kill, an error or a second activation, the state in memory may be wrong, or there is no time to store it.
         var (durable, code) = (Owner.Durable, reason.ReasonCode);
-        var isTrusted = !cancellationToken.IsCancellationRequested && code is not (DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation);
+        var isTrusted = !cancellationToken.IsCancellationRequested
+            && code is not (DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation);
         await OnEndAsync(isTrusted, code);
         if (!isTrusted)
         {

@@ -153,14 +153,16 @@ internal static partial class BucketLoader
         if (isPersisted || durable.Storage is not null)
         {
             var (record, stored) = await durable.MoveToStorage().ReadAsync(limit);
-            (durable.IsRestored, durable.Heard, durable.BucketVersion) = (stored is not null, RegionShare.FromWire(record?.Heard), record?.RulesVersion ?? owner.Key.Version);
+            (durable.IsRestored, durable.Heard) = (stored is not null, RegionShare.FromWire(record?.Heard));
+            durable.BucketVersion = record?.RulesVersion ?? owner.Key.Version;
             return stored is null ? Bucket.Create(limit, owner.Now) : SinceWritten(owner, stored, record!.WrittenAt);
         }
 
         await owner.Context.Losses.CatchUpAsync(owner.Activation.RegisteredAt);
 
         // A record is exact, so permits that are only presumed to be used must not count in it.
-        (durable.Home, durable.UsedUnread, durable.BucketVersion) = (owner.Key.MayHaveRecord(owner.Now) ? BucketHome.MustRead : InMemory(owner), 0, owner.Key.Version);
+        durable.Home = owner.Key.MayHaveRecord(owner.Now) ? BucketHome.MustRead : InMemory(owner);
+        (durable.UsedUnread, durable.BucketVersion) = (0, owner.Key.Version);
         return CreateAfterLosses(owner, limit, owner.Now);
     }
 

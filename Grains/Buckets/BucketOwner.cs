@@ -229,7 +229,8 @@ internal sealed class BucketOwner
             Durable.CheckForRecord(now, isWanted: true);
         }
 
-        if (!IsLoaded && !(NeedsNoRule(access) && !Durable.MustRead && ContinueWithoutRule(bucket, now)))
+        var canAnswer = NeedsNoRule(access) ? !Durable.MustRead && ContinueWithoutRule(bucket, now) : IsLoaded;
+        if (!canAnswer)
         {
             return null;
         }
@@ -240,7 +241,8 @@ internal sealed class BucketOwner
     /// <returns>The reply for a bucket that cannot be loaded, or null.</returns>
     private async ValueTask<BucketReply?> LoadAsync(BucketAccess access, CancellationToken cancellationToken)
     {
-        if (Key.Rule is null && !(NeedsNoRule(access) && (Durable.Bucket is null || Durable.MustRead)))
+        var mayHaveLeftState = NeedsNoRule(access) && (Durable.Bucket is null || Durable.MustRead);
+        if (Key.Rule is null && !mayHaveLeftState)
         {
             return access.RulesVersion > 0 ? BucketReply.Stale(Key.Version) : throw Key.NoRule(Now);
         }
@@ -350,7 +352,8 @@ internal sealed class BucketOwner
         FollowRulesAtOnce(!hasEnded && (WaitQueue is not null || HasWork));
 
         // The end of a write is another turn. A timer that was removed now would only have to be created again then.
-        if ((hasEnded ? Ticks.Never : NextEvent(now)) is var at && (at != Ticks.Never || State != OwnerState.Writing))
+        var at = hasEnded ? Ticks.Never : NextEvent(now);
+        if (at != Ticks.Never || State != OwnerState.Writing)
         {
             Activation.SetTimer(at);
         }
@@ -416,7 +419,7 @@ internal sealed class BucketOwner
         Debug.Assert(bucket is null || Durable.Arrived is null, "A key has one state.");
         Debug.Assert(!IsLoaded || bucket!.Spec.Kind == Key.Rule!.Limit.Kind, "A bucket that answers has the algorithm of its rule.");
         Debug.Assert(!IsLoaded || Durable.Storage is not null || !Key.Rule!.IsPersisted(), "A bucket that answers for a persisted rule has storage.");
-        Debug.Assert(WaitQueue is null || (bucket is not null && Key.Rule is not null && State != OwnerState.Ended), "Callers wait only where they can be served.");
+        Debug.Assert(WaitQueue is null || (bucket is not null && Key.Rule is not null && State != OwnerState.Ended), "Waiting callers can be served.");
         Debug.Assert(State == OwnerState.Ended || bucket?.IsFresh(now) != false || _keepAlive.Until >= now, "Orleans must not collect a used bucket.");
     }
 

@@ -19,8 +19,6 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     private const long BackOffTicks = Ticks.PerSecond;
 
     private readonly SiloContext _silo = owner.Context.Silo;
-    private readonly IndexEntry _index = new(owner.Context.Silo, WorkIndex.KeyOf(owner.Key.GrainKey), owner.Key.GrainKey);
-    private readonly IndexEntry _deadLetters = new(owner.Context.Silo, WorkIndex.DeadLetterKeyOf(owner.Key.GrainKey), owner.Key.GrainKey);
     private WorkStorage? _storage;
 
     // The storage whose work the queue has taken to memory. The queue uses it again if the rule moves it back, because it may still be
@@ -47,7 +45,8 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
 
     bool IStoredWork.IsInCluster => owner.Context.Owned.IsOpen;
 
-    bool IStoredWork.IsListed => !MustEnterIndex && (_deadLetters.IsCertain || Queue is not { FailedCount: > 0 });
+    /// <summary>The queue's entries in the indexes.</summary>
+    public WorkListing Listing { get; } = new(owner.Context.Silo, owner.Key.GrainKey);
 
     /// <summary>The queue; null before it was loaded.</summary>
     public WorkQueue? Queue { get; private set; }
@@ -95,25 +94,11 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     /// <summary>Whether the queue must be activated again, because it has work or this activation has dropped its state.</summary>
     private bool MustBeWoken => HasMore || _hasForgotten;
 
-    private bool MustEnterIndex => !_index.IsCertain && Queue is { Length: > 0 };
-
     private bool HasArrivedWithWork => _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 };
 
     private QueueMemory Memory => owner.Context.Queues;
 
     private string RuleId => owner.Key.Rule?.Id ?? Resident.Rule;
-
-    /// <summary>Records that the queue may be in the index. It is removed at the end if it is empty.</summary>
-    public void MayBeInIndex() => _index.Suspect();
-
-    /// <summary>Records that the queue may be in the index of dead letters. It is removed at the end if it has none.</summary>
-    public void MayBeAmongDeadLetters()
-    {
-        if (!MayHaveRecord)
-        {
-            _deadLetters.Suspect();
-        }
-    }
 
     /// <summary>Returns the state to move to another silo; null if there is none. The new silo reads stored work from storage.</summary>
     public WorkRecord? Pack() =>
@@ -214,7 +199,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
             {
                 Queue!.Adopt(record);
                 storage.ClearAsync().Ignore();
-                _index.Suspect();
+                Listing.OfWork.Suspect();
                 Changed();
             }
         }
@@ -290,7 +275,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
             await ((_storage ?? _dropped)?.DeletedAsync().InTimeAsync(_silo, CancellationToken.None) ?? Task.CompletedTask);
             if (!MustBeWoken && !IsSleeping && reason == DeactivationReasonCode.ActivationIdle)
             {
-                await LeaveIndexesAsync();
+                await Listing.RemoveAsync(Queue, owner.Activation.Id);
             }
         }
 
@@ -305,20 +290,12 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     {
         var storage = _dropped = _storage ?? _dropped ?? new(_silo, this);
         (Queue, _storage, _arrived, _hasForgotten) = (null, null, null, false);
-        DoubtListing();
+        Listing.Doubt();
         await storage.ReadAsync();
-        if ((await storage.ClearAsync() ?? await storage.DeletedAsync() ?? await LeaveIndexesAsync()) is { } error)
+        if ((await storage.ClearAsync() ?? await storage.DeletedAsync() ?? await Listing.RemoveAsync(Queue, owner.Activation.Id)) is { } error)
         {
             throw new FailureException(error);
         }
-    }
-
-    Task IStoredWork.ListAsync() => (MustEnterIndex ? _index : _deadLetters).AddAsync();
-
-    public void DoubtListing()
-    {
-        _index.Learn(isCertain: false);
-        _deadLetters.Learn(isCertain: false);
     }
 
     void IStoredWork.Forget(WorkStorage storage)
@@ -348,12 +325,12 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         (Queue, _storage, _dropped, _arrived) = (Queue ?? Restore(spec, record), storage, null, null);
         if (record is not null)
         {
-            _index.Learn(isCertain: record.Items.Count > 0);
+            Listing.OfWork.Learn(isCertain: record.Items.Count > 0);
         }
 
         if (record is { Failed.Count: > 0 })
         {
-            _deadLetters.Learn(isCertain: storage.IsSaved);
+            Listing.OfDeadLetters.Learn(isCertain: storage.IsSaved);
         }
 
         if (mustSleep)
@@ -395,20 +372,6 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         else if (owner.Durable.Storage is not null || owner.Durable.Bucket?.IsFresh(owner.Now) != false)
         {
             owner.Leave(isIdle: true);
-        }
-    }
-
-    /// <summary>Takes a queue without work out of the index, and one without dead letters out of theirs.</summary>
-    private async Task<Failure?> LeaveIndexesAsync()
-    {
-        try
-        {
-            await Task.WhenAll(_index.RemoveAsync(), Queue is { FailedCount: > 0 } ? Task.CompletedTask : _deadLetters.RemoveAsync());
-            return null;
-        }
-        catch (Exception e)
-        {
-            return _silo.Failures.Tell(FailureReason.Storage, owner.Activation.Id.ToString(), e);
         }
     }
 

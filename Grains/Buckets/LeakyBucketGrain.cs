@@ -106,9 +106,10 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
 
     public async ValueTask<QueueReply> ListFailedAsync(long rulesVersion, CancellationToken cancellationToken)
     {
-        if (await UseAsync(rulesVersion, AdoptRecordAsync, cancellationToken) is { Outcome: WorkOutcome.Done })
+        if (await UseAsync(rulesVersion, AdoptRecordAsync, cancellationToken) is { Outcome: WorkOutcome.Done } && !_work.MayHaveRecord)
         {
-            _work.MayBeAmongDeadLetters();
+            // The index may list the queue although it has no dead letters. It is then removed at the end.
+            _work.Listing.OfDeadLetters.Suspect();
         }
 
         return await InspectAsync(rulesVersion, withFailed: true, cancellationToken);
@@ -273,7 +274,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
             return failed;
         }
 
-        _work.MayBeInIndex();
+        _work.Listing.OfWork.Suspect();
         return Reply(_work.IsSleeping ? WorkOutcome.Full : WorkOutcome.Done);
     }
 
@@ -329,13 +330,14 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
     private async ValueTask<WorkReply> UseAsync(long rulesVersion, Func<WorkQueue, Task<WorkReply>> use, CancellationToken cancellationToken)
     {
         using var call = Admit();
-        var (used, failure) = await Owner.ExecuteAsync(
-            new(rulesVersion),
-            _ => _work.UsableQueue is { } queue ? use(queue) : Task.FromResult(Reply(Owner.Key.Rule!.Limit is QueueSpec ? WorkOutcome.IsOff : WorkOutcome.NoQueue)),
-            cancellationToken);
-        return failure is { } failed
-            ? new() { Outcome = failed.Status == BucketStatus.Stale ? WorkOutcome.Stale : WorkOutcome.Failed, Reason = failed.Error, RulesVersion = failed.RulesVersion }
-            : await used!;
+        var (used, failure) = await Owner.ExecuteAsync(new(rulesVersion), _ => _work.UsableQueue is { } queue ? use(queue) : null, cancellationToken);
+        if (failure is { } failed)
+        {
+            var outcome = failed.Status == BucketStatus.Stale ? WorkOutcome.Stale : WorkOutcome.Failed;
+            return new() { Outcome = outcome, Reason = failed.Error, RulesVersion = failed.RulesVersion };
+        }
+
+        return used is null ? Reply(Owner.Key.Rule?.Limit is QueueSpec ? WorkOutcome.IsOff : WorkOutcome.NoQueue) : await used;
     }
 
     private WorkReply Reply(WorkOutcome outcome, string? reason = null) => new() { Outcome = outcome, Reason = reason, RulesVersion = RulesVersion };

@@ -13,14 +13,8 @@ internal interface IStoredWork
     /// <summary>Whether the owner's silo is certain that the cluster counts it as alive.</summary>
     bool IsInCluster { get; }
 
-    /// <summary>Whether the index lists the queue as far as its present content needs that. No record is written before.</summary>
-    bool IsListed { get; }
-
-    /// <summary>Adds the queue to the index.</summary>
-    Task ListAsync();
-
-    /// <summary>Notes that the index may have lost the queue, because the store has lost writes.</summary>
-    void DoubtListing();
+    /// <summary>The queue's entries in the indexes; null if it needs none.</summary>
+    WorkListing? Listing { get; }
 
     /// <summary>Drops the queue in memory, because somebody else has changed the record in storage.</summary>
     /// <param name="storage">The storage that found the change.</param>

@@ -105,7 +105,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         // The pages may be lost, too.
         _pages.DropAll();
         _isDirty = true;
-        owner.DoubtListing();
+        owner.Listing?.Doubt();
     }
 
     protected override void OnConflict(Exception reason)
@@ -124,9 +124,9 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
             await _pages.WriteAsync(paged, Silo.Clock.Now);
         }
 
-        while (!_isClearing && !owner.IsListed)
+        while (!_isClearing && owner.Listing?.FindMissing(owner.Work) is { } missing)
         {
-            await owner.ListAsync();
+            await missing.AddAsync();
         }
 
         var now = Silo.Clock.Now;

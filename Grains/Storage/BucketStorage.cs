@@ -239,7 +239,8 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     }
 
     /// <summary>A record that another activation has written since this one began is never older, whatever it was based on.</summary>
-    protected override bool IsOlder(BucketRecord found) => found.Writer == Writer || (found.Sequence <= _inherited.Sequence && found.WrittenAt <= _inherited.At);
+    protected override bool IsOlder(BucketRecord found) =>
+        found.Writer == Writer || (found.Sequence <= _inherited.Sequence && found.WrittenAt <= _inherited.At);
 
     protected override void OnLostWrites()
     {

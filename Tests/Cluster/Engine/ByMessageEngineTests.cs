@@ -14,7 +14,7 @@ public sealed class ByMessageEngineTests(ByMessageEngineTests.SiloByMessage shar
         return new ClusterHarness(shared.Cluster, shared.Cluster.ThrottleOf(silo), ThrottleCluster.RulesOf(silo));
     }
 
-    /// <summary>A cluster whose buckets are lent to nobody.</summary>
+    /// <summary>A cluster without direct calls.</summary>
     public sealed class SiloByMessage : IAsyncLifetime
     {
         private ThrottleCluster? _cluster;

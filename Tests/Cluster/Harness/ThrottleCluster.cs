@@ -180,7 +180,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
         () => Calls.IsQuiet && Storage.UnderWay == 0 && Acquiring <= Calls.HeldInBuckets + CallersWithTurns,
         "every call is answered or waits for its turn");
 
-    /// <summary>Returns once a live grain has done the work that it has queued for itself, such as renewing the loan of its bucket.</summary>
+    /// <summary>Returns once a live grain has done the work that it has queued for itself, such as the turn that a direct call has asked for.</summary>
     /// <returns>The scheduler of the grain.</returns>
     public Task<TaskScheduler> CatchUpAsync(IAddressable grain)
     {

@@ -103,7 +103,8 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
         (await BucketOps.AnswerAsync(Owner, OpWire.From(op).ToOp(), _published.Version, null, CancellationToken.None)).ToAnswer(op);
 
     /// <returns>The permits that are left after a direct call; null if the bucket does not answer it.</returns>
-    public long? AskDirectly(long permits) => Owner.Context.Owned.TryAcquire(new(_rules.Current, 0, "1", permits), out var decision) ? decision.Remaining : null;
+    public long? AskDirectly(long permits) =>
+        Owner.Context.Owned.TryAcquire(new(_rules.Current, 0, "1", permits), out var decision) ? decision.Remaining : null;
 
     public void Publish(params Rule[] rules) => _published = _published.Follow(new RuleSet(rules, _published.Version + 1));
 

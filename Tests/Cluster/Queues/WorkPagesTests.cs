@@ -105,7 +105,7 @@ public sealed class WorkPagesTests
 
         public bool IsInCluster => true;
 
-        public bool IsListed => true;
+        public WorkListing? Listing => null;
 
         public bool Enqueue(int bytes) => Work.Enqueue(new($"{_made++}", new byte[bytes]), this, _now).IsAccepted;
 
@@ -145,10 +145,6 @@ public sealed class WorkPagesTests
                 }
             }
         }
-
-        public Task ListAsync() => throw new NotSupportedException();
-
-        public void DoubtListing() => throw new NotSupportedException();
 
         public void Forget(WorkStorage storage) => throw new NotSupportedException();
 

@@ -48,11 +48,7 @@ public sealed class WorkStorageTests
 
         public bool IsInCluster => true;
 
-        public bool IsListed => true;
-
-        public Task ListAsync() => throw new NotSupportedException();
-
-        public void DoubtListing() => throw new NotSupportedException();
+        public WorkListing? Listing => null;
 
         public void Forget(WorkStorage storage) => Work = null;
     }

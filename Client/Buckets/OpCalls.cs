@@ -1,0 +1,113 @@
+using Throttle.Client.Rules;
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Engine;
+using Throttle.Core.Failures;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Interfaces.Operations;
+
+namespace Throttle.Client.Buckets;
+
+/// <summary>Sends operations to the grains of buckets, one message for each. Safe for concurrent use.</summary>
+internal sealed class OpCalls(ClusterRules rules, ClusterFormat format, GrainCalls calls)
+{
+    // Bounds the memory and the messages that an outage causes.
+    private const int MaxRepeating = 10_000;
+
+    private int _repeating;
+
+    /// <summary>Runs an operation, in the newest format that all silos read.</summary>
+    public async ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        if ((format.Has(ClusterFormat.RequestLife) ? op : OpRows.InSecondFormat(op)) is not { } readable)
+        {
+            return await CancelInsteadAsync(bucket, call, op, cancellationToken).ConfigureAwait(false);
+        }
+
+        var answer = await SendAsync(bucket, call, readable, cancellationToken).ConfigureAwait(false);
+        if (op is WithdrawOp && answer.Error is not null && call.Rule.IsPersisted())
+        {
+            RepeatAsync(bucket, call, readable).Ignore();
+        }
+
+        return answer;
+    }
+
+    /// <summary>Updates the rules of this process after a bucket has reported that it has others.</summary>
+    /// <returns>Whether the caller's rules are no longer in force, so that it should match its request again.</returns>
+    public async ValueTask<bool> IsOutdatedAsync(BucketCall call, long rulesVersion, CancellationToken cancellationToken)
+    {
+        await rules.EnsureAsync(rulesVersion, cancellationToken).ConfigureAwait(false);
+        return !ReferenceEquals(rules.Current, call.Set);
+    }
+
+    /// <summary>Fetches newer rules in the background if a bucket answered by a newer version than the caller's.</summary>
+    public void Notice(in BucketCall call, long rulesVersion)
+    {
+        if (rulesVersion > call.Set?.Version)
+        {
+            rules.Expect(rulesVersion);
+        }
+    }
+
+    /// <summary>Stands in for the operations that silos of version 0.2.0 lack. They can only cancel a whole request.</summary>
+    private async Task<Answer<TResult>> CancelInsteadAsync<TResult>(
+        KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        if ((op is WithdrawOp { IsFirstCall: true } withdraw ? withdraw.Id : (op as RefundOp)?.Request) is not { } request)
+        {
+            return Answer<TResult>.Failed(Failure.Of(FailureReason.Upgrading));
+        }
+
+        var settled = await SendAsync(bucket, call, new SettleOp(request, Units: 0), cancellationToken).ConfigureAwait(false);
+        var returned = settled.Value.Returned;
+        object result = op is WithdrawOp ? returned : new RefundResult(OnceOutcome.New, returned > 0, returned);
+        return settled.IsAnswered ? new((TResult)result) : settled.Without<TResult>();
+    }
+
+    /// <summary>Repeats an operation that has failed, for longer than a lost owner needs to be replaced.</summary>
+    private async Task RepeatAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)
+    {
+        var isOpen = Interlocked.Increment(ref _repeating) <= MaxRepeating;
+        try
+        {
+            for (var seconds = 1; isOpen && seconds <= 16; seconds *= 2)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(seconds), calls.Time, CancellationToken.None).ConfigureAwait(false);
+                isOpen = await calls.MayRepeatAsync(1, CancellationToken.None).ConfigureAwait(false)
+                    && (await SendAsync(bucket, call, op, CancellationToken.None).ConfigureAwait(false)).Error is not null;
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _repeating);
+        }
+    }
+
+    private async ValueTask<Answer<TResult>> SendAsync<TResult>(
+        KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        var messages = 0;
+        var (reply, error) = await calls.CallAsync(
+            bucket, call.Rule.Id, OpWire.From(op), AttemptAsync, op.IsRepeatable ? CallRepeat.Always : CallRepeat.Never, cancellationToken).ConfigureAwait(false);
+        Notice(call, reply.RulesVersion);
+        if (op is not PrefetchOp)
+        {
+            // The operation may have made permits available.
+            bucket.Prefetch?.ForgetRefusal();
+        }
+
+        var answer = error is null ? reply.ToAnswer(op) : Answer<TResult>.Failed(error);
+        return messages > 1 && answer is { IsAnswered: true, Value: OnceAnswer once } ? new((TResult)(object)(once with { WasResent = true })) : answer;
+
+        async ValueTask<OpReply> AttemptAsync(OpWire wire, CancellationToken deadline)
+        {
+            messages++;
+            var sent = await bucket.Grain.RunAsync(wire, call.Set.Version, call.Caller, deadline).ConfigureAwait(false);
+            return sent.Status != BucketStatus.Stale || call.IsToResting || await IsOutdatedAsync(call, sent.RulesVersion, deadline).ConfigureAwait(false)
+                ? sent
+                : throw GrainCalls.RulesDiffer();
+        }
+    }
+}
