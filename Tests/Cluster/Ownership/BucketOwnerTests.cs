@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
@@ -191,6 +192,17 @@ public sealed class BucketOwnerTests
             Assert.Equal(Calls, await direct);
             Assert.Equal(1_000_000 - 1 - (2 * Calls), bench.AskDirectly(0));
         });
+
+    [Fact]
+    public void Manual_HasADiagramWithEveryState()
+    {
+        var manual = File.ReadAllText(Path.Combine(Repository.Root, "docs", "architecture.md"));
+
+        var states = Regex.Matches(manual, @"^ +([A-Z]\w+) -->", RegexOptions.Multiline, TimeSpan.FromMinutes(1))
+            .TakeWhile(arrow => arrow.Index < manual.IndexOf("flowchart", StringComparison.Ordinal)).Select(arrow => arrow.Groups[1].Value);
+
+        Assert.Equal(Enum.GetNames<OwnerState>().Order(StringComparer.Ordinal), states.Distinct().Order(StringComparer.Ordinal));
+    }
 
     [Fact]
     public Task End_IsFinal() => OwnerBench.RunAsync(InMemory, async bench =>

@@ -35,6 +35,6 @@ public sealed partial class ArchitecturePictureTests
     private static IEnumerable<string> AllUsedBy(string project) =>
         ProjectFiles.ReferencedBy(project).SelectMany(used => AllUsedBy(used).Prepend(used));
 
-    [GeneratedRegex("```mermaid\n.*?```", RegexOptions.Singleline)]
+    [GeneratedRegex("```mermaid\nflowchart.*?```", RegexOptions.Singleline)]
     private static partial Regex Picture();
 }
