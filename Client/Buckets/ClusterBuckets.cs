@@ -69,7 +69,7 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
     public async ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
         BucketCall[] request, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
     {
-        var all = new BucketRequests(request, [Range.All]) { MaxWaitTicks = maxWaitTicks, WaitUntilDue = waitUntilDue };
+        var all = new BucketRequests(request, [Range.All]) { MaxWaitTicks = maxWaitTicks, AskedAt = clock.Now, WaitUntilDue = waitUntilDue };
         await new AllOrNone(this, clock).AcquireAsync(all, cancellationToken).ConfigureAwait(false);
         return all.Answers;
     }

@@ -18,20 +18,14 @@ internal sealed class OpCalls(ClusterRules rules, ClusterFormat format, GrainCal
     private int _repeating;
 
     /// <summary>Runs an operation, in the newest format that all silos read.</summary>
-    public async ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    public ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
         if ((format.Has(ClusterFormat.RequestLife) ? op : OpRows.InSecondFormat(op)) is not { } readable)
         {
-            return await CancelInsteadAsync(bucket, call, op, cancellationToken).ConfigureAwait(false);
+            return CancelInsteadAsync(bucket, call, op, cancellationToken);
         }
 
-        var answer = await SendAsync(bucket, call, readable, cancellationToken).ConfigureAwait(false);
-        if (op is WithdrawOp && answer.Error is not null && call.Rule.IsPersisted())
-        {
-            RepeatAsync(bucket, call, readable).Ignore();
-        }
-
-        return answer;
+        return op is WithdrawOp ? WithdrawAsync(bucket, call, readable) : SendAsync(bucket, call, readable, cancellationToken);
     }
 
     /// <summary>Updates the rules of this process after a bucket has reported that it has others.</summary>
@@ -52,7 +46,7 @@ internal sealed class OpCalls(ClusterRules rules, ClusterFormat format, GrainCal
     }
 
     /// <summary>Stands in for the operations that silos of version 0.2.0 lack. They can only cancel a whole request.</summary>
-    private async Task<Answer<TResult>> CancelInsteadAsync<TResult>(
+    private async ValueTask<Answer<TResult>> CancelInsteadAsync<TResult>(
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
         if ((op is WithdrawOp { IsFirstCall: true } withdraw ? withdraw.Id : (op as RefundOp)?.Request) is not { } request)
@@ -64,6 +58,17 @@ internal sealed class OpCalls(ClusterRules rules, ClusterFormat format, GrainCal
         var returned = settled.Value.Returned;
         object result = op is WithdrawOp ? returned : new RefundResult(OnceOutcome.New, returned > 0, returned);
         return settled.IsAnswered ? new((TResult)result) : settled.Without<TResult>();
+    }
+
+    private async ValueTask<Answer<TResult>> WithdrawAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)
+    {
+        var answer = await SendAsync(bucket, call, op, CancellationToken.None).ConfigureAwait(false);
+        if (answer.Error is not null && call.Rule.IsPersisted())
+        {
+            RepeatAsync(bucket, call, op).Ignore();
+        }
+
+        return answer;
     }
 
     /// <summary>Repeats an operation that has failed, for longer than a lost owner needs to be replaced.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
@@ -17,66 +16,47 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     public static bool WaitsForLeases(BucketCall[] calls, long maxWaitTicks) => maxWaitTicks > 0 && Array.Exists(calls, IsLeased);
 
     /// <summary>Answers requests whose rules are all enforced.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    public async ValueTask AcquireAsync(BucketRequests all, CancellationToken cancellationToken)
+    public ValueTask AcquireAsync(BucketRequests all, CancellationToken cancellationToken) =>
+        all.Once is not null || WaitsForLeases(all.Calls, all.MaxWaitTicks)
+            ? AcquireInTurnAsync(all, cancellationToken)
+            : AcquireAtOnceAsync(all, cancellationToken);
+
+    /// <summary>Answers one request step by step. Leases come first if the caller waits for them, so that it holds no other permits meanwhile.</summary>
+    public async ValueTask AcquireInTurnAsync(BucketRequests all, CancellationToken cancellationToken)
     {
-        if (all.Once is not null || WaitsForLeases(all.Calls, all.MaxWaitTicks))
+        var (order, leases, deadline) = (all.PlacesOf(Range.All), 0, Ticks.Add(all.AskedAt, all.MaxWaitTicks));
+        if (all.Once is null || WaitsForLeases(all.Calls, all.MaxWaitTicks))
         {
-            await AcquireInTurnAsync(all, cancellationToken).ConfigureAwait(false);
-        }
-        else
-        {
-            // The first request of a round is always final, and most lists need one round.
-            var open = all.Requests;
-            while (open.Length > 0 && !await buckets.AnswerAsync(all, open, cancellationToken).ConfigureAwait(false) && IsAnyRefusedInPart(all, open))
+            (order, leases) = ([.. order.OrderBy(i => !IsLeased(all.Calls[i]))], all.Calls.Count(IsLeased));
+            if (await IsRefusedAsync(all, order[leases..], cancellationToken).ConfigureAwait(false))
             {
-                open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
+                return;
             }
         }
 
-        if (all is { WaitUntilDue: true, MaxWaitTicks: > 0, Calls.Length: > 0 })
+        for (int done = 0, count; done < order.Count; done += count)
         {
-            await WaitUntilDueAsync(all, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Answers one request step by step. Leases come first if the caller waits for them, so that it holds no other permits meanwhile.</summary>
-    public async Task AcquireInTurnAsync(BucketRequests all, CancellationToken cancellationToken)
-    {
-        var (deadline, taken) = (Ticks.Add(clock.Now, all.MaxWaitTicks), new List<int>());
-        var leases = all.Once is null || all.MaxWaitTicks > 0 ? all.Where(i => IsLeased(all.Calls[i])) : [];
-        var others = all.Where(i => !leases.Contains(i));
-
-        // Waiting for leases is pointless if another rule refuses already.
-        await PeekAsync(all, leases.Count > 0 ? others : [], isWithPermits: true, cancellationToken).ConfigureAwait(false);
-        if (leases.Count > 0 && others.Exists(all.Stops))
-        {
-            await PeekAsync(all, leases, isWithPermits: true, cancellationToken).ConfigureAwait(false);
-            await PeekAsync(all, all.Where(i => all.Answers[i].IsGranted()), isWithPermits: false, cancellationToken).ConfigureAwait(false);
-            return;
-        }
-
-        foreach (var step in leases.Chunk(1).Concat(others.Chunk(all.Once is null ? int.MaxValue : 1)))
-        {
+            count = all.Once is null && done >= leases ? order.Count - done : 1;
+            var step = order.GetRange(done, count);
             try
             {
-                await TakeAsync(all, [.. step], Math.Max(0, deadline - clock.Now), cancellationToken).ConfigureAwait(false);
+                await TakeAsync(all, step, all.MaxWaitTicks == 0 ? 0 : Math.Max(0, deadline - clock.Now), cancellationToken).ConfigureAwait(false);
             }
             catch
             {
-                await ReturnAsync(all, taken).ConfigureAwait(false);
+                await ReturnAsync(all, order[..done]).ConfigureAwait(false);
                 throw;
             }
 
-            if (Array.FindAll(step, all.Stops) is [var first, ..] stopping)
+            if (step.Exists(all.Stops))
             {
-                await ReturnAsync(all, taken, all.IsRefusal(first) ? WithdrawCause.Refused : WithdrawCause.Failed).ConfigureAwait(false);
-                await PeekAsync(all, all.Where(i => !stopping.Contains(i)), isWithPermits: false, cancellationToken).ConfigureAwait(false);
+                await ReturnAsync(all, order[..done], step.Exists(all.IsRefusal) ? WithdrawCause.Refused : WithdrawCause.Failed).ConfigureAwait(false);
+                await PeekAsync(all, [.. order.Except(step.Where(all.Stops))], isWithPermits: false, cancellationToken).ConfigureAwait(false);
                 return;
             }
-
-            taken.AddRange(step);
         }
+
+        await WaitUntilDueAsync(all, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Gives the permits of calls back, the newest first. Their answers then show the state of their buckets.</summary>
@@ -127,7 +107,32 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     private static bool IsAnyRefusedInPart(BucketRequests all, Range[] requests) => Array.Exists(
         requests, request => all.Calls.AsSpan(request).Length > 1 && all.IsRefused(request) && all.PlacesOf(request).Exists(i => all.PermitsOf(i) > 0));
 
-    private async Task TakeAsync(BucketRequests all, List<int> step, long maxWaitTicks, CancellationToken cancellationToken)
+    private async ValueTask AcquireAtOnceAsync(BucketRequests all, CancellationToken cancellationToken)
+    {
+        // The first request of a round is always final, and most lists need one round.
+        var open = all.Requests;
+        while (open.Length > 0 && !await buckets.AnswerAsync(all, open, cancellationToken).ConfigureAwait(false) && IsAnyRefusedInPart(all, open))
+        {
+            open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        await WaitUntilDueAsync(all, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Whether a rule without leases refuses already, so that waiting for leases is pointless.</summary>
+    private async Task<bool> IsRefusedAsync(BucketRequests all, List<int> others, CancellationToken cancellationToken)
+    {
+        await PeekAsync(all, all.PlacesOf(Range.All), isWithPermits: true, cancellationToken).ConfigureAwait(false);
+        if (!others.Exists(all.Stops))
+        {
+            return false;
+        }
+
+        await PeekAsync(all, all.Where(i => all.Answers[i].IsGranted()), isWithPermits: false, cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private async ValueTask TakeAsync(BucketRequests all, List<int> step, long maxWaitTicks, CancellationToken cancellationToken)
     {
         var first = all.Calls[step[0]];
         if (all.Once is not null || IsLeased(first))
@@ -138,13 +143,18 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         }
 
         var together = all.Only(step) with { MaxWaitTicks = maxWaitTicks };
-        await AcquireAsync(together, cancellationToken).ConfigureAwait(false);
+        await AcquireAtOnceAsync(together, cancellationToken).ConfigureAwait(false);
         all.CopyAnswers(together.Answers, step);
     }
 
-    private async Task WaitUntilDueAsync(BucketRequests all, CancellationToken cancellationToken) =>
-        (await GrantedWait.WaitAsync(all.Answers, clock.Now, clock.Time, clock, (place, _) => new(ReturnAsync(all, [place])), cancellationToken)
-            .ConfigureAwait(false)).CopyTo(all.Answers, 0);
+    private async ValueTask WaitUntilDueAsync(BucketRequests all, CancellationToken cancellationToken)
+    {
+        if (all is { WaitUntilDue: true, MaxWaitTicks: > 0, Calls.Length: > 0 })
+        {
+            var waiting = GrantedWait.WaitAsync(all.Answers, clock.Now, clock.Time, clock, (place, _) => new(ReturnAsync(all, [place])), cancellationToken);
+            (await waiting.ConfigureAwait(false)).CopyTo(all.Answers, 0);
+        }
+    }
 
     /// <summary>
     /// Gives back the permits of refused requests. A later request that was refused only for lack of such permits is asked again, with those behind

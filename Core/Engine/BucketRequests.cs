@@ -19,6 +19,9 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
     /// <summary>The longest delay that the caller accepts. Only a single request can have one.</summary>
     public long MaxWaitTicks { get; init; }
 
+    /// <summary>The instant at which a request that may wait was made, in ticks.</summary>
+    public long AskedAt { get; init; }
+
     /// <summary>Whether to answer at the granted instant instead of at once.</summary>
     public bool WaitUntilDue { get; init; }
 
@@ -29,7 +32,11 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
     public (PermitSupply? Prefetch, long Reports)[]? Sources { get; set; }
 
     /// <summary>Returns the indexes of a request's calls.</summary>
-    public List<int> PlacesOf(Range request) => [.. Enumerable.Range(0, Calls.Length).Take(request)];
+    public List<int> PlacesOf(Range request)
+    {
+        var (start, count) = request.GetOffsetAndLength(Calls.Length);
+        return [.. Enumerable.Range(start, count)];
+    }
 
     /// <summary>Returns the indexes of the calls that pass a test.</summary>
     public List<int> Where(Predicate<int> isMeant) => PlacesOf(Range.All).FindAll(isMeant);

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 
 namespace Throttle.Core.Engine;
 
@@ -76,9 +77,18 @@ public interface IBuckets
     /// <param name="cancellationToken">Stops waiting for the answer. The operation may still run.</param>
     ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken);
 
-    /// <summary>The direct call for a request with several rules: it takes all permits or none, if all buckets answer at once.</summary>
+    /// <summary>The direct call for a whole request: it takes all permits or none, if all buckets answer at once.</summary>
     /// <returns>Whether there are answers. If not, no permits were taken.</returns>
-    internal bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers) => false;
+    internal bool TryAcquireAll(ReadOnlySpan<BucketCall> calls, Span<Answer<LimiterDecision>> answers)
+    {
+        if (calls is not [{ Rule.Mode: RuleMode.Enforce }] || !TryAcquire(calls[0], out var decision))
+        {
+            return false;
+        }
+
+        answers[0] = new(decision);
+        return true;
+    }
 
     /// <summary>Answers a list of requests. Each bucket gets its calls in order. By default this uses the public members.</summary>
     /// <param name="all">Receives the answers.</param>
@@ -93,14 +103,7 @@ public interface IBuckets
             var (start, count) = request.GetOffsetAndLength(all.Calls.Length);
             if (count == 1 && all.MaxWaitTicks == 0)
             {
-                if (singles is null && TryAcquire(all.Calls[start], out var decision))
-                {
-                    all.Answers[start] = new(decision);
-                }
-                else
-                {
-                    (singles ??= []).Add(start);
-                }
+                (singles ??= []).Add(start);
             }
             else if (count > 0)
             {

@@ -22,7 +22,7 @@ public sealed class LeaseFirstAcquisition(IBuckets buckets, MonotonicClock clock
     /// <summary>Takes all permits or none, like <see cref="IBuckets.AcquireAllAsync"/>.</summary>
     public async Task<Answer<LimiterDecision>[]> AcquireAsync(long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
     {
-        var request = new BucketRequests(calls, BucketRequests.One) { MaxWaitTicks = maxWaitTicks, WaitUntilDue = waitUntilDue };
+        var request = new BucketRequests(calls, BucketRequests.One) { MaxWaitTicks = maxWaitTicks, AskedAt = clock.Now, WaitUntilDue = waitUntilDue };
         await new AllOrNone(buckets, clock).AcquireInTurnAsync(request, cancellationToken).ConfigureAwait(false);
         return request.Answers;
     }

@@ -27,20 +27,10 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
     public bool IsRepeated(in BucketCall call) => Granted?.Find(call.Rule.BucketsId, call.Key) is { IsRepeated: true };
 
     /// <summary>Takes permits from one bucket. It waits only for a lease.</summary>
-    public async ValueTask<Answer<LimiterDecision>> AcquireAsync(BucketCall call, long maxWaitTicks, CancellationToken cancellationToken)
-    {
-        var isLeased = call.Rule.Limit is ConcurrencySpec;
-        var op = new AcquireOnceOp(request, call.Permits, isLeased ? 0 : maxWaitTicks) { IsWithdrawable = true };
-        var answer = await AskAsync(call, op, cancellationToken).ConfigureAwait(false);
-        if (!isLeased || maxWaitTicks == 0 || answer is not { IsAnswered: true, Value.RetryAfterTicks: > 0 })
-        {
-            return answer;
-        }
-
-        // The caller waits in line for a lease as usual, and the bucket notes the lease afterwards.
-        answer = await buckets.AcquireAsync(call, maxWaitTicks, waitUntilDue: true, cancellationToken).ConfigureAwait(false);
-        return answer.IsGranted() ? await AskAsync(call, op with { Given = answer.Value.Grant }, CancellationToken.None).ConfigureAwait(false) : answer;
-    }
+    public ValueTask<Answer<LimiterDecision>> AcquireAsync(BucketCall call, long maxWaitTicks, CancellationToken cancellationToken) =>
+        call.Rule.Limit is ConcurrencySpec && maxWaitTicks > 0
+            ? WaitForLeaseAsync(call, maxWaitTicks, cancellationToken)
+            : AskAsync(call, OpFor(call, maxWaitTicks), cancellationToken);
 
     /// <summary>Withdraws the call from a bucket, if that has granted it.</summary>
     /// <returns>The permits that came back.</returns>
@@ -52,6 +42,23 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
     /// <summary>Whether an answer was lost, or another copy of the message could still be granted after a refusal.</summary>
     private static bool MayBeGrantedUnseen(in Answer<OnceAnswer> answer) => answer.Error is { IsOutcomeUnknown: true }
         || answer.Value is { WasResent: true } and ({ Outcome: OnceOutcome.NoRoom } or { Decision.IsAllowed: false });
+
+    private AcquireOnceOp OpFor(in BucketCall call, long maxWaitTicks) => new(request, call.Permits, maxWaitTicks) { IsWithdrawable = true };
+
+    private async ValueTask<Answer<LimiterDecision>> WaitForLeaseAsync(BucketCall call, long maxWaitTicks, CancellationToken cancellationToken)
+    {
+        var answer = await AskAsync(call, OpFor(call, 0), cancellationToken).ConfigureAwait(false);
+        if (answer is not { IsAnswered: true, Value.RetryAfterTicks: > 0 })
+        {
+            return answer;
+        }
+
+        // The caller waits in line for a lease as usual, and the bucket notes the lease afterwards.
+        answer = await buckets.AcquireAsync(call, maxWaitTicks, waitUntilDue: true, cancellationToken).ConfigureAwait(false);
+        return answer.IsGranted()
+            ? await AskAsync(call, OpFor(call, 0) with { Given = answer.Value.Grant }, CancellationToken.None).ConfigureAwait(false)
+            : answer;
+    }
 
     private async ValueTask<Answer<LimiterDecision>> AskAsync(BucketCall call, AcquireOnceOp op, CancellationToken cancellationToken)
     {

@@ -53,14 +53,14 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock, AllOrNone a
 
     /// <summary>Handles the answers to a request that may wait, if a pause has refused it, or has begun while its caller waited.</summary>
     /// <returns>Whether the caller must ask again. It then has no permits.</returns>
-    public ValueTask<bool> MustAskAgainAsync(BucketRequests request, long askedAt, CancellationToken cancellationToken)
+    public ValueTask<bool> MustAskAgainAsync(BucketRequests request, CancellationToken cancellationToken)
     {
         if (request.IsRefused(Range.All) && request.Where(request.IsRefusal) is [_, ..] refusing)
         {
-            return WaitIfPausedAsync(request, refusing, askedAt, cancellationToken);
+            return WaitIfPausedAsync(request, refusing, cancellationToken);
         }
 
-        return request.WaitUntilDue && clock.Now - askedAt >= LeastWaitTicks ? ReturnIfPausedAsync(request) : new(false);
+        return _mayBePaused && request.WaitUntilDue && clock.Now - request.AskedAt >= LeastWaitTicks ? ReturnIfPausedAsync(request) : new(false);
     }
 
     private static bool CanPause(BucketCall call) => call.Rule is { Mode: RuleMode.Enforce, Limit.HasBuckets: true };
@@ -68,11 +68,11 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock, AllOrNone a
     private static bool DependsOnHost(Rule rule) => rule.Key.Any(part => part.Attribute == Host) || rule.Match.Any(condition => condition.Attribute == Host);
 
     /// <summary>A lockout or a full queue also refuses callers that could wait. A pause that has ended just now is known by its time having come.</summary>
-    private async ValueTask<bool> WaitIfPausedAsync(BucketRequests request, List<int> refusing, long askedAt, CancellationToken cancellationToken)
+    private async ValueTask<bool> WaitIfPausedAsync(BucketRequests request, List<int> refusing, CancellationToken cancellationToken)
     {
         var now = clock.Now;
         var retryAfter = refusing.Max(i => request.Answers[i].Value is { NeverFits: false } refusal ? refusal.RetryAfterTicks : Ticks.Never);
-        if (retryAfter == Ticks.Never || retryAfter > Ticks.Add(askedAt, request.MaxWaitTicks) - now)
+        if (retryAfter == Ticks.Never || retryAfter > Ticks.Add(request.AskedAt, request.MaxWaitTicks) - now)
         {
             return false;
         }
@@ -83,7 +83,7 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock, AllOrNone a
             await GrantedWait.UntilAsync(clock.Time, clock, Ticks.Add(now, left), cancellationToken).ConfigureAwait(false);
         }
 
-        return left > 0 || clock.Now >= Ticks.Add(askedAt, retryAfter);
+        return left > 0 || clock.Now >= Ticks.Add(request.AskedAt, retryAfter);
     }
 
     private async ValueTask<bool> ReturnIfPausedAsync(BucketRequests request)

@@ -23,7 +23,7 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
         var index = request.Rule is null ? set.MatchOnly(request.Attributes, out var several) : NamedRule(set, request.Rule, out several);
         if (several is null)
         {
-            only = CallFor(set, index, request, isFree);
+            CreateCall(set, index, request, isFree, out only);
             return null;
         }
 
@@ -31,7 +31,7 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
         var calls = new BucketCall[several.Length];
         for (var i = 0; i < calls.Length; i++)
         {
-            calls[i] = CallFor(set, several[i], request, isFree);
+            CreateCall(set, several[i], request, isFree, out calls[i]);
         }
 
         return calls;
@@ -73,19 +73,22 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
             call.Set.CycleOf(call.Index, request.Attributes)));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private BucketCall CallFor(RuleSet set, int index, in ThrottleRequest request, bool isFree)
+    private void CreateCall(RuleSet set, int index, in ThrottleRequest request, bool isFree, out BucketCall call)
     {
         var rule = set.Rules[index];
         var permits = isFree ? 0 : set.CostsOne(index) ? request.Cost : rule.CostOf(request.Attributes, request.Cost);
         var key = request.Rule is null ? rule.KeyOf(request.Attributes)
             : request.Key is { } named ? rule.NormalizeKey(named)
             : rule.KeyOf(request.Attributes, missing: "");
-        var call = new BucketCall(set, index, key, permits);
+        call = new(set, index, key, permits);
         if (set.HasVariants(index))
         {
             call = ForCaller(call, request);
         }
 
-        return overrides.Count > 0 ? call.With(overrides, clock) : call;
+        if (overrides.Count > 0)
+        {
+            call = call.With(overrides, clock);
+        }
     }
 }

@@ -43,8 +43,8 @@ public sealed partial class ThrottleEngine
     private async Task AskEachAsync(IReadOnlyList<ThrottleRequest> requests, List<int> places, Decision[] decisions, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var (underWay, together) = (new List<(Task Asking, BucketCall[] Calls)>(), new List<(int Place, BucketCall[] Calls)>(places.Count));
-        foreach (var (place, calls) in MatchEach(requests, places))
+        var (underWay, together) = (new List<(Task Asking, BucketCall[] Calls)>(), new List<(int Place, BucketCall[] Calls)>());
+        foreach (var (place, calls) in DecideFirstDirectly(requests, places, decisions))
         {
             if (IsPlain(requests[place]) || calls.Length == 0)
             {
@@ -115,19 +115,40 @@ public sealed partial class ThrottleEngine
         }
     }
 
-    /// <summary>Matches all requests before the first one is sent, so that invalid requests are found before any permits are taken.</summary>
-    private List<(int Place, BucketCall[] Calls)> MatchEach(IReadOnlyList<ThrottleRequest> requests, List<int> places)
+    /// <summary>Decides requests by direct calls, up to the first that needs more. Later ones may need the same bucket, and must not overtake it.</summary>
+    /// <returns>The remaining requests with their calls.</returns>
+    private List<(int Place, BucketCall[] Calls)> DecideFirstDirectly(IReadOnlyList<ThrottleRequest> requests, List<int> places, Decision[] decisions)
     {
-        var (set, matched, faults) = (_rules.Current, new List<(int, BucketCall[])>(places.Count), new List<RequestFault>());
-        foreach (var place in places)
+        var (matched, rest) = (MatchEach(requests, places), new List<(int, BucketCall[])>());
+        for (var i = 0; i < matched.Length; i++)
+        {
+            ref readonly var each = ref matched[i];
+            if (rest.Count == 0 && TryDecideAll(requests[places[i]], each.Several ?? new ReadOnlySpan<BucketCall>(in each.Only)) is { } decision)
+            {
+                decisions[places[i]] = decision;
+            }
+            else
+            {
+                rest.Add((places[i], each.Several ?? [each.Only]));
+            }
+        }
+
+        return rest;
+    }
+
+    /// <summary>Matches all requests before the first one is sent, so that invalid requests are found before any permits are taken.</summary>
+    private (BucketCall[]? Several, BucketCall Only)[] MatchEach(IReadOnlyList<ThrottleRequest> requests, List<int> places)
+    {
+        var (set, matched, faults) = (_rules.Current, new (BucketCall[]? Several, BucketCall Only)[places.Count], new List<RequestFault>());
+        for (var i = 0; i < matched.Length; i++)
         {
             try
             {
-                matched.Add((place, _matcher.Match(set, requests[place])));
+                matched[i].Several = _matcher.MatchOnly(set, requests[places[i]], out matched[i].Only);
             }
             catch (ArgumentException e) when (e is not ArgumentNullException)
             {
-                faults.Add(new(place, e));
+                faults.Add(new(places[i], e));
             }
         }
 

@@ -139,7 +139,7 @@ public sealed partial class ThrottleEngine : IThrottle
         calls = _matcher.MatchOnly(_rules.Current, request, out var only);
         if (calls is not null || only.Rule.Mode != RuleMode.Enforce)
         {
-            return TryDecideSeveral(request, calls ??= [only]);
+            return TryDecideAll(request, calls ??= [only]);
         }
 
         if (IsPlain(request) && _buckets.TryAcquire(only, out var answer))
@@ -153,7 +153,7 @@ public sealed partial class ThrottleEngine : IThrottle
 
     // This is a method of its own, because its variables would have to be cleared for every request.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private Decision? TryDecideSeveral(in ThrottleRequest request, BucketCall[] calls)
+    private Decision? TryDecideAll(in ThrottleRequest request, ReadOnlySpan<BucketCall> calls)
     {
         var few = default(InlineArray4<Answer<LimiterDecision>>);
         var answers = calls.Length <= 4 ? few[..calls.Length] : new Answer<LimiterDecision>[calls.Length];
@@ -163,10 +163,10 @@ public sealed partial class ThrottleEngine : IThrottle
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<Decision> AskBucketsAsync(ThrottleRequest request, BucketCall[] calls, bool waitUntilDue, CancellationToken cancellationToken)
     {
-        var deadline = request.MaxWait == TimeSpan.Zero ? 0 : Ticks.Add(_clock.Now, request.MaxWait.Ticks);
         var all = new BucketRequests(calls, BucketRequests.One)
         {
             MaxWaitTicks = request.MaxWait.Ticks,
+            AskedAt = request.MaxWait == TimeSpan.Zero ? 0 : _clock.Now,
             WaitUntilDue = waitUntilDue,
             Once = request.Id is null ? null : new(_buckets, RequestNote.Of(request)),
         };
@@ -176,7 +176,7 @@ public sealed partial class ThrottleEngine : IThrottle
             return decision;
         }
 
-        request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, deadline - _clock.Now)) };
+        request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, Ticks.Add(all.AskedAt, all.MaxWaitTicks) - _clock.Now)) };
         return await DecideAsync(request, waitUntilDue, cancellationToken).ConfigureAwait(false);
     }
 
@@ -190,7 +190,6 @@ public sealed partial class ThrottleEngine : IThrottle
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask EnforceAsync(BucketRequests all, CancellationToken cancellationToken)
     {
-        var askedAt = all.MaxWaitTicks == 0 ? 0 : _clock.Now;
         if (all is { IsSingle: true, Calls.Length: 1, Once: null })
         {
             // Only here does a caller wait in the bucket's own queue, where it moves up if others leave.
@@ -201,8 +200,7 @@ public sealed partial class ThrottleEngine : IThrottle
             await _allOrNone.AcquireAsync(all, cancellationToken).ConfigureAwait(false);
         }
 
-        if (all.MaxWaitTicks > 0 && !Array.Exists(all.Answers, static answer => answer.IsStale)
-            && await Pauses.MustAskAgainAsync(all, askedAt, cancellationToken).ConfigureAwait(false))
+        if (all.MaxWaitTicks > 0 && await Pauses.MustAskAgainAsync(all, cancellationToken).ConfigureAwait(false))
         {
             all.Answers[0] = Answer<LimiterDecision>.Stale;
         }

@@ -70,7 +70,6 @@ internal sealed class BucketOwner
     public async ValueTask<(TResult? Result, BucketReply? Failure)> ExecuteAsync<TResult>(
         BucketAccess access, Func<BucketTransaction, TResult> operation, CancellationToken cancellationToken)
     {
-        CheckOwnership();
         var rules = Context.Silo.Rules;
         await rules.Ready.WaitAsync(cancellationToken);
         if (access.RulesVersion > rules.Current.Version && !await rules.EnsureAsync(access.RulesVersion, cancellationToken))
@@ -99,8 +98,6 @@ internal sealed class BucketOwner
             {
                 return (default, failure);
             }
-
-            CheckOwnership();
         }
     }
 
@@ -211,6 +208,11 @@ internal sealed class BucketOwner
     /// <returns>Null if the bucket cannot answer.</returns>
     private BucketTransaction? TryBegin(in BucketAccess access, long now)
     {
+        if (!Context.Owned.IsOpenAt(now))
+        {
+            throw new SiloUnavailableException(CallFailures.NotTheOwner);
+        }
+
         FollowRules(now);
         if (access.MaySkipBucket && Key.FindBucketless(access.Caller, now) is { } bucketless)
         {
@@ -327,14 +329,6 @@ internal sealed class BucketOwner
         closing?.Close();
     }
 
-    private void CheckOwnership()
-    {
-        if (!Context.Owned.IsOpen)
-        {
-            throw new SiloUnavailableException(CallFailures.NotTheOwner);
-        }
-    }
-
     private BucketReply? Failed(Failure? error) => error is null ? null : BucketReply.Failed(error, Key.Version);
 
     /// <summary>Ends a turn. Only this method sets the timer and the keep-alive, and allows direct calls.</summary>
@@ -347,7 +341,8 @@ internal sealed class BucketOwner
 
         var (hasEnded, bucket) = (State == OwnerState.Ended, Durable.Bucket);
         State = NextState();
-        Direct.LastRemaining = bucket?.Peek(0, now).Remaining ?? 0;
+        var level = bucket?.Peek(0, now) ?? default;
+        Direct.LastRemaining = level.Remaining;
         Context.Ids.Update(ref _countedIds, hasEnded ? null : bucket?.Ids);
         FollowRulesAtOnce(!hasEnded && (WaitQueue is not null || HasWork));
 
@@ -360,7 +355,7 @@ internal sealed class BucketOwner
 
         if (!hasEnded)
         {
-            _keepAlive.Update(Activation, now, Math.Max(Durable.TimeToKeep(now, Direct.NeedsTurn), (Work?.KeptUntil ?? 0) - now));
+            _keepAlive.Update(Activation, now, Math.Max(Durable.TimeToKeep(now, level, Direct.NeedsTurn), (Work?.KeptUntil ?? 0) - now));
         }
 
         Direct.Allow(State != OwnerState.Direct ? null : Key.IsInline ? Key.Rule!.Limit : Key.Rule, _keepAlive.Until);

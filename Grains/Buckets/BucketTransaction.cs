@@ -26,7 +26,8 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
     /// <summary>Records the permits of a decision. A refusal has none, and is answered at once.</summary>
     public void StoreBeforeAnswer(in Grant grant)
     {
-        if (grant.Permits > 0 && bucketless is null)
+        // Most buckets need neither a write nor a count for other regions. A later call of the transaction may bring a limit that does.
+        if (grant.Permits > 0 && bucketless is null && owner is not { Durable.Storage: null, Key: { IsInline: false, Rule.AcrossRegions: false } })
         {
             StoreBeforeAnswer(PendingChange.Of(owner.Durable.Bucket!, grant));
         }

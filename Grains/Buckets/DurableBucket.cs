@@ -93,8 +93,9 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     /// <summary>Returns the ticks for which the activation must stay: until the bucket is full again, or briefly if its record outlasts it.</summary>
     /// <param name="now">The current instant in ticks.</param>
+    /// <param name="level">The bucket's answer to a request for no permits.</param>
     /// <param name="isInUse">Whether to keep even a full bucket.</param>
-    public long TimeToKeep(long now, bool isInUse)
+    public long TimeToKeep(long now, in LimiterDecision level, bool isInUse)
     {
         // Unless the store is swept, only the grain can delete a record. Regions and queues have further state in memory.
         var mayLeaveRecord = owner.Context.IsStoreSwept && owner.Work is null && Key.Rule is not ({ AcrossRegions: true } or { Limit: QueueSpec });
@@ -103,7 +104,12 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             return Arrived is null ? KeepAlive.None : mayLeaveRecord && IsReplaceable(now) ? KeepAlive.OfStored : Arrived.ResetAfterTicks;
         }
 
-        var ticks = isInUse || !bucket.IsFresh(now) ? bucket.FreshAfter(now) : KeepAlive.None;
+        var ticks = bucket.Ledger is null ? level.ResetAfterTicks : bucket.FreshAfter(now);
+        if (ticks == 0 && !isInUse && bucket.IsFresh(now))
+        {
+            ticks = KeepAlive.None;
+        }
+
         if (Storage is not { } storage)
         {
             return ticks;
@@ -111,7 +117,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
         if (mayLeaveRecord || ticks == Ticks.Never)
         {
-            ticks = Math.Min(ticks, mayLeaveRecord && owner.Direct.LastRemaining > 0 ? KeepAlive.OfStored : KeepAlive.OfStoredAndSpent);
+            ticks = Math.Min(ticks, mayLeaveRecord && level.Remaining > 0 ? KeepAlive.OfStored : KeepAlive.OfStoredAndSpent);
         }
 
         return storage.IsFailing ? Math.Max(ticks, owner.Context.Silo.Options.FlushInterval.Ticks) : ticks;
@@ -182,7 +188,10 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             }
         }
 
-        KeyLimit.WithCycle(Bucket, caller, now);
+        if (CallerText.HasCycle(caller))
+        {
+            KeyLimit.WithCycle(Bucket, caller, now);
+        }
     }
 
     /// <summary>Makes the bucket read its record first, if it would continue or overwrite one that it has not seen.</summary>

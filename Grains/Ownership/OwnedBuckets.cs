@@ -84,6 +84,9 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
         }
     }
 
+    /// <inheritdoc cref="IsOpen"/>
+    public bool IsOpenAt(long now) => !_isClosed && now <= OpenUntil;
+
     /// <summary>Ends all calls for good, because the cluster counts this silo as lost and other silos may now own its buckets.</summary>
     public void Close() => _isClosed = true;
 
@@ -145,8 +148,6 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
     // Only the grain can tell its bucket a billing cycle.
     private IOwnedBucket? Find(in BucketCall call) =>
         !CallerText.HasCycle(call.Caller) && _rules.TryGetValue(call.Rule.BucketsId, out var table) && table.Buckets.TryGetValue(call.Key, out var bucket) ? bucket : null;
-
-    private bool IsOpenAt(long now) => !_isClosed && now <= OpenUntil;
 
     private static string Enqueue(PriorityQueue<string, string> queue, string key)
     {
