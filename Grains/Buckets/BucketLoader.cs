@@ -43,14 +43,14 @@ internal static partial class BucketLoader
         if (durable.Arrived is { } arrived)
         {
             // Nobody has used the bucket here, but it must be stored or moved again.
-            await owner.ReadOnceAsync(UnpackAsync).InTimeAsync(silo, CancellationToken.None);
+            await owner.RunOrJoinLoadAsync(UnpackAsync).InTimeAsync(silo, CancellationToken.None);
         }
 
         if (durable is { Storage: { } storage, Bucket: not null } && await storage.FlushAsync().InTimeAsync(silo, CancellationToken.None) is { } error)
         {
             LogUnflushed(silo.Log, owner.Activation.Id, error);
         }
-        else if (durable.Storage?.DeletedAsync() is { } deleted)
+        else if (durable.Storage?.WaitForDeletionsAsync() is { } deleted)
         {
             await deleted.InTimeAsync(silo, CancellationToken.None);
         }
@@ -70,7 +70,7 @@ internal static partial class BucketLoader
         var (hasRun, error) = (false, (Failure?)null);
         while (!hasRun)
         {
-            error = await owner.ReadOnceAsync(RunAsync);
+            error = await owner.RunOrJoinLoadAsync(RunAsync);
         }
 
         return error;

@@ -48,12 +48,12 @@ internal static class BucketOps
         {
             if (op.Op is PeekOp peek)
             {
-                return OpReply.Of(peek, transaction.Complete(transaction.Bucket.Run(peek, transaction.Now)), owner.Key.Version);
+                return OpReply.Of(peek, transaction.WithEndOfBlock(transaction.Bucket.Run(peek, transaction.Now)), owner.Key.Version);
             }
 
             var result = new PackWriter();
             var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, new(owner.Context.Ids.IsFull, owner.Key.Plan), out var undo);
-            transaction.StoreBeforeAnswer(PendingChange.Of(effect, returned, undo));
+            transaction.Record(PendingChange.Of(effect, returned, undo));
             return new(result, owner.Key.Version);
         }
     }

@@ -12,8 +12,8 @@ namespace Throttle.Grains.Buckets;
 
 /// <summary>Owns the bucket of one key, from its first call to the end of its activation. Use it only on the grain's scheduler.</summary>
 /// <remarks>
-/// Every change happens in a turn, which begins with <see cref="Enter"/> and contains no await. <see cref="Exit"/> then works out the state, the
-/// timer and the keep-alive from the facts, so no change has to know what it affects.
+/// A turn begins with <see cref="Enter"/>, and contains no await. <see cref="Exit"/> then works out the state, the timer and the keep-alive from the
+/// facts, so no change has to know what it affects. Code outside a turn may use the bucket only if the state is not <see cref="OwnerState.Direct"/>.
 /// </remarks>
 internal sealed class BucketOwner
 {
@@ -72,10 +72,14 @@ internal sealed class BucketOwner
     {
         var rules = Context.Silo.Rules;
         await rules.Ready.WaitAsync(cancellationToken);
-        if (access.RulesVersion > rules.Current.Version && !await rules.EnsureAsync(access.RulesVersion, cancellationToken))
+        if (access.RulesVersion > rules.Current.Version)
         {
-            // This is no failure: the caller asks again while it has time.
-            return (default, BucketReply.Stale(rules.Current.Version));
+            CheckOwnership(Now);
+            if (!await rules.EnsureAsync(access.RulesVersion, cancellationToken))
+            {
+                // This is no failure: the caller asks again while it has time.
+                return (default, BucketReply.Stale(rules.Current.Version));
+            }
         }
 
         while (true)
@@ -104,7 +108,7 @@ internal sealed class BucketOwner
     /// <summary>Begins a turn, in which direct calls wait. A turn within another one is a part of that.</summary>
     public Turn Enter()
     {
-        if (Monitor.IsEntered(Direct))
+        if (Durable.IsInTurn)
         {
             return new(null, Now);
         }
@@ -113,11 +117,11 @@ internal sealed class BucketOwner
         return new(this, Now);
     }
 
-    /// <summary>Runs a read of storage, unless one is under way. In that case it waits for that one, and the caller must check again.</summary>
+    /// <summary>Runs a load or an erasure. If one is under way, it waits for that one instead, and the caller must check again.</summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public Task<Failure?> ReadOnceAsync(Func<Task> read)
+    public Task<Failure?> RunOrJoinLoadAsync(Func<Task> load)
     {
-        var loading = _loading ?? ReadAsync(read);
+        var loading = _loading ?? RunLoadAsync(load);
         using (Enter())
         {
             _loading = loading.IsCompleted ? null : loading;
@@ -208,11 +212,7 @@ internal sealed class BucketOwner
     /// <returns>Null if the bucket cannot answer.</returns>
     private BucketTransaction? TryBegin(in BucketAccess access, long now)
     {
-        if (!Context.Owned.IsOpenAt(now))
-        {
-            throw new SiloUnavailableException(CallFailures.NotTheOwner);
-        }
-
+        CheckOwnership(now);
         FollowRules(now);
         if (access.MaySkipBucket && Key.FindBucketless(access.Caller, now) is { } bucketless)
         {
@@ -255,14 +255,14 @@ internal sealed class BucketOwner
             return Failed(noRoom);
         }
 
-        return Failed(await ReadOnceAsync(() => BucketLoader.LoadAsync(this)).InTimeAsync(Context.Silo, cancellationToken));
+        return Failed(await RunOrJoinLoadAsync(() => BucketLoader.LoadAsync(this)).InTimeAsync(Context.Silo, cancellationToken));
     }
 
-    private async Task<Failure?> ReadAsync(Func<Task> read)
+    private async Task<Failure?> RunLoadAsync(Func<Task> load)
     {
         try
         {
-            await read();
+            await load();
             return null;
         }
         catch (Exception e)
@@ -327,6 +327,14 @@ internal sealed class BucketOwner
     {
         (var closing, WaitQueue) = (WaitQueue, null);
         closing?.Close();
+    }
+
+    private void CheckOwnership(long now)
+    {
+        if (!Context.Owned.IsOpenAt(now))
+        {
+            throw new SiloUnavailableException(CallFailures.NotTheOwner);
+        }
     }
 
     private BucketReply? Failed(Failure? error) => error is null ? null : BucketReply.Failed(error, Key.Version);
@@ -441,7 +449,6 @@ internal sealed class BucketOwner
                 Monitor.Exit(owner.Direct);
             }
 
-            // Storage can take a while to accept a write, and direct calls must not wait for that.
             owner.Durable.StartWrite();
         }
     }

@@ -7,7 +7,10 @@ using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
 
-/// <summary>One operation on a bucket. Its changes are stored before it is answered, and undone if that fails.</summary>
+/// <summary>
+/// One operation on a bucket, which records its changes here. The owner stores them before the answer. If that fails, grants and changes with an
+/// undo are taken back; see <see cref="PendingChange"/>.
+/// </summary>
 /// <param name="owner">The bucket's owner.</param>
 /// <param name="bucket">The bucket.</param>
 /// <param name="now">The current instant in ticks.</param>
@@ -21,7 +24,7 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
     /// <summary>The changes; null for none.</summary>
     public List<PendingChange>? Changes { get; private set; }
 
-    public void StoreBeforeAnswer(PendingChange change) => (Changes ??= []).Add(change);
+    public void Record(PendingChange change) => (Changes ??= []).Add(change);
 
     /// <summary>Records the permits of a decision. A refusal has none, and is answered at once.</summary>
     public void StoreBeforeAnswer(in Grant grant)
@@ -29,13 +32,13 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
         // Most buckets need neither a write nor a count for other regions. A later call of the transaction may bring a limit that does.
         if (grant.Permits > 0 && bucketless is null && owner is not { Durable.Storage: null, Key: { IsInline: false, Rule.AcrossRegions: false } })
         {
-            StoreBeforeAnswer(PendingChange.Of(owner.Durable.Bucket!, grant));
+            Record(PendingChange.Of(owner.Durable.Bucket!, grant));
         }
     }
 
     /// <summary>Adds the end of a block to a decision.</summary>
-    public LimiterDecision Complete(in LimiterDecision decision) =>
+    public LimiterDecision WithEndOfBlock(in LimiterDecision decision) =>
         bucketless is null ? decision : RuleAnswers.WithEndOfBlock(bucketless, decision, owner.Context.Silo.Clock);
 
-    public BucketReply Reply(in LimiterDecision decision) => new(Complete(decision), owner.Key.Version, owner.Context.Silo.Owner);
+    public BucketReply Reply(in LimiterDecision decision) => new(WithEndOfBlock(decision), owner.Key.Version, owner.Context.Silo.Owner);
 }

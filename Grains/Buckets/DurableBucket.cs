@@ -20,7 +20,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     {
         get
         {
-            Debug.Assert(owner.State != OwnerState.Direct || Monitor.IsEntered(owner.Direct), "Direct calls may use the bucket outside a turn.");
+            Debug.Assert(owner.State != OwnerState.Direct || IsInTurn, "Direct calls may use the bucket outside a turn.");
             return field;
         }
 
@@ -48,6 +48,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     /// <summary>The counts of other regions that the bucket was charged for; null for none.</summary>
     public HeardCounts? Heard { get; set; }
+
+    public bool IsInTurn => Monitor.IsEntered(owner.Direct);
 
     public bool MustRead => Home == BucketHome.MustRead;
 
@@ -214,7 +216,11 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
     }
 
-    /// <summary>Waits until storage covers a grant outside a transaction, or all grants so far for an empty one. This needs no turn.</summary>
+    /// <summary>Waits until storage covers all grants so far. This needs no turn, and a failure takes nothing back.</summary>
+    /// <returns>The reason for a failure, or null.</returns>
+    public ValueTask<Failure?> EnsureStoredAsync() => ConfirmAsync(default(Grant));
+
+    /// <summary>Waits until storage covers a grant that was made outside a transaction. This needs no turn.</summary>
     /// <returns>The reason for a failure, or null.</returns>
     public async ValueTask<Failure?> ConfirmAsync(Grant grant, BucketWaiter? waiter = null)
     {
@@ -229,13 +235,14 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     /// <summary>
     /// Waits until storage covers changes that were just made in memory, and then counts them for other regions. If the write fails, they are
-    /// undone. If the caller leaves first, or storage takes too long, its plain grants are undone when the write has ended, whatever its result.
+    /// undone as far as possible. If the caller leaves first, or storage takes too long, its grants without an id are undone
+    /// when the write has ended, whatever its result.
     /// </summary>
     /// <returns>The reason for a failure, or null.</returns>
     /// <exception cref="OperationCanceledException">The caller has left.</exception>
     public ValueTask<Failure?> ConfirmAsync(List<PendingChange>? changes, CancellationToken cancellationToken)
     {
-        if (changes is not null && Storage?.Cover(changes, Bucket!) is { } write)
+        if (changes is not null && Storage?.RequestWriteFor(changes, Bucket!) is { } write)
         {
             return AwaitWriteAsync(write, changes, cancellationToken);
         }
@@ -247,12 +254,14 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     /// <summary>Starts the write that a turn has requested. Call this after the turn.</summary>
     public void StartWrite() => _storage?.Start();
 
-    void IStoredBucket.OnWritten(List<PendingChange> changes, Failure? error)
+    void IStoredBucket.OnWriteEnded(List<PendingChange> changes, Failure? error)
     {
         using var turn = owner.Enter();
         changes.ForEach(change => (change.IsStored, change.Failure) = (error is null, error));
         Undo(error is null ? changes.FindAll(change => change.IsAbandoned) : changes, turn.Now);
-        RegionShare.Count(owner, changes.FindAll(change => error is null ? !change.IsPlain : change.Stays));
+
+        // A grant without an id is counted when its caller receives it.
+        RegionShare.Count(owner, changes.FindAll(change => error is null ? !change.IsGrant : change.Stays));
         DropUnneededRecord();
     }
 
@@ -267,9 +276,10 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     private async ValueTask<Failure?> AwaitWriteAsync(Task<Failure?> write, List<PendingChange> changes, CancellationToken cancellationToken)
     {
-        var (grants, isConfirmed) = (changes.FindAll(change => change.IsPlain), false);
+        var (grants, isConfirmed) = (changes.FindAll(change => change.Granted > 0), false);
         try
         {
+            // The write before this one may have failed these changes, too.
             var error = await write.InTimeAsync(owner.Context.Silo, cancellationToken) ?? changes[0].Failure;
             isConfirmed = error is null;
             return error;

@@ -26,6 +26,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     private WorkStorage? _dropped;
     private WorkRecord? _arrived;
     private bool _hasForgotten;
+    private long _rememberedUntil;
     private Stay _stay;
 
     /// <summary>The stages of an activation's stay in memory, in order.</summary>
@@ -69,7 +70,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     public long WakeAt => IsStopping || UsableQueue is not { } queue ? Ticks.Never : RetryAt == 0 ? queue.WakeAt : RetryAt;
 
     /// <summary>The instant until which the activation must stay. The ids of finished work are kept for a limited time.</summary>
-    public long KeptUntil { get; private set; }
+    public long KeptUntil => HasMore ? Ticks.Never : _rememberedUntil;
 
     /// <summary>Whether no further delivery may start.</summary>
     public bool IsStopping => owner.State == OwnerState.Ended || IsSleeping || _silo.Draining.IsCancellationRequested;
@@ -187,7 +188,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     /// <summary>Marks the queue for writing, because its slots have changed.</summary>
     public void Touch() => _storage?.Touch();
 
-    /// <summary>Takes stored work to memory, where the rule now keeps its queues. Run it through <see cref="BucketOwner.ReadOnceAsync"/>.</summary>
+    /// <summary>Takes stored work to memory, where the rule now keeps its queues. Run it through <see cref="BucketOwner.RunOrJoinLoadAsync"/>.</summary>
     public Task AdoptRecordAsync() => Memory.ReadAsync(Resident.Rule, async () =>
     {
         var storage = new WorkStorage(_silo, this);
@@ -210,7 +211,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     {
         if (_storage is not null)
         {
-            (Queue, _storage, _hasForgotten) = (null, null, true);
+            (Queue, _storage, _hasForgotten, _rememberedUntil) = (null, null, true, 0);
         }
         else
         {
@@ -234,11 +235,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         if (!counts.ChangesNothing)
         {
             _storage?.Touch();
-        }
-
-        if (HasMore || KeptUntil == Ticks.Never)
-        {
-            KeptUntil = HasMore ? Ticks.Never : Ticks.Add(turn.Now, WorkLimits.RememberedTicks);
+            _rememberedUntil = Ticks.Add(turn.Now, WorkLimits.RememberedTicks);
         }
 
         Measure();
@@ -254,7 +251,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
             return null;
         }
 
-        return await owner.Durable.ConfirmAsync(default(Grant)) ?? await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
+        return await owner.Durable.EnsureStoredAsync() ?? await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
     }
 
     /// <summary>Updates storage and the index at the end of an activation whose state is valid.</summary>
@@ -272,7 +269,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         }
         else
         {
-            await ((_storage ?? _dropped)?.DeletedAsync().InTimeAsync(_silo, CancellationToken.None) ?? Task.CompletedTask);
+            await ((_storage ?? _dropped)?.WaitForDeletionsAsync().InTimeAsync(_silo, CancellationToken.None) ?? Task.CompletedTask);
             if (!MustBeWoken && !IsSleeping && reason == DeactivationReasonCode.ActivationIdle)
             {
                 await Listing.RemoveAsync(Queue, owner.Activation.Id);
@@ -292,7 +289,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         (Queue, _storage, _arrived, _hasForgotten) = (null, null, null, false);
         Listing.Doubt();
         await storage.ReadAsync();
-        if ((await storage.ClearAsync() ?? await storage.DeletedAsync() ?? await Listing.RemoveAsync(Queue, owner.Activation.Id)) is { } error)
+        if ((await storage.ClearAsync() ?? await storage.WaitForDeletionsAsync() ?? await Listing.RemoveAsync(Queue, owner.Activation.Id)) is { } error)
         {
             throw new FailureException(error);
         }

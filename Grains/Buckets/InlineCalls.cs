@@ -16,9 +16,9 @@ internal static class InlineCalls
     /// <summary>Answers calls in their order.</summary>
     public static async ValueTask<BucketReply[]> AnswerAsync(BucketOwner owner, InlineCallWire[] wires, CancellationToken cancellationToken)
     {
-        var (key, calls, replies) = (owner.Key, Array.ConvertAll(wires, wire => Read(owner.Key, wire)), new BucketReply[wires.Length]);
+        var (key, calls, replies) = (owner.Key, Array.ConvertAll(wires, wire => Read(owner, wire)), new BucketReply[wires.Length]);
         if (key.Rule is null && calls is [{ Limit: null }, ..]
-            && await owner.ReadOnceAsync(() => ReadLimitAsync(owner)).InTimeAsync(owner.Context.Silo, cancellationToken) is { } error)
+            && await owner.RunOrJoinLoadAsync(() => ReadLimitAsync(owner)).InTimeAsync(owner.Context.Silo, cancellationToken) is { } error)
         {
             Array.Fill(replies, BucketReply.Failed(error, key.Version));
             return replies;
@@ -59,8 +59,10 @@ internal static class InlineCalls
             : InlineChange.Apply(space[1..], bucket, rule.Limit, now);
     }
 
-    private static (LimiterSpec? Limit, InlineOp Op) Read(KeyRule key, InlineCallWire call)
+    /// <summary>Checks a call. All calls are checked before the first one runs.</summary>
+    private static (LimiterSpec? Limit, InlineOp Op) Read(BucketOwner owner, InlineCallWire call)
     {
+        var key = owner.Key;
         if (!key.IsInline)
         {
             throw new ArgumentException($"The bucket '{key.GrainKey}' belongs to a rule; a call with its own limit needs another bucket.", nameof(call));
@@ -73,7 +75,8 @@ internal static class InlineCalls
             throw new ArgumentException($"{action} needs a limit; only {InlineAction.Look} and {InlineAction.Forget} work without one.", nameof(call));
         }
 
-        return (call.Limit?.ToSpec(), new(action, call.Permits));
+        var limit = call.Limit?.ToSpec();
+        return (limit is null || limit == key.Rule?.Limit ? limit : owner.Context.InlineLimits.Of(limit), new(action, call.Permits));
     }
 
     private static Rule? RuleOf(BucketOwner owner, LimiterSpec? limit) => limit is null
@@ -103,7 +106,7 @@ internal static class InlineCalls
         var effect = call.Op.EffectOf(decision);
         if (effect is OpEffect.SaveLater or OpEffect.SaveExactlyFirst)
         {
-            transaction.StoreBeforeAnswer(PendingChange.Of(effect));
+            transaction.Record(PendingChange.Of(effect));
         }
 
         transaction.StoreBeforeAnswer(taken);

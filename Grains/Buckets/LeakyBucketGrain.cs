@@ -9,8 +9,8 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Buckets;
 
 /// <summary>
-/// Holds the queued work of one client key under a <c>queue</c> rule, and drains it at the rule's rate. Each item gets a turn when it is enqueued.
-/// The timer only wakes the grain: the time alone decides which item is due.
+/// Holds the queued work of one client key under a <c>queue</c> rule, and drains it at the rule's rate. Each item gets a slot, an instant at
+/// which to start, when it is enqueued. The timer only wakes the grain: the time alone decides which item is due.
 /// </summary>
 [GrainType("throttle-leaky-bucket")]
 internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
@@ -48,7 +48,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
                 return Reply(WorkOutcome.NoProcessor, WorkQueueException.NoProcessor(rule).Message);
             }
 
-            // The item takes the next free turn. It counts as accepted only when storage has it, if the rule is persisted.
+            // The item takes the next free slot. It counts as accepted only when storage has it, if the rule is persisted.
             var answer = queue.Enqueue(item, _slots, Now, Context.Queues.RefusalOf(_work.Resident.Rule, item.Payload.Length));
             _work.Changed();
             if (answer.Status != WorkAnswerStatus.Full && await StoreAsync(queue, item.Id, isNew: answer.Status == WorkAnswerStatus.Queued) is { } error)
@@ -61,7 +61,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
         }
     }
 
-    /// <summary>The owner sets the timer to <see cref="DurableWork.WakeAt"/>: the turn of the first item, or the end of a back-off.</summary>
+    /// <summary>Delivers due work, or writes again after a back-off.</summary>
+    /// <remarks>The end of each of the owner's turns sets the timer to <see cref="DurableWork.WakeAt"/>: the first item's slot, or the back-off's end.</remarks>
     public override void OnTimer()
     {
         using var turn = Owner.Enter();
@@ -76,12 +77,13 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
         }
         else
         {
+            // A new back-off keeps the timer from firing again during the write.
             _work.BackOff();
             SaveAndDrainAsync().Ignore();
         }
     }
 
-    /// <summary>Reserves the caller's turn in the same line as the queued work.</summary>
+    /// <summary>Reserves the caller's slot in the same line as the queued work.</summary>
     public override async ValueTask<BucketReply> AcquireAsync(
         long permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken) =>
         (await AcquireEachAsync([permits], maxWait, rulesVersion, caller, cancellationToken))[0];
@@ -163,7 +165,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
         _work.End(reason);
     }
 
-    /// <summary>Starts the delivery of the first item if its turn has come. One item is delivered at a time.</summary>
+    /// <summary>Delivers the first item if its slot has come. One item is delivered at a time. The end of the turn sets the timer.</summary>
     private void Drain()
     {
         using var turn = Owner.Enter();
@@ -197,8 +199,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
         // Any call can start a delivery, even that of another tenant. Its context ends here, and returns when this method yields.
         RequestContext.Clear();
 
-        // Turns that replace others must be stored before they are used.
-        var result = await Owner.Durable.ConfirmAsync(default(Grant)) is null ? await ProcessAsync(rule, item) : null;
+        // Slots that replace others must be stored before they are used.
+        var result = await Owner.Durable.EnsureStoredAsync() is null ? await ProcessAsync(rule, item) : null;
         if (!ReferenceEquals(queue, _work.Queue))
         {
             return;
@@ -283,7 +285,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
     {
         while (_work.MayHaveRecord)
         {
-            if (await Owner.ReadOnceAsync(_work.AdoptRecordAsync).InTimeAsync(Context.Silo, CancellationToken.None) is { } error)
+            if (await Owner.RunOrJoinLoadAsync(_work.AdoptRecordAsync).InTimeAsync(Context.Silo, CancellationToken.None) is { } error)
             {
                 return Failed(error);
             }

@@ -57,7 +57,7 @@ internal static class RegionShare
         }
 
         // After a failure the charge stays in memory. The region repeats it, and the bucket then recognizes it and stores it.
-        transaction.StoreBeforeAnswer(PendingChange.Of(OpEffect.SaveFirst));
+        transaction.Record(PendingChange.Of(OpEffect.SaveFirst));
         owner.Context.Region?.Note(ruleId, key, Ticks.Add(now, bucket.Peek(0, now).ResetAfterTicks));
         return bucket.Run(new MissingOp(), now);
     }

@@ -5,8 +5,8 @@ namespace Throttle.Grains.Buckets;
 
 /// <summary>Holds the authoritative state of one client key under one rule. Orleans keeps at most one activation of it in the cluster.</summary>
 /// <remarks>
-/// Every algorithm runs here, so an edit of the algorithm moves no state. Only queued work needs a <see cref="LeakyBucketGrain"/>. The other
-/// interfaces are names from before version 0.1.0, without methods of their own.
+/// Every algorithm runs here, so an edit of the algorithm moves no state. Only queued work needs a <see cref="LeakyBucketGrain"/>. The interfaces
+/// after <see cref="ITokenBucketGrain"/> are names from before version 0.1.0, without methods of their own.
 /// </remarks>
 [GrainType("throttle-token-bucket")]
 internal sealed class TokenBucketGrain(BucketContext context)
@@ -24,16 +24,17 @@ internal sealed class TokenBucketGrain(BucketContext context)
             transaction =>
             {
                 // Refill and decide. A token bucket is a level and the instant at which it had that level. No timer adds permits: the level is
-                // min(capacity, level + rate × the time since then). Nothing is awaited here, so no other call comes between refill and take.
+                // min(capacity, level + rate × the time since then), as SteadyRate.TryTake computes it. Nothing is awaited here, so no other call
+                // comes between refill and take.
                 var decision = transaction.Bucket.Acquire(permits, transaction.Now, maxWait.Ticks);
 
-                // Store. If the rule is persisted, the owner waits until storage covers the grant. If that write fails, it takes the grant back.
+                // Store. This records the grant. If the rule is persisted, ExecuteAsync then waits until storage covers it.
                 transaction.StoreBeforeAnswer(decision.Grant);
                 return transaction.Reply(decision);
             },
             cancellationToken);
 
-        // Answer. A failure has cost the caller nothing, and the rule's on-error then decides.
+        // Answer. After a failure the owner takes the grant back, and the rule's on-error decides.
         return failure ?? reply;
     }
 

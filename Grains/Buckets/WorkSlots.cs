@@ -6,7 +6,7 @@ using Throttle.Core.Time;
 
 namespace Throttle.Grains.Buckets;
 
-/// <summary>Gives queued work its turns, in the same line as the callers that ask the queue's bucket for permits.</summary>
+/// <summary>Gives queued work its slots, in the same line as the callers that ask the queue's bucket for permits.</summary>
 internal sealed class WorkSlots(BucketOwner owner) : IWorkSlots
 {
     public LimiterDecision Take(long now) => Change(now).Acquire(1, now, Ticks.Never);

@@ -31,7 +31,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
 
     /// <summary>Waits until dropped pages are deleted.</summary>
     /// <returns>A failure if one is left, or null.</returns>
-    public async Task<Failure?> DeletedAsync()
+    public async Task<Failure?> WaitForDeletionsAsync()
     {
         await _pages.Store.Deleting;
         return _pages.Store.Dropped.Count == 0 ? null : Failure.Of(FailureReason.Storage);
@@ -70,7 +70,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
 
     /// <summary>Writes the queue if it has changed, or clears its record if the queue is empty.</summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public Task<Failure?> SaveAsync() => IsSaved ? Task.FromResult<Failure?>(null) : WriteSoonAsync();
+    public Task<Failure?> SaveAsync() => IsSaved ? Task.FromResult<Failure?>(null) : RequestAsync();
 
     /// <summary>Clears the record, whatever the queue holds.</summary>
     /// <returns>The reason for a failure, or null.</returns>
@@ -83,7 +83,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
     // Without a queue, this activation has dropped it after a conflict. The record then belongs to another one.
     protected override Task WriteAsync() => !_isClearing && owner.Work is null ? throw NoQueue() : StoreAsync(WriteRecordAsync);
 
-    protected override void OnWritten(Failure? error) => _isDirty |= error is not null;
+    protected override void OnWriteEnded(Failure? error) => _isDirty |= error is not null;
 
     /// <summary>
     /// Whether a record is this activation's, or was written before it began. That may be long before, if the store has lost the record's

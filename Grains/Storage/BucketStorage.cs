@@ -51,6 +51,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
 
     protected override bool IsInCluster => owner.IsInCluster;
 
+    // Storage can take a while to accept a write, and direct calls must not wait for that.
+    protected override bool IsDeferred => owner.IsInTurn;
+
     /// <summary>Restores a bucket. It shares the object of an equal limit.</summary>
     public static Bucket Restore(LimitWire wire, LimiterSpec limit, byte[] state, IEnumerable<LedgerEntry>? paged = null)
     {
@@ -74,14 +77,14 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// </summary>
     public bool IsDurable(Bucket bucket, long now) => !IsBusy && bucket.IsDurable(now);
 
-    /// <summary>Records changes, and requests a write unless storage covers them already. The caller must start it.</summary>
+    /// <summary>Records changes, and requests a write unless storage covers them already.</summary>
     /// <returns>The write; null if none is needed.</returns>
-    public Task<Failure?>? Cover(List<PendingChange> changes, Bucket bucket)
+    public Task<Failure?>? RequestWriteFor(List<PendingChange> changes, Bucket bucket)
     {
         var (isCovered, now) = (true, Silo.Clock.Now);
         foreach (var change in changes)
         {
-            if (change.IsPlain ? change.Granted > 0 : change.Effect != OpEffect.None)
+            if (change.IsGrant ? change.Granted > 0 : change.Effect != OpEffect.None)
             {
                 Touch(now, change.Granted);
             }
@@ -89,7 +92,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
             isCovered &= change.Effect switch
             {
                 OpEffect.SaveExactlyFirst => false,
-                OpEffect.SaveFirst => !IsBusy && (change.IsPlain ? bucket.IsDurable(now) : bucket.IsStoredClosely(now)),
+                OpEffect.SaveFirst => !IsBusy && (change.IsGrant ? bucket.IsDurable(now) : bucket.IsStoredClosely(now)),
                 _ => true,
             };
         }
@@ -108,7 +111,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     public Task<Failure?> FlushAsync()
     {
         _wanted = _wanted == Wanted.Clear ? Wanted.Clear : Wanted.Flush;
-        return WriteSoonAsync();
+        return RequestAsync();
     }
 
     /// <summary>Clears the record.</summary>
@@ -116,7 +119,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     public Task<Failure?> ClearAsync()
     {
         _wanted = Wanted.Clear;
-        return WriteSoonAsync();
+        return RequestAsync();
     }
 
     /// <summary>Keeps the record after all, by cancelling a clear that has not started.</summary>
@@ -154,7 +157,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     {
         DisownChanges();
         await ReadAsync(KeyLimit.None);
-        if ((await ClearAsync() ?? await DeletedAsync()) is { } error)
+        if ((await ClearAsync() ?? await WaitForDeletionsAsync()) is { } error)
         {
             throw new FailureException(error);
         }
@@ -162,7 +165,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
 
     /// <summary>Waits until dropped pages are deleted.</summary>
     /// <returns>Null, because a later write or the sweep deletes a page that is left.</returns>
-    public async Task<Failure?> DeletedAsync()
+    public async Task<Failure?> WaitForDeletionsAsync()
     {
         await (_pages?.Deleting ?? Task.CompletedTask);
         return null;
@@ -212,7 +215,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         }
 
         // Each request with an id needs its own write, so only plain requests gain from reserved permits.
-        var ahead = !isExact && wanted == Wanted.Nothing && _changes.Exists(change => change.IsPlain) ? _ahead.PermitsFor(bucket, now, Silo.Options) : 0;
+        var ahead = !isExact && wanted == Wanted.Nothing && _changes.Exists(change => change.IsGrant) ? _ahead.PermitsFor(bucket, now, Silo.Options) : 0;
         (mustWrite, IsDirty) = (mustWrite || IsDirty, ahead > 0);
         if (ahead == 0 && bucket.IsFresh(now))
         {
@@ -222,7 +225,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         return mustWrite ? StoreAsync(() => WriteRecordAsync(ahead)) : Task.CompletedTask;
     }
 
-    protected override void OnWritten(Failure? error)
+    protected override void OnWriteEnded(Failure? error)
     {
         IsFailing = error is not null;
         if (IsFailing)
@@ -232,10 +235,10 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
 
         // Later callers may have been answered from a change that is now undone, such as a credit. They fail, too.
         var ended = _changes;
-        var count = IsFailing && ended.Take(_writtenChanges).Any(change => change.IsReliedOn) ? ended.Count : _writtenChanges;
+        var count = IsFailing && ended.Take(_writtenChanges).Any(change => change.HasUndo) ? ended.Count : _writtenChanges;
         _changes = ended[count..];
         ended.RemoveRange(count, _changes.Count);
-        owner.OnWritten(ended, error);
+        owner.OnWriteEnded(ended, error);
     }
 
     /// <summary>A record that another activation has written since this one began is never older, whatever it was based on.</summary>
@@ -302,7 +305,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         await Record.ClearAsync();
 
         // No record will name the pages again, so this deletion must not be skipped.
-        await DeletedAsync();
+        await WaitForDeletionsAsync();
         _pages?.Follow(null);
         _pages?.DeleteDropped();
     }

@@ -18,10 +18,13 @@ internal interface IStoredBucket
     /// <summary>Whether the silo is sure of its place in the cluster, so that no other silo was given its buckets.</summary>
     bool IsInCluster { get; }
 
+    /// <summary>Whether the calling thread holds the lock of direct calls.</summary>
+    bool IsInTurn { get; }
+
     /// <summary>Called after each write, before its callers continue and before the next one begins.</summary>
     /// <param name="changes">The changes that are now stored, or that have failed, the oldest first.</param>
     /// <param name="error">The reason for a failure, or null.</param>
-    void OnWritten(List<PendingChange> changes, Failure? error);
+    void OnWriteEnded(List<PendingChange> changes, Failure? error);
 
     /// <summary>Called when another activation has written the record.</summary>
     void OnConflict();

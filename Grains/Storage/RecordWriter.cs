@@ -30,27 +30,26 @@ internal abstract class RecordWriter<TRecord>(SiloContext silo, GrainId grain, s
     /// <summary>Whether the silo is sure of its place in the cluster, so that no other silo was given its grains.</summary>
     protected abstract bool IsInCluster { get; }
 
+    /// <summary>Whether a write must not begin at the moment. The reason for that must end with a call of <see cref="Start"/>.</summary>
+    protected virtual bool IsDeferred => false;
+
     /// <summary>Starts the requested write, unless one is running.</summary>
     public void Start()
     {
-        if (_running is null && _next is { } next)
+        if (_running is null && _next is { } next && !IsDeferred)
         {
             (_running, _next) = (next, null);
             RunAsync(next).Ignore();
         }
     }
 
-    /// <summary>Requests a write, which begins at the next <see cref="Start"/>.</summary>
+    /// <summary>Requests a write, and starts it if possible.</summary>
     /// <returns>The reason for its failure, or null.</returns>
-    protected Task<Failure?> RequestAsync() => (_next ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-
-    /// <summary>Requests a write, and starts it.</summary>
-    /// <returns>The reason for its failure, or null.</returns>
-    protected Task<Failure?> WriteSoonAsync()
+    protected Task<Failure?> RequestAsync()
     {
-        var write = RequestAsync();
+        var write = _next ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
         Start();
-        return write;
+        return write.Task;
     }
 
     /// <summary>Waits until no write runs or is requested.</summary>
@@ -93,7 +92,7 @@ internal abstract class RecordWriter<TRecord>(SiloContext silo, GrainId grain, s
 
     /// <summary>Called after each write, before its callers continue and before the next one begins.</summary>
     /// <param name="error">The reason for its failure, or null.</param>
-    protected abstract void OnWritten(Failure? error);
+    protected abstract void OnWriteEnded(Failure? error);
 
     /// <summary>Whether a record that differs from the expected one holds nothing that the state in memory lacks.</summary>
     protected abstract bool IsOlder(TRecord found);
@@ -117,7 +116,7 @@ internal abstract class RecordWriter<TRecord>(SiloContext silo, GrainId grain, s
         }
 
         _running = null;
-        OnWritten(error);
+        OnWriteEnded(error);
         write.SetResult(error);
         Start();
     }

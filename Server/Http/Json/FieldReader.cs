@@ -62,12 +62,6 @@ internal static class FieldReader
         _ => throw Invalid(ref reader, field, "true or false"),
     };
 
-    /// <summary>Returns the value as an exact number, or throws.</summary>
-    public static decimal GetNumber(ref Utf8JsonReader reader, string field, string allowed) =>
-        reader.TokenType == JsonTokenType.Number && reader.TryGetDecimal(out var number)
-            ? number
-            : throw Invalid(ref reader, field, allowed);
-
     /// <summary>Returns the error for a value that is not allowed.</summary>
     public static ApiProblemException Invalid(
         ref Utf8JsonReader reader, string field, string allowed, string code = "invalid-field") =>

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Buckets;
@@ -192,6 +193,38 @@ public sealed class BucketOwnerTests
             Assert.Equal(Calls, await direct);
             Assert.Equal(1_000_000 - 1 - (2 * Calls), bench.AskDirectly(0));
         });
+
+    [Fact]
+    public Task Storage_IsNeverCalledUnderTheLockOfDirectCalls() => OwnerBench.RunAsync(Prepaid, async bench =>
+    {
+        var wasLocked = new List<bool>();
+        bench.Storage.Delay = _ =>
+        {
+            wasLocked.Add(Monitor.IsEntered(bench.Owner.Direct));
+            return Task.CompletedTask;
+        };
+
+        await bench.AcquireAsync(1);
+        await bench.AcquireAsync(1);
+        bench.FireTimer();
+
+        // A read, an exact write, a write that reserves permits, and the flush.
+        Assert.Equal([false, false, false, false], wasLocked);
+    });
+
+    [Fact]
+    public Task InlineCalls_OneWithAnInvalidLimit_ChangeNothing() => OwnerBench.RunAsync(
+        InMemory,
+        async bench =>
+        {
+            var (valid, invalid) = (InMemory.Limit, LimitBy.SlidingLog("none", 0, "1m").Limit);
+
+            await Assert.ThrowsAsync<ArgumentException>(async () => await InlineCalls.AnswerAsync(bench.Owner, [Take(valid), Take(invalid)], default));
+
+            Assert.Equal(9, (await InlineCalls.AnswerAsync(bench.Owner, [Take(valid)], default))[0].Remaining);
+            static InlineCallWire Take(LimiterSpec limit) => InlineCallWire.From(new("space", "1", limit, 1), LimitWire.From(limit));
+        },
+        BucketGrainKey.OfInline("space", "1"));
 
     [Fact]
     public void Manual_HasADiagramWithEveryState()

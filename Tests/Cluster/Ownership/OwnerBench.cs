@@ -29,9 +29,9 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
     private readonly ClusterRules _rules;
     private RuleSetWire _published;
 
-    private OwnerBench(Rule rule)
+    private OwnerBench(Rule rule, string grainKey)
     {
-        (Id, _published) = (GrainId.Create("bucket", $"{rule.Id}/1"), RuleSetWire.From(new RuleSet([rule])) with { Version = 1 });
+        (Id, _published) = (GrainId.Create("bucket", grainKey), RuleSetWire.From(new RuleSet([rule])) with { Version = 1 });
         var grains = Fake.Of<IGrainFactory>(_ => Fake.Of<IRuleGrain>(AnswerAsRuleGrain));
         _rules = new(grains, new(), Time, NullLogger<ClusterRules>.Instance);
         var members = new ClusterMembershipSnapshot(ImmutableDictionary<SiloAddress, ClusterMember>.Empty, default);
@@ -78,9 +78,9 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
     public bool IsEnding { get; private set; }
 
     /// <summary>Runs a test on one scheduler, as Orleans runs a grain.</summary>
-    public static async Task RunAsync(Rule rule, Func<OwnerBench, Task> test)
+    public static async Task RunAsync(Rule rule, Func<OwnerBench, Task> test, string? grainKey = null)
     {
-        await using var bench = new OwnerBench(rule);
+        await using var bench = new OwnerBench(rule, grainKey ?? $"{rule.Id}/1");
         await bench._rules.StartAsync(null, CancellationToken.None);
         await bench._scheduler.StartNew(() => test(bench), CancellationToken.None).Unwrap().WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System);
     }

@@ -398,6 +398,24 @@ public sealed class QueueTests : IAsyncLifetime
         Assert.Equal(["0", "1", "2"], _worker.Of("1"));
     }
 
+    [Fact]
+    public async Task StoredQueue_WhoseRuleIsGone_CanBeCollected()
+    {
+        await FillAsync("mail", "1", 3);
+        await LengthAsync("mail", "1", 2);
+        var queue = _cluster.Bucket("mail", "1").GetGrainId();
+
+        await ReplaceAsync(Fleeting);
+
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                await _cluster.Client.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
+                return !_cluster.Host.TryGetGrainContext(queue, out _);
+            },
+            "the queue has left memory");
+    }
+
     /// <summary>The rule goes away, so that the queue leaves memory, and comes back with another durability.</summary>
     [Theory]
     [InlineData(false)]

@@ -39,7 +39,7 @@ public sealed class WorkPagesTests
                 Assert.True(saved.Items.Select(Show).SequenceEqual(read.Items.Select(Show)) && saved.Slots.SequenceEqual(read.Slots), $"Seed {seed}, step {step}.");
             }
 
-            Assert.Null(await storage.ClearAsync() ?? await storage.DeletedAsync());
+            Assert.Null(await storage.ClearAsync() ?? await storage.WaitForDeletionsAsync());
             Assert.False(cluster.Storage.Holds(owner.GrainId));
 
             async Task SaveAsync(StorageFault fault)
@@ -47,7 +47,7 @@ public sealed class WorkPagesTests
                 cluster.Storage.Break((operation, grain) => operation == StorageOperation.Write && grain == owner.GrainId ? fault : StorageFault.None);
                 storage.Touch();
                 Assert.True(await storage.SaveAsync() is null || fault != StorageFault.None);
-                await storage.DeletedAsync();
+                await storage.WaitForDeletionsAsync();
             }
         }
 
