@@ -34,8 +34,7 @@ internal sealed class SentinelPoll(TimeSpan patience, TimeProvider time)
         }
 
         // Sentinels can know one server under different addresses.
-        var epoch = reports.Max(report => report.Epoch);
-        var newest = Array.FindAll(reports, report => report.Epoch == epoch);
+        var newest = SentinelReport.NewestOf(reports);
         return Array.Exists(newest, report => report.Primary.Equals(server)) && !Array.Exists(newest, report => report.IsPromotionDue);
     }
 

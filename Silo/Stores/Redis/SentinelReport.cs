@@ -33,7 +33,14 @@ internal sealed record SentinelReport(EndPoint Primary, long Epoch, bool IsPromo
     /// <summary>Returns the primary by the newest reports, of which there is at least one; null while it is being replaced.</summary>
     public static EndPoint? PrimaryOf(IReadOnlyCollection<SentinelReport> reports)
     {
-        var newest = reports.MaxBy(report => report.Epoch)!;
-        return reports.Any(report => report.Epoch == newest.Epoch && report.IsPromoting) ? null : newest.Primary;
+        var newest = NewestOf(reports);
+        return Array.Exists(newest, report => report.IsPromoting) ? null : newest[0].Primary;
+    }
+
+    /// <summary>Returns the reports of the latest failover, from at least one report.</summary>
+    public static SentinelReport[] NewestOf(IReadOnlyCollection<SentinelReport> reports)
+    {
+        var epoch = reports.Max(report => report.Epoch);
+        return [.. reports.Where(report => report.Epoch == epoch)];
     }
 }
