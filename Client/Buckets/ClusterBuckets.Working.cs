@@ -13,8 +13,8 @@ internal sealed partial class ClusterBuckets
         BucketCall call, Func<ILeakyBucketGrain, long, CancellationToken, ValueTask<TReply>> ask, CancellationToken cancellationToken)
     {
         var bucket = dispatcher.Grains.Find(call);
-        return calls.CallAsync(
-            bucket, call.Rule.Id, (ILeakyBucketGrain)bucket.Grain, (grain, token) => ask(grain, call.Set.Version, token), CallRepeat.AfterLoss, cancellationToken);
+        var queue = (ILeakyBucketGrain)bucket.Grain;
+        return calls.CallAsync(bucket, call.Rule.Id, queue, (grain, token) => ask(grain, call.Set.Version, token), CallRepeat.AfterLoss, cancellationToken);
     }
 
     /// <summary>Updates the rules of this process after a queue has reported that the caller's rules are outdated.</summary>

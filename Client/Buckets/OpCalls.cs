@@ -93,9 +93,8 @@ internal sealed class OpCalls(ClusterRules rules, ClusterFormat format, GrainCal
     private async ValueTask<Answer<TResult>> SendAsync<TResult>(
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
-        var messages = 0;
-        var (reply, error) = await calls.CallAsync(
-            bucket, call.Rule.Id, OpWire.From(op), AttemptAsync, op.IsRepeatable ? CallRepeat.Always : CallRepeat.Never, cancellationToken).ConfigureAwait(false);
+        var (messages, repeat) = (0, op.IsRepeatable ? CallRepeat.Always : CallRepeat.Never);
+        var (reply, error) = await calls.CallAsync(bucket, call.Rule.Id, OpWire.From(op), AttemptAsync, repeat, cancellationToken).ConfigureAwait(false);
         Notice(call, reply.RulesVersion);
         if (op is not PrefetchOp)
         {

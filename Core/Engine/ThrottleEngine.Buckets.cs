@@ -118,7 +118,8 @@ public sealed partial class ThrottleEngine
 
         // The numbers of an override count under every plan.
         var keepsPlan = plan is null || rule.Plans is null
-            || (!rule.LimitFor(plan).HasBuckets && KeyLimit.Choose(new(call.Set, call.Index), call.Key, plan, _rules.Overrides, _clock.Now).Override is not null);
+            || (!rule.LimitFor(plan).HasBuckets
+                && KeyLimit.Choose(new(call.Set, call.Index), call.Key, plan, _rules.Overrides, _clock.Now).Override is not null);
         var answer = await _buckets.RunAsync(keepsPlan ? call : call.By(plan), op, cancellationToken).ConfigureAwait(false);
         return plan is null && answer.Value.Outcome == CreditOutcome.NotCredits && Array.Find(plans, one => rule.LimitFor(one) is CreditsSpec) is { } prepaid
             ? await _buckets.RunAsync(call.By(prepaid), op, cancellationToken).ConfigureAwait(false)

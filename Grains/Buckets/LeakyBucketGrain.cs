@@ -62,7 +62,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
     }
 
     /// <summary>Delivers due work, or writes again after a back-off.</summary>
-    /// <remarks>The end of each of the owner's turns sets the timer to <see cref="DurableWork.WakeAt"/>: the first item's slot, or the back-off's end.</remarks>
+    /// <remarks>The end of each turn sets the timer to <see cref="DurableWork.WakeAt"/>: the first item's slot, or the back-off's end.</remarks>
     public override void OnTimer()
     {
         using var turn = Owner.Enter();

@@ -69,7 +69,7 @@ internal sealed partial class AdminBuckets(IThrottle throttle, IRules rules, Aud
         }
         else if (result is { Outcome: CreditOutcome.Added, Balance: var balance })
         {
-            // An owner of version 0.1.0 gives no receipt.
+            // An application's own implementation of the limiter gives no receipt.
             await trail.RecordAsync(note, transfer.Action, rule, key, Text(balance - transfer.Amount), Text(balance)).ConfigureAwait(false);
         }
 

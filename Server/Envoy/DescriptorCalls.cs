@@ -94,7 +94,8 @@ internal static class DescriptorCalls
             return;
         }
 
-        var held = await throttle.ReserveAsync(used with { Cost = 0, Id = new($"{Guid.NewGuid()}") { Lifetime = TimeSpan.FromSeconds(10) } }).ConfigureAwait(false);
+        var id = new RequestId($"{Guid.NewGuid()}") { Lifetime = TimeSpan.FromSeconds(10) };
+        var held = await throttle.ReserveAsync(used with { Cost = 0, Id = id }).ConfigureAwait(false);
         if (held.Hold is { } hold)
         {
             await throttle.SettleAsync(hold, used.Cost, used.Attributes).ConfigureAwait(false);
