@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Throttle.Core.Engine;
 
 /// <content>
@@ -39,22 +41,46 @@ public sealed partial class ThrottleEngine
     private static bool Share(BucketCall[] some, BucketCall[] others) =>
         Array.Exists(some, a => Array.Exists(others, b => a.Index == b.Index && a.Key == b.Key));
 
+    /// <summary>
+    /// Whether a request names another plan for a bucket than the request before. It must then wait for that one: permits that a refused request
+    /// gives back after the change would count under the wrong limit.
+    /// </summary>
+    /// <param name="calls">The calls of the request.</param>
+    /// <param name="plans">The plan that was last named for each bucket. The request's plans are added.</param>
+    private static bool ChangesPlan(BucketCall[] calls, ref Dictionary<(int, string), string?>? plans)
+    {
+        var isChanged = false;
+        foreach (var call in calls)
+        {
+            if (call.Set.Rules[call.Index].Plans is not null)
+            {
+                ref var plan = ref CollectionsMarshal.GetValueRefOrAddDefault(plans ??= [], (call.Index, call.Key), out var isKnown);
+                isChanged |= isKnown && plan != call.Caller;
+                plan = call.Caller;
+            }
+        }
+
+        return isChanged;
+    }
+
     /// <summary>Answers the requests at <paramref name="places"/>, in order, and stores each decision at the same index.</summary>
     private async Task AskEachAsync(IReadOnlyList<ThrottleRequest> requests, List<int> places, Decision[] decisions, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var (underWay, together) = (new List<(Task Asking, BucketCall[] Calls)>(), new List<(int Place, BucketCall[] Calls)>());
+        Dictionary<(int, string), string?>? plans = null;
         foreach (var (place, calls) in DecideFirstDirectly(requests, places, decisions))
         {
-            if (IsPlain(requests[place]) || calls.Length == 0)
+            var isPlain = IsPlain(requests[place]) || calls.Length == 0;
+            if (isPlain ? ChangesPlan(calls, ref plans) : together.Exists(earlier => Share(earlier.Calls, calls)))
+            {
+                await StartTogetherAsync().ConfigureAwait(false);
+            }
+
+            if (isPlain)
             {
                 together.Add((place, calls));
                 continue;
-            }
-
-            if (together.Exists(earlier => Share(earlier.Calls, calls)))
-            {
-                await StartTogetherAsync().ConfigureAwait(false);
             }
 
             // A request that waits for a lease does not delay others.

@@ -39,6 +39,32 @@ public abstract partial class EngineContract
     }
 
     [Theory]
+    [InlineData("free", "pro", 18)]
+    [InlineData("pro", "free", 4)]
+    [InlineData("staff", "free", 4)]
+    [InlineData("staff", "pro", 18)]
+    public async Task Plan_ChangesInABatchAfterARefusal_AnswersAsOneAfterTheOther(string first, string second, long cost)
+    {
+        await using var engine = await StartAsync(ByPlan, LimitBy.TokenBucket("gate", 1, "1/h", "gate"));
+        static ThrottleRequest[] Of(string user, string first, string second, long cost) =>
+        [
+            new([("user", user), ("plan", first), ("gate", user)], 3),
+            new(CallerOf(second, user), cost),
+            new(CallerOf(first, user), 2),
+        ];
+        var inTurn = new List<Decision>();
+        foreach (var request in Of("in turn", first, second, cost))
+        {
+            inTurn.Add(await engine.Throttle.ReserveAsync(request));
+        }
+
+        var together = await engine.Throttle.ReserveEachAsync(Of("together", first, second, cost));
+
+        Assert.Equal((false, true), (together[0].IsAllowed, together[1].IsAllowed));
+        Assert.Equal(inTurn.Select(one => (one.IsAllowed, one.Limit, one.Remaining)), together.Select(one => (one.IsAllowed, one.Limit, one.Remaining)));
+    }
+
+    [Theory]
     [InlineData(OnChange.CarryOver, 2, 2)]
     [InlineData(OnChange.Proportional, 8, 2)]
     [InlineData(OnChange.Additive, 17, 5)]
