@@ -49,9 +49,13 @@ public static class ThrottleExtensions
 
     /// <summary>Makes one bucket fresh.</summary>
     /// <returns>Whether the bucket held anything to forget, or null when there is no such rule.</returns>
+    /// <exception cref="FailureException">The bucket gave no answer.</exception>
     public static async ValueTask<bool?> ResetAsync(
-        this IThrottle throttle, string ruleId, string key, CancellationToken cancellationToken = default) =>
-        (await throttle.RunAsync(ruleId, key, new ResetOp(), cancellationToken).ConfigureAwait(false))?.Value;
+        this IThrottle throttle, string ruleId, string key, CancellationToken cancellationToken = default)
+    {
+        var answer = await throttle.RunAsync(ruleId, key, new ResetOp(), cancellationToken).ConfigureAwait(false);
+        return answer?.Error is { } error ? throw new FailureException(error) : answer?.Value;
+    }
 
     /// <summary>Sets the factor of an adaptive bucket, clamped to the rule's lowest and highest factor.</summary>
     /// <returns>The factor that is now in force, or null when there is no such rule.</returns>

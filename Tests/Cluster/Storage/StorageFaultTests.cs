@@ -90,6 +90,20 @@ public sealed class StorageFaultTests(SharedCluster shared) : IClassFixture<Shar
         Assert.Equal((null, 99L), (next.Error, next.Remaining));
     }
 
+    [Fact]
+    public async Task FailsToWrite_AReset_Throws()
+    {
+        await Cluster.UseAsync(Daily);
+        await Cluster.Throttle.AcquireAsync([("user", "reset")], 5);
+        Cluster.Storage.Break((operation, _) => operation == StorageOperation.Read ? StorageFault.None : StorageFault.FailsBefore);
+
+        var thrown = await Assert.ThrowsAsync<FailureException>(async () => await Cluster.Throttle.ResetAsync("daily", "reset"));
+
+        Assert.Equal(FailureReason.Storage, thrown.Failure.Reason);
+        Cluster.Storage.Break(null);
+        Assert.Equal(95, (await Cluster.Throttle.InspectAsync("daily", "reset"))?.Limiter.Remaining);
+    }
+
     [Theory]
     [InlineData(OnError.Allow, true)]
     [InlineData(OnError.Deny, false)]
