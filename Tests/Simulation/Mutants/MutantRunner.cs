@@ -112,6 +112,7 @@ internal sealed partial class MutantRunner(TextWriter output)
         if (!process.WaitForExit(LongestRun))
         {
             process.Kill(entireProcessTree: true);
+            process.WaitForExit();
         }
 
         return (process.ExitCode, reading.GetAwaiter().GetResult());
