@@ -237,7 +237,10 @@ internal static partial class BucketLoader
         return ClockSetBack.Continue(stored, writtenAt, owner.Now);
     }
 
-    [LoggerMessage(2, LogLevel.Warning, "The exact state of {Bucket} could not be stored at the end of its activation, so permits that were reserved in storage are lost: {Reason}")]
+    [LoggerMessage(
+        2,
+        LogLevel.Warning,
+        "The exact state of {Bucket} could not be stored at the end of its activation, so permits that were reserved in storage are lost: {Reason}")]
     private static partial void LogUnflushed(ILogger log, GrainId bucket, Failure reason);
 
     [LoggerMessage(3, LogLevel.Error, "This version of Throttle cannot read the state of {Bucket}, which came from another silo")]

@@ -15,7 +15,7 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
 {
     private RuleSet? _set;
 
-    // What the limit of the last caller depended on; null if no caller has told it, or if the rule has one limit for all.
+    // The value that chose the last caller's limit, such as its plan. Null if no caller has named one, or if the rule has one limit for all.
     private string? _caller;
 
     /// <summary>The rule; null if it was removed, needs the other kind of grain, or was not looked up yet. Calls set it if <see cref="IsInline"/>.</summary>
