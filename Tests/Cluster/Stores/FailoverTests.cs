@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Stores;
 
@@ -54,7 +55,7 @@ public sealed class FailoverTests
             async () =>
             {
                 await StartFailoverAsync(sentinel, primary);
-                return (await replica.TellAsync("ROLE")).Contains("master", StringComparison.Ordinal);
+                return await IsPromotedAsync(replica);
             },
             "the replica is promoted");
         await primary.TellAsync("CLIENT UNPAUSE");
@@ -161,6 +162,19 @@ public sealed class FailoverTests
         if (lines[Array.IndexOf(lines, "port") + 2] == $"{primary.Port}" && !lines.Contains("failover-state"))
         {
             await sentinel.TellAsync("SENTINEL FAILOVER main");
+        }
+    }
+
+    private static async Task<bool> IsPromotedAsync(RedisServer replica)
+    {
+        try
+        {
+            return (await replica.TellAsync("ROLE")).Contains("master", StringComparison.Ordinal);
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            // Sentinel sends CLIENT KILL with the promotion, which resets a connection that is open at that moment.
+            return false;
         }
     }
 
