@@ -86,8 +86,8 @@ internal static class LimitChange
             return bucket.ChangeTo(limit, bucket.IsUnused(now) ? OnChange.Reset : OnChange.CarryOver, now);
         }
 
-        // A short limit rests, too, while the key spends its balance. Otherwise each change of the plan would refill it.
-        var mayRest = bucket.IsBalance || IsQuota(from) || (limit is CreditsSpec && CountsUse(from));
+        // A short limit rests, too, during a detour. Otherwise each change of the plan would refill it.
+        var mayRest = bucket.IsBalance || IsQuota(from) || (CountsUse(from) && (limit is CreditsSpec || (isStay && IsDetour(limit))));
         var neededUntil = NeededUntil(bucket, limit, resting, now);
         var left = mayRest && (!bucket.IsUnused(now) || neededUntil > now) ? bucket.CopyState() : null;
         var isConverted = onChange is not null && (from.Kind == limit.Kind || (IsConvertible(from) && IsConvertible(limit)));
@@ -101,7 +101,7 @@ internal static class LimitChange
         }
 
         if (left?.FreshAfter(now) is { } lasts
-            && (!isConverted || limit.RefillTicks < from.RefillTicks || used is not null
+            && (!isConverted || IsDetour(limit) || limit.RefillTicks < from.RefillTicks || used is not null
                 || (onChange == OnChange.CarryOver && bucket.Peek(0, now).ResetAfterTicks < lasts)))
         {
             var inherited = IsQuota(limit) && limit.RefillTicks < from.RefillTicks ? bucket.Peek(0, now).ResetAfterTicks : 0;
@@ -137,6 +137,9 @@ internal static class LimitChange
         onChange != OnChange.Reset && IsQuota(to) && CountsUse(from) && to.Quota.Permits > from.Quota.Permits
         && from.RefillTicks <= to.RefillTicks / 2 && (isStay || from.Kind != to.Kind) && !HasSameRate(from, to);
 
+    /// <summary>Whether a plan can have a limit, but the limit cannot carry the use of a rate from one plan to the next.</summary>
+    private static bool IsDetour(LimiterSpec limit) => limit is CreditsSpec or ConcurrencySpec;
+
     /// <summary>Whether two limits refill alike, and differ only in their burst.</summary>
     private static bool HasSameRate(LimiterSpec from, LimiterSpec to) => (from, to) switch
     {
@@ -157,9 +160,12 @@ internal static class LimitChange
 
         // The limit may have been edited meanwhile. Periods within a factor of two, such as a month and 30 days, count as the same.
         var period = CountsUse(from) ? from.RefillTicks : 0;
-        return resting.All.FirstOrDefault(other => other.Bucket.Spec == limit) ?? resting.All
+        var alike = resting.All.FirstOrDefault(other => other.Bucket.Spec == limit) ?? resting.All
             .Where(other => other.Bucket is { IsBalance: false, Spec: var spec } && spec.RefillTicks >= period && spec.RefillTicks / 2 < limit.RefillTicks
                 && (limit.RefillTicks > period || limit.Quota.Permits >= spec.Quota.Permits))
             .MaxBy(other => other.Bucket.Spec.RefillTicks);
+
+        // After a detour, the key goes on from the limit that it had before, as if it had moved directly.
+        return alike ?? (IsDetour(from) ? resting.All.LastOrDefault(other => !other.Bucket.IsBalance) : null);
     }
 }

@@ -149,6 +149,47 @@ public sealed class RestingQuotaTests
         Assert.Equal(500, Bucket.Restore(Month, bucket.Save()).Peek(0, later).Remaining);
     }
 
+    [Theory]
+    [MemberData(nameof(Detours))]
+    public void Detour_BetweenTwoPlans_RefillsNeither(string first, string second, bool isPrepaid, OnChange onChange)
+    {
+        LimiterSpec[] plans = [LimitBy.TokenBucket("any", 100, first).Limit, LimitBy.TokenBucket("any", 10, second).Limit];
+        LimiterSpec detour = isPrepaid ? new CreditsSpec(10, 10) : new ConcurrencySpec(3, Ticks.PerSecond);
+
+        var (direct, around) = (GrantedInCycles(plans, onChange), GrantedInCycles([plans[0], detour, plans[1]], onChange));
+
+        Assert.InRange(around, 100, direct);
+    }
+
+    public static TheoryData<string, string, bool, OnChange> Detours()
+    {
+        string[] rates = ["10/s", "100/m", "10/m", "100/h", "100/d"];
+        var all = new TheoryData<string, string, bool, OnChange>();
+        foreach (var (first, second) in rates.SelectMany(first => rates.Select(second => (first, second))))
+        {
+            foreach (var onChange in (OnChange[])[OnChange.CarryOver, OnChange.KeepUse, OnChange.Proportional])
+            {
+                all.Add(first, second, true, onChange);
+                all.Add(first, second, false, onChange);
+            }
+        }
+
+        return all;
+    }
+
+    /// <summary>Takes all that each limit of a rate has, 20 times in turn and at one instant.</summary>
+    private static long GrantedInCycles(LimiterSpec[] limits, OnChange onChange)
+    {
+        var (bucket, granted) = (Bucket.Create(limits[0], Now), 0L);
+        foreach (var limit in Enumerable.Repeat(limits, 20).SelectMany(cycle => cycle))
+        {
+            bucket = KeyLimit.Follow(bucket, limit, onChange, Now);
+            granted += limit is TokenBucketSpec ? bucket.Acquire(bucket.Peek(0, Now).Remaining, Now).Grant.Permits : 0;
+        }
+
+        return granted;
+    }
+
     private static AcquireOnceOp Hold(long permits) =>
         new(new(new(1, 0, 0, new byte[8]), 0, permits, Ticks.PerSecond, ReturnsAtEnd: true) { IsHold = true }, permits);
 
