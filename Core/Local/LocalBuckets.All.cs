@@ -74,7 +74,21 @@ internal sealed partial class LocalBuckets
             isStopped |= answers[i].Stops(calls[i].Rule);
         }
 
-        return isStopped ? WithoutGrants(answers, calls, maps, now) : null;
+        if (!isStopped)
+        {
+            return null;
+        }
+
+        // A refused call moves its buckets to its plan, too.
+        for (var i = 0; i < calls.Length; i++)
+        {
+            if (calls[i].Set.Rules[calls[i].Index].Plans is not null)
+            {
+                maps[i].Acquire(calls[i] with { Permits = 0 }, now, 0);
+            }
+        }
+
+        return WithoutGrants(answers, calls, maps, now);
     }
 
     private static Answer<LimiterDecision>[] Take(BucketCall[] calls, IRuleBuckets[] maps, long now, long maxWaitTicks)

@@ -164,6 +164,35 @@ public abstract partial class EngineContract
         Assert.False((await engine.Throttle.AcquireAsync(CallerOf("pro"))).IsAllowed);
     }
 
+    [Theory]
+    [InlineData("prepaid", OnChange.CarryOver)]
+    [InlineData("prepaid", OnChange.KeepUse)]
+    [InlineData("jobs", OnChange.KeepUse)]
+    public async Task Plans_InACycleThroughABalanceOrLeases_AreNotRefilled(string detour, OnChange onChange)
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("api", 5, "5/10s", "user") with
+        {
+            OnChange = onChange,
+            Plans = new("plan",
+            [
+                new("pro", new TokenBucketSpec(20, new(20, TimeSpan.TicksPerMinute))),
+                new("prepaid", new CreditsSpec(10, 10)),
+                new("jobs", new ConcurrencySpec(3, TimeSpan.TicksPerSecond)),
+            ]),
+        });
+        Assert.True((await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 20)).IsAllowed);
+
+        for (var cycle = 0; cycle < 3; cycle++)
+        {
+            await engine.Throttle.AcquireAsync(CallerOf(detour));
+            Assert.False((await engine.Throttle.AcquireAsync(CallerOf("free"))).IsAllowed);
+            Assert.False((await engine.Throttle.AcquireAsync(CallerOf("pro"))).IsAllowed);
+        }
+
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.True((await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 20)).IsAllowed);
+    }
+
     [Fact]
     public async Task Plans_OfARuleThatHadNone_KeepWhatTheirCallersHaveUsed()
     {
@@ -173,6 +202,18 @@ public abstract partial class EngineContract
         await engine.Rules.ReplaceAsync([ByPlan]);
 
         Assert.Equal((1L, 20L), await engine.Throttle.AcquireAsync(CallerOf("pro")) is var pro ? (pro.Remaining, pro.Limit) : default);
+    }
+
+    [Fact]
+    public async Task Plan_OfARequestThatAnotherRuleRefuses_IsKept()
+    {
+        await using var engine = await StartAsync(ByPlan, LimitBy.TokenBucket("gate", 1, "1/h", "gate"));
+        await engine.Throttle.AcquireAsync([("user", "1"), ("plan", "free"), ("gate", "a")]);
+
+        Assert.False((await engine.Throttle.AcquireAsync([("user", "1"), ("plan", "pro"), ("gate", "a")])).IsAllowed);
+
+        var byKey = await engine.Throttle.AcquireAsync(new ThrottleRequest([]) { Rule = "api", Key = "1" });
+        Assert.Equal((3L, 20L), (byKey.Remaining, byKey.Limit));
     }
 
     [Fact]
