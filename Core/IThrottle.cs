@@ -72,7 +72,7 @@ public interface IThrottle
     ValueTask<RuleDecision?> InspectAsync(string ruleId, string key, CancellationToken cancellationToken = default);
 
     /// <summary>Returns all permits that a decision took, under every rule. A refused decision took none.</summary>
-    /// <returns>Whether every permit could be returned to its bucket. Permits of a closed window, for example, cannot.</returns>
+    /// <returns>Whether every permit could be returned to its bucket. Those of a closed window or a settled request cannot.</returns>
     ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default);
 
     /// <summary>Returns permits for callers that did not keep the decision.</summary>

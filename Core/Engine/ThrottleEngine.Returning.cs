@@ -26,10 +26,14 @@ public sealed partial class ThrottleEngine
         for (var i = rules.Count - 1; i >= 0; i--)
         {
             var answered = rules[i];
-            if (answered.Limiter.Grant.Permits > 0 && CallToReturn(answered) is { } call)
+            var isFree = answered.Limiter.Grant.Permits == 0;
+
+            // A bucket that took nothing may still know the id of the request.
+            var isKnown = answered.Rule.Limit.HasBuckets && decision.Granted?.Find(answered.Rule.BucketsId, answered.Key) is not null;
+            if ((!isFree || isKnown) && CallToReturn(answered) is { } call)
             {
                 var answer = await ReturnAsync(call, answered.Limiter, decision, isUnseen, cancellationToken).ConfigureAwait(false);
-                isReturned &= answer.Value || (call.IsToResting && answer.Error is null);
+                isReturned &= isFree || answer.Value || (call.IsToResting && answer.Error is null);
             }
         }
 
@@ -131,7 +135,7 @@ public sealed partial class ThrottleEngine
         {
             var settled = await _buckets.RunAsync(call, new SettleOp(request.Id, Units: 0), cancellationToken).ConfigureAwait(false);
             Count(call, settled.Value.Returned);
-            return settled.IsAnswered ? new(settled.Value.Settlement is { IsLate: false }) : settled.Without<bool>();
+            return settled.IsAnswered ? new(settled.Value.Settlement is { IsLate: false, Charged: 0 }) : settled.Without<bool>();
         }
 
         var answer = decision.Request is { } unseen

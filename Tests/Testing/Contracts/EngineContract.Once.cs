@@ -97,6 +97,34 @@ public abstract partial class EngineContract
     }
 
     [Fact]
+    public async Task Id_WhosePermitsWereReturned_AlsoEndsUnderARuleThatTookNothing()
+    {
+        await using var engine = await StartAsync(
+            LimitBy.TokenBucket("per-user", 10, "1/h", "user"), LimitBy.TokenBucket("tokens", 10, "1/h", "user") with { Cost = Cost.Of("tokens") });
+        ThrottleRequest request = new([("user", "1"), ("tokens", "0")]) { Id = new("order-1") };
+        Assert.True(await engine.Throttle.ReturnAsync(await engine.Throttle.AcquireAsync(request)));
+
+        var again = await engine.Throttle.AcquireAsync(request);
+
+        Assert.Equal((true, false), (again.IsAllowed, again.IsRepeated));
+        await HoldsAsync(engine, "per-user", 9);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(3, false)]
+    public async Task Return_OfASettledRequest_SaysWhetherItsPermitsAreBack(long cost, bool isBack)
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("per-user", 10, "1/h", "user"));
+        var held = await engine.Throttle.AcquireAsync(Identified("order-1", 4));
+        await engine.Throttle.SettleAsync(held.Hold!, cost);
+
+        Assert.Equal(isBack, await engine.Throttle.ReturnAsync(held));
+
+        await HoldsAsync(engine, "per-user", 10 - cost);
+    }
+
+    [Fact]
     public async Task Id_AfterTheBucketWasReset_AsksAnew()
     {
         await using var engine = await StartAsync(LimitBy.FixedWindow("per-user", 10, "1d", "user"));
