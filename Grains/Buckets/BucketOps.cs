@@ -9,16 +9,20 @@ namespace Throttle.Grains.Buckets;
 /// <summary>Answers the operations that callers send to a bucket, such as a hold, a refund or a reset.</summary>
 internal static class BucketOps
 {
-    public static async ValueTask<OpReply> AnswerAsync(
-        BucketOwner owner, ReceivedOp op, long rulesVersion, string? caller, CancellationToken cancellationToken)
+    public static ValueTask<OpReply> AnswerAsync(BucketOwner owner, ReceivedOp op, long rulesVersion, string? caller, CancellationToken cancellationToken) =>
+        op.Op is ResetOp or ResetOnceOp
+            ? ResetAsync(owner, op, rulesVersion, caller, cancellationToken)
+            : ExecuteAsync(owner, op, rulesVersion, caller, cancellationToken);
+
+    /// <summary>A reset also mends a record that this version of Throttle cannot read.</summary>
+    private static async ValueTask<OpReply> ResetAsync(BucketOwner owner, ReceivedOp op, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
         var reply = await ExecuteAsync(owner, op, rulesVersion, caller, cancellationToken);
-        if (reply.Status != BucketStatus.Failed || op.Op is not (ResetOp or ResetOnceOp))
+        if (reply.Status != BucketStatus.Failed)
         {
             return reply;
         }
 
-        // A reset also mends a record that this version of Throttle cannot read.
         if (owner.Context.Stored is { } stored && await stored.RemoveUnreadableAsync(owner.Activation.Id))
         {
             // The reset itself must still run, so that the bucket remembers its id.
