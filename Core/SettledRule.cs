@@ -17,5 +17,6 @@ namespace Throttle.Core;
 public readonly record struct SettledRule(Rule Rule, string Key, Settlement? Settlement, long Remaining, Failure? Error)
 {
     /// <summary>Whether the hold was settled before. The settlement is then the first one, and nothing has changed.</summary>
+    /// <remarks>In a cluster, that may have been an earlier attempt of this very call, whose answer was lost.</remarks>
     public bool IsRepeated { get; init; }
 }

@@ -48,7 +48,10 @@ public static class ThrottleExtensions
     }
 
     /// <summary>Makes one bucket fresh.</summary>
-    /// <returns>Whether the bucket held anything to forget, or null when there is no such rule.</returns>
+    /// <returns>
+    /// Whether the bucket held anything to forget, or null when there is no such rule. If a cluster had to send the call again, the first attempt may
+    /// have emptied the bucket already.
+    /// </returns>
     /// <exception cref="FailureException">The bucket gave no answer.</exception>
     public static async ValueTask<bool?> ResetAsync(
         this IThrottle throttle, string ruleId, string key, CancellationToken cancellationToken = default)
