@@ -65,16 +65,9 @@ internal sealed class ShadowRules(IBuckets buckets, AllOrNone allOrNone, Decisio
     {
         var call = shadows.Calls[place];
         var wait = call.Rule.Limit is ConcurrencySpec ? 0 : shadows.MaxWaitTicks;
-        if (isTaken)
-        {
-            shadows.Answers[place] = await (shadows.Once?.AcquireAsync(call, wait, CancellationToken.None)
-                ?? buckets.AcquireAsync(call, wait, waitUntilDue: false, CancellationToken.None)).ConfigureAwait(false);
-            return;
-        }
-
-        // A rule that would have granted shows the plain state of its bucket, because nothing is taken.
-        var peeked = await buckets.RunAsync(call, new PeekOp(call.Permits, wait), CancellationToken.None).ConfigureAwait(false);
-        shadows.Answers[place] = peeked.IsGranted() ? await buckets.RunAsync(call, new PeekOp(0), CancellationToken.None).ConfigureAwait(false) : peeked;
+        shadows.Answers[place] = await (!isTaken ? buckets.RunAsync(call, new PeekOp(call.Permits, wait), CancellationToken.None)
+            : shadows.Once?.AcquireAsync(call, wait, CancellationToken.None) ?? buckets.AcquireAsync(call, wait, waitUntilDue: false, CancellationToken.None))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Waits for as long as a healthy bucket needs. While any has taken longer, nobody waits for shadow rules at all.</summary>

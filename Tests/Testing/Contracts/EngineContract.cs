@@ -181,23 +181,6 @@ public abstract partial class EngineContract
         Assert.Equal(4, (await engine.Throttle.InspectAsync("shadow", "1"))!.Value.Limiter.Remaining);
     }
 
-    [Theory]
-    [InlineData(false, 0)]
-    [InlineData(false, 1)]
-    [InlineData(true, 0)]
-    public async Task Acquire_EnforcedRefuses_ShadowShowsWhatItStillHas(bool hasId, int waitSeconds)
-    {
-        await using var engine = await StartAsync(
-            LimitBy.TokenBucket("shadow", 5, "1/h", "user") with { Mode = RuleMode.Shadow },
-            LimitBy.TokenBucket("real", 1, "1/h", "user"));
-        await engine.Throttle.AcquireAsync([("user", "1")]);
-
-        var refused = await engine.Throttle.ReserveAsync(new([("user", "1")]) { Id = hasId ? new("a") : null, MaxWait = TimeSpan.FromSeconds(waitSeconds) });
-
-        var shadow = refused.Rules.Single(rule => rule.Rule.Id == "shadow").Limiter;
-        Assert.Equal((false, true, 4L, 0L), (refused.IsAllowed, shadow.IsAllowed, shadow.Remaining, shadow.Grant.Permits));
-    }
-
     [Fact]
     public async Task Acquire_RuleCost_MultipliesUnits()
     {
