@@ -23,7 +23,7 @@ public sealed partial class RemoteThrottle
         {
             // A hold proves that the caller took the permits.
             return (await SettleAsync(hold, 0, default, cancellationToken).ConfigureAwait(false))
-                .All(settled => settled.Settlement is { IsLate: false, Charged: 0 } || settled is { Error: null, Rule.Limit.HasBuckets: false });
+                .All(settled => settled.Settlement is { IsReturned: true } || settled is { Error: null, Rule.Limit.HasBuckets: false });
         }
 
         var granted = RequestMessages.Write(decision);

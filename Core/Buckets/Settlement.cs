@@ -11,4 +11,8 @@ namespace Throttle.Core.Buckets;
 /// Whether the time of the hold, or the window in which its permits counted, was over. No permits come back then, but missing ones are taken.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Settlement(long Charged, long Uncharged, bool IsLate);
+public readonly record struct Settlement(long Charged, long Uncharged, bool IsLate)
+{
+    /// <summary>Whether all permits of the request came back.</summary>
+    internal bool IsReturned => !IsLate && Charged == 0;
+}

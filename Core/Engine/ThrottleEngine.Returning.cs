@@ -135,7 +135,7 @@ public sealed partial class ThrottleEngine
         {
             var settled = await _buckets.RunAsync(call, new SettleOp(request.Id, Units: 0), cancellationToken).ConfigureAwait(false);
             Count(call, settled.Value.Returned);
-            return settled.IsAnswered ? new(settled.Value.Settlement is { IsLate: false, Charged: 0 }) : settled.Without<bool>();
+            return settled.IsAnswered ? new(settled.Value.Settlement is { IsReturned: true }) : settled.Without<bool>();
         }
 
         var answer = decision.Request is { } unseen
