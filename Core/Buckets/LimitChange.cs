@@ -137,7 +137,7 @@ internal static class LimitChange
         onChange != OnChange.Reset && IsQuota(to) && CountsUse(from) && to.Quota.Permits > from.Quota.Permits
         && from.RefillTicks <= to.RefillTicks / 2 && (isStay || from.Kind != to.Kind) && !HasSameRate(from, to);
 
-    /// <summary>Whether a plan can have a limit, but the limit cannot carry the use of a rate from one plan to the next.</summary>
+    /// <summary>Whether a limit is a detour between two plans: it has buckets, but cannot carry the use of one plan to the next.</summary>
     private static bool IsDetour(LimiterSpec limit) => limit is CreditsSpec or ConcurrencySpec;
 
     /// <summary>Whether two limits refill alike, and differ only in their burst.</summary>
