@@ -45,7 +45,7 @@ public sealed class BucketGrainOptions
     /// in memory are served as before, and so are those that come from other silos. For the share of a single rule, see
     /// <see cref="Core.Local.LocalThrottleOptions.MaxBuckets"/>.
     /// </summary>
-    public long MaxBuckets { get; set; } = Math.Max(1, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2 / BytesPerBucket);
+    public long MaxBuckets { get; set; } = FittingActivations;
 
     /// <summary>
     /// Whether callers in the silo's own process call its buckets directly, without a message; true by default. Without direct calls the answers are
@@ -91,4 +91,12 @@ public sealed class BucketGrainOptions
 
     /// <summary>The time for which the silos must stay the same before buckets move to a new one.</summary>
     internal TimeSpan RebalanceInterval { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The number of buckets that keep their activations while they are idle, until Orleans collects them.</summary>
+    internal int FewActivations { get; set; } = (int)Math.Min(25_000, FittingActivations / 8);
+
+    /// <summary>The time without a call after which any further activation ends.</summary>
+    internal TimeSpan IdleTime { get; set; } = TimeSpan.FromSeconds(5);
+
+    private static long FittingActivations => Math.Max(1, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2 / BytesPerBucket);
 }

@@ -116,6 +116,7 @@ public static class ThrottleSiloBuilderExtensions
             : ActivatorUtilities.CreateInstance<ClusterRecentDecisions>(provider));
         AddMembership(services);
         AddToLifecycle<RulesLifecycle>(services);
+        AddToLifecycle<IdleBuckets>(services);
         WorkLog.AddTo(services);
         AddToLifecycle<WorkWaker>(services);
         AddToLifecycle<ProcessorCheck>(services);

@@ -23,6 +23,9 @@ public abstract partial class Bucket
     /// <summary>The key's balance, whether it rests or not; null if it has none.</summary>
     internal long? Balance => ((Resting?.Balance?.Bucket ?? this) as Bucket<CreditsState>)?.State.Balance;
 
+    /// <summary>Whether the bucket has waiting callers, reservations or prefetched permits, which <see cref="Save"/> leaves out.</summary>
+    internal abstract bool HasWaiting { get; }
+
     /// <summary>Whether the state of the present limit equals a new one, whatever else the bucket remembers.</summary>
     internal abstract bool IsUnused(long now);
 

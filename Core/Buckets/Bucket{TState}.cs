@@ -37,6 +37,8 @@ internal sealed class Bucket<TState> : Bucket
 
     public ILimiter<TState> Limiter => _shared.Limiter;
 
+    internal override bool HasWaiting => Waiting is not null;
+
     /// <summary>Whether the state of the limiter is all that the bucket has.</summary>
     private bool IsPlain => _waiting is null && Ledger is null;
 

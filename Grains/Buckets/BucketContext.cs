@@ -54,6 +54,9 @@ internal sealed class BucketContext(
     /// <summary>The buckets on this silo.</summary>
     public OwnedBuckets Owned { get; } = owned;
 
+    /// <summary>Ends those that are idle.</summary>
+    public IdleBuckets Idle { get; } = services.GetRequiredService<IdleBuckets>();
+
     /// <summary>Counts the requests with an id that the buckets of the silo remember.</summary>
     public IdBudget Ids { get; } = new();
 

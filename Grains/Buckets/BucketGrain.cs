@@ -24,6 +24,7 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
 
     // The stopping silo whose handover counts this bucket: another one until the activation has started, and this one at its end.
     private SiloAddress? _countedBy;
+    private LinkedListNode<BucketOwner>? _watched;
 
     protected BucketGrain(BucketContext context, bool isQueue)
     {
@@ -102,6 +103,9 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
             Owner.Register();
         }
 
+        // Queues have their own bound on memory.
+        Owner.Direct.BusyUntil = Owner.Now;
+        _watched = Owner.Work is null ? Context.Idle.Add(Owner) : null;
         if (Interlocked.Exchange(ref _countedBy, null) is { } stopping)
         {
             Context.HandOver.CountArrival(stopping);
@@ -114,6 +118,10 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
     public async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         Owner.End();
+        if (_watched is not null)
+        {
+            Context.Idle.Remove(_watched);
+        }
 
         // After a kill, an error or a second activation, the state in memory may be wrong, or there is no time to store it.
         var (durable, code) = (Owner.Durable, reason.ReasonCode);

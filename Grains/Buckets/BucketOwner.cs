@@ -191,6 +191,25 @@ internal sealed class BucketOwner
         }
     }
 
+    /// <summary>Leaves if that changes no answer.</summary>
+    public void LeaveIfIdle()
+    {
+        if (State is OwnerState.Leaving or OwnerState.Ended || !Wake())
+        {
+            return;
+        }
+
+        using var turn = Enter();
+        if (IdlePolicy.MayLeave(this, turn.Now))
+        {
+            Leave(isIdle: true);
+        }
+        else
+        {
+            IdlePolicy.Prepare(this, turn.Now);
+        }
+    }
+
     /// <inheritdoc cref="IActivation.End"/>
     public void Leave(bool isIdle = false)
     {
@@ -213,6 +232,7 @@ internal sealed class BucketOwner
     private BucketTransaction? TryBegin(in BucketAccess access, long now)
     {
         CheckOwnership(now);
+        Direct.BusyUntil = now;
         FollowRules(now);
         if (access.MaySkipBucket && Key.FindBucketless(access.Caller, now) is { } bucketless)
         {

@@ -22,6 +22,9 @@ internal sealed class DirectCalls(BucketOwner owner) : IOwnedBucket
 
     public long LastRemaining { get; set; }
 
+    /// <summary>The instant of the last call, or a later one if the owner cannot leave before. Any thread may read it.</summary>
+    public long BusyUntil { get; set; }
+
     /// <summary>Whether a call has taken permits that the owner's timer or keep-alive does not cover yet.</summary>
     public bool NeedsTurn { get; private set; }
 
@@ -110,5 +113,9 @@ internal sealed class DirectCalls(BucketOwner owner) : IOwnedBucket
         return moving.Task.Unwrap();
     }
 
-    private bool Allows(object terms, long now) => now <= _until && (ReferenceEquals(_terms, terms) || (terms is LimiterSpec && terms.Equals(_terms)));
+    private bool Allows(object terms, long now)
+    {
+        BusyUntil = now;
+        return now <= _until && (ReferenceEquals(_terms, terms) || (terms is LimiterSpec && terms.Equals(_terms)));
+    }
 }

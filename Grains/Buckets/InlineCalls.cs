@@ -13,6 +13,9 @@ namespace Throttle.Grains.Buckets;
 /// </summary>
 internal static class InlineCalls
 {
+    /// <summary>A call that only loads the bucket.</summary>
+    public static InlineCallWire Look { get; } = new() { Action = nameof(InlineAction.Look) };
+
     /// <summary>Answers calls in their order.</summary>
     public static async ValueTask<BucketReply[]> AnswerAsync(BucketOwner owner, InlineCallWire[] wires, CancellationToken cancellationToken)
     {

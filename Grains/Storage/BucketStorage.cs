@@ -77,6 +77,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// </summary>
     public bool IsDurable(Bucket bucket, long now) => !IsBusy && bucket.IsDurable(now);
 
+    /// <summary>Whether <see cref="FlushAsync"/> has nothing to do.</summary>
+    public bool IsExact(Bucket bucket, long now) => !IsBusy && !IsDirty && !(Record.HasRecord && bucket.IsFresh(now));
+
     /// <summary>Records changes, and requests a write unless storage covers them already.</summary>
     /// <returns>The write; null if none is needed.</returns>
     public Task<Failure?>? RequestWriteFor(List<PendingChange> changes, Bucket bucket)

@@ -1,0 +1,84 @@
+using Throttle.Grains.Ownership;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>Ends idle activations within seconds once the silo has many. Orleans' collector takes minutes. Safe for concurrent use.</summary>
+internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifecycleParticipant<ISiloLifecycle>
+{
+    // A sweep is short, so that no request waits long behind the activations that it ends.
+    private const int MostChecked = 8_000;
+    private static readonly TimeSpan CrowdedPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+
+    // The next owner to check comes first.
+    private readonly LinkedList<BucketOwner> _owners = [];
+
+    /// <summary>The number of activations beyond those that may stay while they are idle.</summary>
+    private int Excess => _owners.Count - silo.Options.FewActivations;
+
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(IdleBuckets), ServiceLifecycleStage.Active, _ =>
+    {
+        WatchAsync().Ignore();
+        return Task.CompletedTask;
+    });
+
+    /// <summary>Watches an owner until <see cref="Remove"/>.</summary>
+    public LinkedListNode<BucketOwner> Add(BucketOwner owner)
+    {
+        lock (_gate)
+        {
+            return _owners.AddLast(owner);
+        }
+    }
+
+    public void Remove(LinkedListNode<BucketOwner> entry)
+    {
+        lock (_gate)
+        {
+            _owners.Remove(entry);
+        }
+    }
+
+    /// <summary>Checks some owners, and asks the idle ones to leave.</summary>
+    public void Sweep()
+    {
+        var idleSince = silo.Clock.Now - silo.Options.IdleTime.Ticks;
+        for (var (left, excess) = (Math.Min(_owners.Count, MostChecked), Excess); left > 0 && excess > 0 && Next() is { } owner; left--)
+        {
+            if (owner.Direct.BusyUntil <= idleSince)
+            {
+                owner.Activation.Post(owner.LeaveIfIdle);
+                excess--;
+            }
+        }
+    }
+
+    private BucketOwner? Next()
+    {
+        lock (_gate)
+        {
+            if (_owners.First is not { } first)
+            {
+                return null;
+            }
+
+            _owners.RemoveFirst();
+            _owners.AddLast(first);
+            return first.Value;
+        }
+    }
+
+    private async Task WatchAsync()
+    {
+        while (true)
+        {
+            await Task.Delay(Excess > 0 ? CrowdedPause : Pause, silo.RealTime, silo.Draining).ConfigureAwait(false);
+            if (owned.IsOpen)
+            {
+                Sweep();
+            }
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Throttle.Core.Time;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>Decides whether an owner without calls can leave. Use it only in a turn of the owner.</summary>
+internal static class IdlePolicy
+{
+    // A bucket that must stay is not checked again for this long, unless it is full earlier.
+    private const long LongestStay = 60 * Ticks.PerSecond;
+
+    /// <summary>Whether the key loses nothing, and gains nothing, if its owner leaves now.</summary>
+    public static bool MayLeave(BucketOwner owner, long now)
+    {
+        if (owner is not { OpenCalls: 0, WaitQueue: null, State: OwnerState.Unloaded or OwnerState.Ready or OwnerState.Direct, Durable.IsWriting: false })
+        {
+            return false;
+        }
+
+        var durable = owner.Durable;
+        if (durable.Bucket is not { } bucket)
+        {
+            return durable.Arrived is null;
+        }
+
+        if (durable.Storage?.IsExact(bucket, now) == false)
+        {
+            return false;
+        }
+
+        if (bucket.IsFresh(now))
+        {
+            return true;
+        }
+
+        // Neither reservations nor the counts for other regions are stored.
+        if (bucket.HasWaiting || owner.Key.Rule is { AcrossRegions: true })
+        {
+            return false;
+        }
+
+        // A spent bucket refuses without a read, also while storage fails.
+        return durable.Storage is not null && owner.Context.IsStoreSwept && bucket.Peek(0, now).Remaining > 0;
+    }
+
+    /// <summary>Starts the work that lets the owner leave at the next check, or postpones that check.</summary>
+    public static void Prepare(BucketOwner owner, long now)
+    {
+        var durable = owner.Durable;
+        if (durable is { Bucket: { } stored, Storage: { IsFailing: false } storage } && !storage.IsExact(stored, now))
+        {
+            // A write at the end of the activation could not be repeated if it failed.
+            storage.FlushAsync().Ignore();
+            return;
+        }
+
+        if (durable.Arrived is not null && owner.State == OwnerState.Unloaded)
+        {
+            owner.Activation.Post(() => LoadAsync(owner).Ignore());
+        }
+
+        owner.Direct.BusyUntil = now + Math.Min(durable.Bucket?.FreshAfter(now) ?? LongestStay, LongestStay);
+    }
+
+    /// <summary>Loads a bucket that has come from another silo, as its first call would.</summary>
+    private static Task LoadAsync(BucketOwner owner) => owner.State != OwnerState.Unloaded ? Task.CompletedTask
+        : owner.Key.IsInline ? InlineCalls.AnswerAsync(owner, [InlineCalls.Look], CancellationToken.None).AsTask()
+        : owner.ExecuteAsync(new(owner.Context.Silo.Rules.Current.Version), static _ => true, CancellationToken.None).AsTask();
+}

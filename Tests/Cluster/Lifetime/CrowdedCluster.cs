@@ -1,0 +1,56 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.TestingHost;
+using Throttle.Core;
+using Throttle.Core.Rules;
+using Throttle.Grains;
+using Throttle.Grains.Buckets;
+using Throttle.Grains.Ownership;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Lifetime;
+
+/// <summary>Clusters for which a single activation is one too many.</summary>
+internal static class CrowdedCluster
+{
+    public static readonly TimeSpan IdleTime = new BucketGrainOptions().IdleTime;
+
+    public static Task<ThrottleCluster> StartAsync(short silos, Rule[] rules, Action<BucketGrainOptions>? configure = null) => ThrottleCluster.StartAsync(new()
+    {
+        Silos = silos,
+        Rules = rules,
+        Buckets = options =>
+        {
+            (options.FewActivations, options.IsStoreSwept) = (0, true);
+            configure?.Invoke(options);
+        },
+    });
+
+    public static OwnedBuckets Owned(this InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<OwnedBuckets>();
+
+    /// <summary>Asks in the first silo, and returns the remaining permits; -1 for a refusal.</summary>
+    public static async Task<long> TakeAsync(this ThrottleCluster cluster, string user, long permits = 1)
+    {
+        var decision = await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync([("user", user)], permits);
+        Assert.All(decision.Rules, rule => Assert.Null(rule.Error));
+        return decision.IsAllowed ? decision.Remaining : -1;
+    }
+
+    /// <summary>Returns the keys of the activated buckets, in order.</summary>
+    public static async Task<string[]> ActiveAsync(this ThrottleCluster cluster) =>
+    [
+        .. (await cluster.Client.GetGrain<IManagementGrain>(0).GetActiveGrains(GrainType.Create("throttle-token-bucket")))
+            .Select(grain => $"{grain.Key}").Order(StringComparer.Ordinal),
+    ];
+
+    /// <summary>Sweeps all silos until exactly these buckets are activated.</summary>
+    public static Task SweepUntilAsync(this ThrottleCluster cluster, params string[] active) => Eventually.IsTrueAsync(
+        async () =>
+        {
+            cluster.Sweep();
+            return (await cluster.ActiveAsync()).SequenceEqual(active, StringComparer.Ordinal);
+        },
+        $"the activated buckets are [{string.Join(", ", active)}]");
+
+    public static void Sweep(this ThrottleCluster cluster) =>
+        cluster.Silos.ToList().ForEach(silo => silo.ServiceProvider.GetRequiredService<IdleBuckets>().Sweep());
+}

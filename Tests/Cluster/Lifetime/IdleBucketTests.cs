@@ -1,0 +1,76 @@
+using Throttle.Core.Rules;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Lifetime;
+
+/// <summary>Idle activations in a cluster of several silos.</summary>
+public sealed class IdleBucketTests
+{
+    private static readonly Rule Burst = LimitBy.TokenBucket("burst", 50, "1/s", "user");
+    private static readonly Rule Daily = LimitBy.FixedWindow("daily", 1000, "1d", "user");
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Sweep_IdleBuckets_EndsTheFullAndTheStoredOnes(bool askDirectly)
+    {
+        await using var cluster = await CrowdedCluster.StartAsync(2, [Burst, Daily], options => options.AskDirectly = askDirectly);
+        await cluster.TakeAsync("full");
+        await cluster.TakeAsync("refilling", 30);
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+        await cluster.TakeAsync("recent");
+
+        await cluster.SweepUntilAsync("burst/recent", "burst/refilling", "daily/recent");
+
+        Assert.Equal(24, await cluster.TakeAsync("refilling"));
+        Assert.Equal(999, (await cluster.Throttle.InspectAsync("daily", "full"))!.Value.Limiter.Remaining);
+    }
+
+    [Fact]
+    public async Task Sweep_FewActivations_EndsNone()
+    {
+        await using var cluster = await CrowdedCluster.StartAsync(2, [Burst], options => options.FewActivations = 1);
+        await cluster.TakeAsync("1");
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+
+        cluster.Sweep();
+
+        await cluster.CatchUpAsync(cluster.Bucket("burst", "1"));
+        Assert.Equal(["burst/1"], await cluster.ActiveAsync());
+    }
+
+    [Fact]
+    public async Task Sweep_ReservedPermitsCannotBeGivenBack_KeepsTheBucketUntilTheyAre()
+    {
+        await using var cluster = await CrowdedCluster.StartAsync(2, [Daily]);
+        for (var i = 0; i < 20; i++)
+        {
+            await cluster.TakeAsync("1");
+        }
+
+        var failed = 0;
+        cluster.Storage.Break((_, grain) => $"{grain.Type}" == "throttle-token-bucket" && Interlocked.Increment(ref failed) > 0 ? StorageFault.FailsBefore : 0);
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+        await Eventually.IsTrueAsync(() => failed > 0, "the exact state is to be written");
+        await cluster.SweepUntilAsync("daily/1");
+
+        cluster.Storage.Break(null);
+        await cluster.AdvanceUntilAsync(() => cluster.Silos.All(silo => silo.Owned().Count == 0), "the bucket leaves");
+
+        Assert.Equal(979, await cluster.TakeAsync("1"));
+    }
+
+    [Fact]
+    public async Task Sweep_BucketsThatWereHandedOver_EndWithoutACall()
+    {
+        await using var cluster = await CrowdedCluster.StartAsync(2, [Burst, Daily]);
+        await cluster.PlaceAsync(cluster.Silos[1], "burst", "1");
+        await cluster.PlaceAsync(cluster.Silos[1], "daily", "1");
+        await cluster.TakeAsync("1");
+
+        await cluster.Host.StopSiloAsync(cluster.Silos[1]);
+
+        await cluster.AdvanceUntilAsync(() => cluster.Silos[0].Owned().Count == 0, "both buckets leave");
+        Assert.Equal(999, (await cluster.Throttle.InspectAsync("daily", "1"))!.Value.Limiter.Remaining);
+    }
+}
