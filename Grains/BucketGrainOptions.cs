@@ -92,6 +92,9 @@ public sealed class BucketGrainOptions
     /// <summary>The time for which the silos must stay the same before buckets move to a new one.</summary>
     internal TimeSpan RebalanceInterval { get; set; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>The longest time that callers and stopping silos wait for storage.</summary>
+    internal TimeSpan StorageTimeout { get; set; } = TimeSpan.FromSeconds(5);
+
     /// <summary>The number of buckets that keep their activations while they are idle, until Orleans collects them.</summary>
     internal int FewActivations { get; set; } = (int)Math.Min(25_000, FittingActivations / 8);
 

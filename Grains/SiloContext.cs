@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Storage;
 using Throttle.Client;
+using Throttle.Client.Buckets;
 using Throttle.Client.Rules;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
@@ -46,6 +47,9 @@ internal sealed partial class SiloContext(
     public TimeProvider RealTime { get; } = realTime;
 
     public BucketGrainOptions Options { get; } = options.Value;
+
+    /// <summary>Ends waits for storage. Waits that begin at about the same time share a timer.</summary>
+    public CallDeadlines StorageDeadlines { get; } = new(options.Value.StorageTimeout, realTime);
 
     /// <summary>Cancelled when the silo begins to stop.</summary>
     public CancellationToken Draining { get; } = drain.Token;

@@ -83,17 +83,24 @@ internal sealed partial class BatchAnswers(
             : new() { Status = BucketStatus.Unasked };
 
     /// <summary>Asks the grains of the buckets at these indexes. Each grain receives all calls for its bucket in one message.</summary>
-    private Task AskGrainsAsync(BatchWire batch, IEnumerable<int> places, BucketReply[] replies, TimeSpan patience) => Task.WhenAll(
-        places.GroupBy(i => (batch.OwnerOf[i], batch.Keys[i], batch.CallerOf(i), batch.Returns is null ? 0 : i)).Select(async bucket =>
+    private async Task AskGrainsAsync(BatchWire batch, IEnumerable<int> places, BucketReply[] replies, TimeSpan patience)
+    {
+        var buckets = places.GroupBy(i => (batch.OwnerOf[i], batch.Keys[i], batch.CallerOf(i), batch.Returns is null ? 0 : i))
+            .Select(bucket => bucket.ToArray()).Select(calls => (Calls: calls, Asking: AskGrainAsync(batch, calls))).ToArray();
+
+        // One timer serves the whole batch.
+        Task all = Task.WhenAll(buckets.Select(bucket => bucket.Asking));
+        all.Ignore();
+        await all.WaitAsync(patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var (calls, asking) in buckets)
         {
-            int[] calls = [.. bucket];
-            var answers = await TryAsync(
-                batch.Owners[bucket.Key.Item1], batch, calls.Length, () => AskGrainAsync(batch, calls), patience).ConfigureAwait(false);
+            var answers = await TryAsync(batch.Owners[batch.OwnerOf[calls[0]]], batch, calls.Length, () => new(asking), TimeSpan.Zero).ConfigureAwait(false);
             for (var i = 0; i < calls.Length; i++)
             {
                 replies[calls[i]] = answers[i];
             }
-        }));
+        }
+    }
 
     /// <summary>Makes several calls, and turns a failure into an answer for each of them.</summary>
     /// <param name="whose">The callee's name for the log.</param>
@@ -160,7 +167,7 @@ internal sealed partial class BatchAnswers(
 
     private static bool IsInRange(long permits) => permits is >= 0 and <= Limits.MaxPermits;
 
-    private async ValueTask<BucketReply[]> AskGrainAsync(BatchWire batch, int[] calls)
+    private async Task<BucketReply[]> AskGrainAsync(BatchWire batch, int[] calls)
     {
         var grain = _references.Create(batch.GrainKey(calls[0]));
         if (batch.Returns is { } returns)

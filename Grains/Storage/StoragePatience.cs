@@ -5,19 +5,21 @@ namespace Throttle.Grains.Storage;
 /// <summary>Limits the time that callers and stopping silos wait for storage, in case it does not answer.</summary>
 internal static class StoragePatience
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
-
     /// <summary>Waits for an operation for a limited time. An operation that takes longer continues in the background.</summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public static async Task<Failure?> InTimeAsync(this Task<Failure?> operation, SiloContext context, CancellationToken cancellationToken)
+    public static Task<Failure?> InTimeAsync(this Task<Failure?> operation, SiloContext context, CancellationToken cancellationToken) =>
+        operation.IsCompleted ? operation : WaitAsync(operation, context, cancellationToken);
+
+    private static async Task<Failure?> WaitAsync(Task<Failure?> operation, SiloContext context, CancellationToken cancellationToken)
     {
+        using var deadline = context.StorageDeadlines.Next(cancellationToken);
         try
         {
-            // The limit is in real time, because it is about a machine, not about a rule.
-            return await operation.WaitAsync(Longest, context.RealTime, cancellationToken);
+            return await operation.WaitAsync(deadline.Token);
         }
-        catch (TimeoutException)
+        catch (OperationCanceledException) when (deadline.Token.IsCancellationRequested)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             return Failure.Of(FailureReason.Storage);
         }
     }

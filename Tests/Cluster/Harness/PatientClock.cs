@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Grains;
 
 namespace Throttle.Tests.Cluster.Harness;
 
@@ -15,7 +16,9 @@ internal sealed class PatientClock(TimeProvider time) : TimeProvider
     // A grain must still answer before Orleans gives its call up, which happens after 30 seconds.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    public static void AddTo(IServiceCollection services) => services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, new PatientClock(System));
+    public static void AddTo(IServiceCollection services) => services
+        .AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, new PatientClock(System))
+        .Configure<BucketGrainOptions>(options => options.StorageTimeout = Patience);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         time.CreateTimer(callback, state, IsTimeout(state) && dueTime >= Shortest && dueTime <= Longest ? Patience : dueTime, period);
