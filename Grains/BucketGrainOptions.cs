@@ -11,7 +11,7 @@ public sealed class BucketGrainOptions
     public const int MostQueuedCalls = 10_000_000;
 
     /// <summary>Somewhat more than the memory of a persisted bucket, which is 3.6 kB by the benchmark <c>memory</c>. Others take 2.5 kB.</summary>
-    private const long BytesPerBucket = 5_000;
+    internal const int BytesPerBucket = 5_000;
 
     /// <summary>The shortest allowed <see cref="FlushInterval"/>.</summary>
     public static readonly TimeSpan ShortestFlushInterval = TimeSpan.FromMilliseconds(100);
@@ -91,6 +91,9 @@ public sealed class BucketGrainOptions
 
     /// <summary>The time for which the silos must stay the same before buckets move to a new one.</summary>
     internal TimeSpan RebalanceInterval { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Whether <see cref="MaxBuckets"/> stands for memory, of which a sleeping bucket takes less. No other silo may ever join.</summary>
+    internal bool AreRowsLight { get; set; }
 
     /// <summary>The longest time that callers and stopping silos wait for storage.</summary>
     internal TimeSpan StorageTimeout { get; set; } = TimeSpan.FromSeconds(5);

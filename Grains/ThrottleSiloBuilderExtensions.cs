@@ -117,6 +117,7 @@ public static class ThrottleSiloBuilderExtensions
         AddMembership(services);
         AddToLifecycle<RulesLifecycle>(services);
         AddToLifecycle<IdleBuckets>(services);
+        AddToLifecycle<RowSweep>(services);
         WorkLog.AddTo(services);
         AddToLifecycle<WorkWaker>(services);
         AddToLifecycle<ProcessorCheck>(services);
@@ -128,6 +129,8 @@ public static class ThrottleSiloBuilderExtensions
     {
         services.TryAddSingleton<HostMembership>();
         services.TryAddSingleton<FirstHost>();
+        services.TryAddSingleton<SoleHost>();
+        services.TryAddSingleton<JoinInquiry>();
         services.TryAddSingleton<ClusterLosses>();
         services.TryAddSingleton<SiloAgentReferences>();
         services.TryAddSingleton<Func<SiloAddress, ISiloAgent>>(provider => provider.GetRequiredService<SiloAgentReferences>().Find);

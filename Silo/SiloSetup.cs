@@ -57,6 +57,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
             (grains.FirstRules, grains.BatchPermits, grains.FlushInterval, grains.MaxQueuedCalls) =
                 (context.FirstRules, buckets.BatchPermits, buckets.FlushInterval, buckets.MaxQueuedCalls);
             grains.MaxBuckets = context.Options.MaxBuckets ?? grains.MaxBuckets;
+            grains.AreRowsLight = data is not null && context.Options.MaxBuckets is null;
             grains.LastEnd = data?.LastEnd;
             grains.WarnsOfIgnoredRules = false;
             grains.MonitoredKeys = context.Options.TopKeys;

@@ -64,16 +64,24 @@ public sealed class ThrottleInstruments : IDisposable
     /// <param name="counts">Returns the number of buckets, by rule.</param>
     /// <param name="refusals">Returns how often there was no room for a bucket, by rule.</param>
     /// <param name="max">The maximum number of buckets.</param>
-    public void MeasureBuckets(Func<IEnumerable<(string Rule, long Count)>> counts, Func<IEnumerable<(string Rule, long Count)>> refusals, long max)
+    public void MeasureBuckets(Func<IEnumerable<(string Rule, long Count)>> counts, Func<IEnumerable<(string Rule, long Count)>> refusals, long max) =>
+        MeasureBuckets(counts, refusals, () => max);
+
+    /// <summary>The same for a maximum that changes.</summary>
+    internal void MeasureBuckets(Func<IEnumerable<(string Rule, long Count)>> counts, Func<IEnumerable<(string Rule, long Count)>> refusals, Func<long> max)
     {
         CountBuckets = () => counts().Sum(row => row.Count);
-        Meter.CreateObservableGauge("throttle.buckets", () => counts().Select(Measure), "{bucket}", "Buckets remembered, by rule.");
-        Meter.CreateObservableGauge("throttle.buckets.max", () => max, "{bucket}", "The most buckets that may be remembered.");
+        Meter.CreateObservableGauge("throttle.buckets", () => counts().Select(OfRule), "{bucket}", "Buckets remembered, by rule.");
+        Meter.CreateObservableGauge("throttle.buckets.max", max, "{bucket}", "The most buckets that may be remembered.");
         Meter.CreateObservableCounter(
-            "throttle.buckets.refused", () => refusals().Select(Measure), "{bucket}", "Times that there was no room for another bucket, by rule; a request may try twice before its on-error decides.");
-
-        static Measurement<long> Measure((string Rule, long Count) row) => new(row.Count, new KeyValuePair<string, object?>("rule", row.Rule));
+            "throttle.buckets.refused", () => refusals().Select(OfRule), "{bucket}", "Times that there was no room for another bucket, by rule; a request may try twice before its on-error decides.");
     }
+
+    /// <summary>Adds the metric <c>throttle.buckets.sleeping</c> of a silo.</summary>
+    internal void MeasureSleepingBuckets(Func<IEnumerable<(string Rule, long Count)>> counts) => Meter.CreateObservableGauge(
+        "throttle.buckets.sleeping", () => counts().Select(OfRule), "{bucket}", "Buckets remembered without an activation, by rule.");
+
+    private static Measurement<long> OfRule((string Rule, long Count) row) => new(row.Count, new KeyValuePair<string, object?>("rule", row.Rule));
 
     /// <summary>Returns the number of buckets in memory.</summary>
     internal Func<long> CountBuckets { get; private set; } = static () => 0;

@@ -42,12 +42,15 @@ public sealed class BucketBudget(long max, Action onAdded)
 
     /// <summary>Adds a bucket, if its share allows it.</summary>
     /// <param name="own">The number of buckets that the share already has.</param>
-    public bool TryAdd(long own)
+    public bool TryAdd(long own) => TryAdd(own, 1);
+
+    /// <summary>The same for a budget in other units than buckets.</summary>
+    internal bool TryAdd(long own, int size)
     {
-        var count = Interlocked.Increment(ref _count);
+        var count = Interlocked.Add(ref _count, size);
         if (count > max || (own > max - count && !IsOneAlone))
         {
-            Interlocked.Decrement(ref _count);
+            Remove(size);
             return false;
         }
 

@@ -24,7 +24,6 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
 
     // The stopping silo whose handover counts this bucket: another one until the activation has started, and this one at its end.
     private SiloAddress? _countedBy;
-    private LinkedListNode<BucketOwner>? _watched;
 
     protected BucketGrain(BucketContext context, bool isQueue)
     {
@@ -95,17 +94,15 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
 
     public virtual void OnTimer() => Owner.Wake();
 
-    /// <summary>Lists a bucket that has come from another silo, so that it is counted and can move again before anybody asks it.</summary>
+    /// <summary>Takes the key's row, if it has one. A bucket from another silo gets its room, so that it can move again before anybody asks it.</summary>
     public Task OnActivateAsync(CancellationToken token)
     {
+        Owner.Tenancy.Begin();
         if (Owner.Durable.Arrived is not null || Owner.HasWork)
         {
-            Owner.Register();
+            Owner.Tenancy.TakeRoom();
         }
 
-        // Queues have their own bound on memory.
-        Owner.Direct.BusyUntil = Owner.Now;
-        _watched = Owner.Work is null ? Context.Idle.Add(Owner) : null;
         if (Interlocked.Exchange(ref _countedBy, null) is { } stopping)
         {
             Context.HandOver.CountArrival(stopping);
@@ -114,27 +111,32 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         return Task.CompletedTask;
     }
 
-    /// <summary>Stores the bucket, and moves it to another silo unless it is full, or idle and stored.</summary>
+    /// <summary>Stores the bucket. Unless it is full, or idle and stored, it then sleeps as a row or moves to another silo.</summary>
     public async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
+        var (durable, code) = (Owner.Durable, reason.ReasonCode);
+        var isIdle = code == DeactivationReasonCode.ActivationIdle && Owner.State == OwnerState.Leaving;
         Owner.End();
-        if (_watched is not null)
-        {
-            Context.Idle.Remove(_watched);
-        }
 
         // After a kill, an error or a second activation, the state in memory may be wrong, or there is no time to store it.
-        var (durable, code) = (Owner.Durable, reason.ReasonCode);
         var isTrusted = !cancellationToken.IsCancellationRequested
             && code is not (DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation);
-        await OnEndAsync(isTrusted, code);
-        if (!isTrusted)
+        try
         {
-            return;
+            await OnEndAsync(isTrusted, code);
+            if (!isTrusted)
+            {
+                return;
+            }
+
+            await BucketLoader.StoreAtEndAsync(Owner);
+        }
+        finally
+        {
+            Owner.Tenancy.End(isIdle);
         }
 
         // Work in memory also moves while its rule is gone, and so is its bucket.
-        await BucketLoader.StoreAtEndAsync(Owner);
         if ((!Owner.HasWork && durable.Bucket?.IsFresh(Owner.Now) != false) || (durable.Storage is not null && code == DeactivationReasonCode.ActivationIdle))
         {
             return;
@@ -211,25 +213,6 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         return new(rulesVersion, caller, IsRequest: true);
     }
 
-    /// <summary>
-    /// Counts a call as open, within <see cref="BucketGrainOptions.MaxQueuedCalls"/>. Orleans' own bound would apply to every grain of the silo, and
-    /// a call filter would slow down the calls that are answered at once.
-    /// </summary>
-    /// <exception cref="LimitExceededException">There are too many. This is the exception of Orleans' bound, which all callers read as overload.</exception>
-    protected OpenCall Admit(int factor = 1)
-    {
-        var max = Context.Silo.Options.MaxQueuedCalls;
-        if (Owner.OpenCalls >= (long)factor * max)
-        {
-            throw new LimitExceededException($"The bucket has {Owner.OpenCalls} open calls, and MaxQueuedCalls is {max}.");
-        }
-
-        Owner.OpenCalls++;
-        return new(Owner);
-    }
-
-    protected readonly struct OpenCall(BucketOwner owner) : IDisposable
-    {
-        public void Dispose() => owner.OpenCalls--;
-    }
+    /// <inheritdoc cref="OpenCall.Begin"/>
+    protected OpenCall Admit(int factor = 1) => OpenCall.Begin(Owner, factor);
 }

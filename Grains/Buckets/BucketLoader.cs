@@ -46,7 +46,8 @@ internal static partial class BucketLoader
             await owner.RunOrJoinLoadAsync(UnpackAsync).InTimeAsync(silo, CancellationToken.None);
         }
 
-        if (durable is { Storage: { } storage, Bucket: not null } && await storage.FlushAsync().InTimeAsync(silo, CancellationToken.None) is { } error)
+        if (durable is { Storage: { } storage, Bucket: { } bucket } && !storage.IsExact(bucket, owner.Now)
+            && await storage.FlushAsync().InTimeAsync(silo, CancellationToken.None) is { } error)
         {
             LogUnflushed(silo.Log, owner.Activation.Id, error);
         }
@@ -84,7 +85,7 @@ internal static partial class BucketLoader
             owner.Durable.Arrived = null;
             owner.Forget();
             await Task.WhenAll(work, storage.EraseAsync());
-            owner.Context.Owned.Remove(owner.Key.GrainKey, owner.Direct);
+            owner.Tenancy.FreeRoom();
             owner.Leave();
         }
     }

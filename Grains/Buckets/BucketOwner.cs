@@ -25,7 +25,7 @@ internal sealed class BucketOwner
     public BucketOwner(BucketContext context, IActivation activation, bool isQueue)
     {
         (Context, Activation) = (context, activation);
-        (Key, Durable, Direct) = (new(context.Silo.Rules, activation, isQueue), new(this), new(this));
+        (Key, Durable, Direct, Tenancy) = (new(context.Silo.Rules, activation, isQueue), new(this), new(this), new(this));
         Work = isQueue ? new(this) : null;
     }
 
@@ -43,6 +43,9 @@ internal sealed class BucketOwner
 
     /// <summary>The bucket's entry in the silo's table, and the lock of all turns.</summary>
     public DirectCalls Direct { get; }
+
+    /// <summary>Takes and leaves that entry.</summary>
+    public Tenancy Tenancy { get; }
 
     /// <summary>The queued work; null unless the grain is a <see cref="LeakyBucketGrain"/>.</summary>
     public DurableWork? Work { get; }
@@ -171,9 +174,6 @@ internal sealed class BucketOwner
         CloseWaitQueue();
     }
 
-    /// <summary>Lists the bucket in the silo's table, even if there is no room for it.</summary>
-    public void Register() => Context.Owned.Add(Key.GrainKey, Direct, isMoved: true);
-
     /// <summary>Whether the next activation would find the same bucket.</summary>
     public bool CanLeave(long now) => !HasWork && WaitQueue is null && Durable.IsReplaceable(now);
 
@@ -187,24 +187,24 @@ internal sealed class BucketOwner
         }
         else if (State != OwnerState.Ended)
         {
-            Register();
+            Tenancy.TakeRoom();
         }
     }
 
     /// <summary>Leaves if that changes no answer.</summary>
     public void LeaveIfIdle()
     {
+        using var turn = Enter();
         if (State is OwnerState.Leaving or OwnerState.Ended || !Wake())
         {
             return;
         }
 
-        using var turn = Enter();
         if (IdlePolicy.MayLeave(this, turn.Now))
         {
             Leave(isIdle: true);
         }
-        else
+        else if (!Tenancy.IsBrief)
         {
             IdlePolicy.Prepare(this, turn.Now);
         }
@@ -224,7 +224,6 @@ internal sealed class BucketOwner
         using var turn = Enter();
         State = OwnerState.Ended;
         CloseWaitQueue();
-        Context.Owned.Remove(Key.GrainKey, Direct);
     }
 
     /// <summary>Gives the bucket the limit that the key has for this operation.</summary>
@@ -269,7 +268,11 @@ internal sealed class BucketOwner
             return access.RulesVersion > 0 ? BucketReply.Stale(Key.Version) : throw Key.NoRule(Now);
         }
 
-        if (Key.Rule is not null && Context.Owned.Add(Key.GrainKey, Direct, isMoved: Durable.Arrived is not null || HasWork) is { } noRoom)
+        if (Durable.Arrived is not null || HasWork)
+        {
+            Tenancy.TakeRoom();
+        }
+        else if (Key.Rule is not null && Tenancy.FindRoom() is { } noRoom)
         {
             Leave();
             return Failed(noRoom);
@@ -309,7 +312,7 @@ internal sealed class BucketOwner
             return false;
         }
 
-        Register();
+        Tenancy.TakeRoom();
         return Key.Marks.PurgedAt <= Durable.BucketVersion;
     }
 
@@ -370,7 +373,6 @@ internal sealed class BucketOwner
         var (hasEnded, bucket) = (State == OwnerState.Ended, Durable.Bucket);
         State = NextState();
         var level = bucket?.Peek(0, now) ?? default;
-        Direct.LastRemaining = level.Remaining;
         Context.Ids.Update(ref _countedIds, hasEnded ? null : bucket?.Ids);
         FollowRulesAtOnce(!hasEnded && (WaitQueue is not null || HasWork));
 
@@ -386,7 +388,7 @@ internal sealed class BucketOwner
             _keepAlive.Update(Activation, now, Math.Max(Durable.TimeToKeep(now, level, Direct.NeedsTurn), (Work?.KeptUntil ?? 0) - now));
         }
 
-        Direct.Allow(State != OwnerState.Direct ? null : Key.IsInline ? Key.Rule!.Limit : Key.Rule, _keepAlive.Until);
+        Direct.Allow(State != OwnerState.Direct ? null : Key.IsInline ? Key.Rule!.Limit : Key.Rule, _keepAlive.Until, level.Remaining);
         AssertInvariants(bucket, now);
     }
 

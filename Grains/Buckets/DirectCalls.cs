@@ -10,7 +10,7 @@ namespace Throttle.Grains.Buckets;
 /// Answers callers in the same process from the bucket, without a message. They lock this object, and so does the owner during its turns. Any
 /// thread may call it.
 /// </summary>
-internal sealed class DirectCalls(BucketOwner owner) : IOwnedBucket
+internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
 {
     // The rule that callers must have, or the limit if it comes with their calls; null unless the owner's state is Direct. The other fields are
     // copies, so that a call reads no further object.
@@ -18,9 +18,12 @@ internal sealed class DirectCalls(BucketOwner owner) : IOwnedBucket
     private Bucket? _bucket;
     private BucketStorage? _storage;
     private long _until;
+    private long _remaining;
     private bool _isUsed;
 
-    public long LastRemaining { get; set; }
+    public override bool IsAsleep => false;
+
+    public override long LastRemaining => _remaining;
 
     /// <summary>The instant of the last call, or a later one if the owner cannot leave before. Any thread may read it.</summary>
     public long BusyUntil { get; set; }
@@ -29,12 +32,13 @@ internal sealed class DirectCalls(BucketOwner owner) : IOwnedBucket
     public bool NeedsTurn { get; private set; }
 
     /// <summary>Allows calls with these terms, or none with null. The owner holds the lock.</summary>
-    /// <param name="terms">See <see cref="IOwnedBucket.TryAcquire"/>.</param>
+    /// <param name="terms">See <see cref="OwnedBucket.TryAcquire"/>.</param>
     /// <param name="until">An instant until which the activation is certain to stay in memory.</param>
-    public void Allow(object? terms, long until) =>
-        (_terms, _bucket, _storage, _until, NeedsTurn) = (terms, owner.Durable.Bucket, owner.Durable.Storage, until, false);
+    /// <param name="remaining">The permits that are left.</param>
+    public void Allow(object? terms, long until, long remaining) =>
+        (_terms, _bucket, _storage, _until, _remaining, NeedsTurn) = (terms, owner.Durable.Bucket, owner.Durable.Storage, until, remaining, false);
 
-    public bool TryAcquire(object terms, long permits, long now, out LimiterDecision decision)
+    public override bool TryAcquire(object terms, long permits, long now, out LimiterDecision decision)
     {
         lock (this)
         {
@@ -53,13 +57,13 @@ internal sealed class DirectCalls(BucketOwner owner) : IOwnedBucket
         }
     }
 
-    public bool TryPeekLocked(object terms, long permits, long now, out LimiterDecision decision)
+    public override bool TryPeekLocked(object terms, long permits, long now, out LimiterDecision decision)
     {
         decision = default;
         return Allows(terms, now) && _bucket!.TryPeek(permits, now, mustBeDurable: _storage is not null, out decision);
     }
 
-    public LimiterDecision TakeLocked(long permits, long now)
+    public override LimiterDecision TakeLocked(long permits, long now)
     {
         var decision = permits == 0 && _storage is not null ? _bucket!.Peek(0, now) : _bucket!.Acquire(permits, now);
         if (decision.Grant.Permits == 0)
@@ -75,30 +79,27 @@ internal sealed class DirectCalls(BucketOwner owner) : IOwnedBucket
             owner.Activation.Post(() => owner.Enter().Dispose());
         }
 
-        (_isUsed, LastRemaining) = (true, decision.Remaining);
+        (_isUsed, _remaining) = (true, decision.Remaining);
         _storage?.Touch(now, decision.Grant.Permits);
         return decision;
     }
 
-    public bool TryEnd(long now, bool isUrgent)
+    public override bool TryEnd(long now, bool isUrgent)
     {
-        lock (this)
+        // A spent bucket stays if it can, because it refuses without a read, also while calls are shed.
+        (var wasUsed, _isUsed) = (_isUsed, false);
+        var mayEnd = _terms is null ? owner.Durable.Arrived is not null : isUrgent || (!wasUsed && _bucket!.Peek(0, now).Remaining > 0);
+        if (!mayEnd || !owner.CanLeave(now))
         {
-            // A spent bucket stays if it can, because it refuses without a read, also while calls are shed.
-            (var wasUsed, _isUsed) = (_isUsed, false);
-            var mayEnd = _terms is null ? owner.Durable.Arrived is not null : isUrgent || (!wasUsed && _bucket!.Peek(0, now).Remaining > 0);
-            if (!mayEnd || !owner.CanLeave(now))
-            {
-                return false;
-            }
-
-            _terms = null;
-            owner.Activation.Post(owner.LeaveForRoom);
-            return true;
+            return false;
         }
+
+        _terms = null;
+        owner.Activation.Post(owner.LeaveForRoom);
+        return true;
     }
 
-    public Task MoveAsync(SiloAddress silo)
+    public override Task MoveAsync(SiloAddress silo)
     {
         var moving = new TaskCompletionSource<Task>();
         owner.Activation.Post(() =>

@@ -63,6 +63,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     bool IStoredBucket.IsInCluster => owner.Context.Owned.IsOpen;
 
+    bool IStoredBucket.IsBrief => owner.Tenancy.IsBrief;
+
     private KeyRule Key => owner.Key;
 
     /// <summary>Returns the storage of the key, whether the bucket is kept there or not.</summary>

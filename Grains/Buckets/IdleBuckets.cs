@@ -1,9 +1,10 @@
+using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;
 
 /// <summary>Ends idle activations within seconds once the silo has many. Orleans' collector takes minutes. Safe for concurrent use.</summary>
-internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned, SoleHost sole) : ILifecycleParticipant<ISiloLifecycle>
 {
     // A sweep is short, so that no request waits long behind the activations that it ends.
     private const int MostChecked = 8_000;
@@ -15,6 +16,11 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
     // The next owner to check comes first.
     private readonly LinkedList<BucketOwner> _owners = [];
 
+    /// <summary>Whether there are so many activations that even spent quotas must leave.</summary>
+    public bool IsOvercrowded => Excess > silo.Options.FewActivations;
+
+    private RecentKeys Recent => field ??= new(Math.Max(1_000, 8 * silo.Options.FewActivations), silo.Options.IdleTime);
+
     /// <summary>The number of activations beyond those that may stay while they are idle.</summary>
     private int Excess => _owners.Count - silo.Options.FewActivations;
 
@@ -24,9 +30,24 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
         return Task.CompletedTask;
     });
 
+    /// <summary>Notes the first call to an owner, and returns whether its key has had no other owner lately.</summary>
+    public bool IsRare(GrainId grain) => !Recent.IsRepeated(grain.GetUniformHashCode(), silo.Clock.Now);
+
+    /// <summary>
+    /// Whether a new activation should end after its first call. It then dies young, which costs the collector far less. Beside other silos, its
+    /// end and a second start would each cost a message to the grain directory.
+    /// </summary>
+    public bool ExpectsOneCall(GrainId grain) => 2 * _owners.Count >= silo.Options.FewActivations && sole.IsAlone && IsRare(grain);
+
     /// <summary>Watches an owner until <see cref="Remove"/>.</summary>
     public LinkedListNode<BucketOwner> Add(BucketOwner owner)
     {
+        // Keys that come twice could fill a small silo before they count as idle. Two leave for each, because some cannot.
+        for (var i = 0; i < 2 && !owner.Tenancy.IsBrief && owned.Room.IsCrowdedBy(_owners.Count) && Next() is { } oldest; i++)
+        {
+            oldest.Activation.Post(oldest.LeaveIfIdle);
+        }
+
         lock (_gate)
         {
             return _owners.AddLast(owner);

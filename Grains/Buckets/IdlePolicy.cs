@@ -8,7 +8,7 @@ internal static class IdlePolicy
     // A bucket that must stay is not checked again for this long, unless it is full earlier.
     private const long LongestStay = 60 * Ticks.PerSecond;
 
-    /// <summary>Whether the key loses nothing, and gains nothing, if its owner leaves now.</summary>
+    /// <summary>Whether the key loses nothing, and gains nothing, if its owner leaves now. A bucket that must sleep gets its claim.</summary>
     public static bool MayLeave(BucketOwner owner, long now)
     {
         if (owner is not { OpenCalls: 0, WaitQueue: null, State: OwnerState.Unloaded or OwnerState.Ready or OwnerState.Direct, Durable.IsWriting: false })
@@ -38,8 +38,14 @@ internal static class IdlePolicy
             return false;
         }
 
+        // Ids would make a row large.
+        if (durable.Storage is null)
+        {
+            return bucket.Ledger is null && owner.Tenancy.TryClaim();
+        }
+
         // A spent bucket refuses without a read, also while storage fails.
-        return durable.Storage is not null && owner.Context.IsStoreSwept && bucket.Peek(0, now).Remaining > 0;
+        return bucket.Peek(0, now).Remaining > 0 || (!owner.Tenancy.IsBrief && owner.Context.Idle.IsOvercrowded);
     }
 
     /// <summary>Starts the work that lets the owner leave at the next check, or postpones that check.</summary>

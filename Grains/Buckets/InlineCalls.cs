@@ -82,7 +82,7 @@ internal static class InlineCalls
         return (limit is null || limit == key.Rule?.Limit ? limit : owner.Context.InlineLimits.Of(limit), new(action, call.Permits));
     }
 
-    private static Rule? RuleOf(BucketOwner owner, LimiterSpec? limit) => limit is null
+    public static Rule? RuleOf(BucketOwner owner, LimiterSpec? limit) => limit is null
         ? null
         : new() { Id = InlineCall.CountedAs(owner.Key.Name.RuleId[1..]), Limit = owner.Context.InlineLimits.Of(limit), OnChange = OnChange.KeepUse };
 

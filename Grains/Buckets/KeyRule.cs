@@ -32,7 +32,14 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
 
     public string GrainKey => activation.Id.Key.ToString()!;
 
-    public (string RuleId, string Key) Name => BucketGrainKey.Parse(GrainKey);
+    public (string RuleId, string Key) Name { get => field.Key is null ? field = BucketGrainKey.Parse(GrainKey) : field; set; }
+
+    /// <summary>The rules and the caller that were last followed, and their result.</summary>
+    public (RuleSet? Set, Rule? Rule, string? Caller) Followed
+    {
+        get => (_set, Rule, _caller);
+        set => (_set, Rule, _caller) = value;
+    }
 
     /// <summary>The versions that have ended state of the rule, also if that rule was removed.</summary>
     public RuleMarks Marks => IsInline ? default : _set!.MarksOf(Name.RuleId);

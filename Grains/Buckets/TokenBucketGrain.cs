@@ -50,6 +50,7 @@ internal sealed class TokenBucketGrain(BucketContext context)
 
     public async ValueTask<long?> ChargeAsync(ChargeWire[] charges, long rulesVersion, CancellationToken cancellationToken)
     {
+        using var call = Admit(factor: 2);
         ArgumentNullException.ThrowIfNull(charges);
         var (missing, failure) = await Owner.ExecuteAsync(new(rulesVersion), transaction => RegionShare.Charge(Owner, transaction, charges), cancellationToken);
 

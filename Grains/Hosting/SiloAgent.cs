@@ -15,7 +15,7 @@ namespace Throttle.Grains.Hosting;
 /// <summary>Answers the calls of other silos.</summary>
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets,
-    BatchAnswers answers, Rebalancer rebalancer, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues)
+    BatchAnswers answers, Rebalancer rebalancer, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues, SoleHost sole)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -30,7 +30,7 @@ internal sealed class SiloAgent(
 
     public Task<bool> ExcludeAsync(SiloAddress silo) => rebalancer.ExcludeAsync(silo);
 
-    public Task<LossReport> GetLossesAsync() => Task.FromResult(losses.Report());
+    public Task<LossReport> GetLossesAsync() => Task.FromResult(sole.HearJoin(losses.Report()));
 
     public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
 
@@ -63,6 +63,6 @@ internal sealed class SiloAgent(
     {
         var customer = new CustomerKeys(rules.Current, value, attribute, new(formerKeys));
         reports.Monitor?.Erase(customer.Has);
-        return region.EraseAsync(customer.Has);
+        return Task.WhenAll(region.EraseAsync(customer.Has), SiloErasure.DropRowsAsync(buckets, customer));
     }
 }

@@ -28,8 +28,7 @@ internal sealed partial class ClusterContact(
     // Contact is about machines. A test that advances the silo's TimeProvider has not cut the silo off.
     private readonly TimeProvider _time = clock?.Time ?? TimeProvider.System;
 
-    // Other silos need twice this long to declare a silo dead whose connections stay open.
-    private readonly TimeSpan _longest = options.Value.MaxProbeTimeout * options.Value.NumMissedProbesLimit / 2;
+    private readonly TimeSpan _longest = LongestWithout(options.Value);
     private readonly TimeSpan _interval = options.Value.ProbeTimeout;
     private readonly CancellationTokenSource _stopping = new();
     private Task _watching = Task.CompletedTask;
@@ -41,6 +40,9 @@ internal sealed partial class ClusterContact(
     public bool IsUnlisted => _isUnlisted;
 
     public TimeSpan? LostFor => _isLost ? _time.GetElapsedTime(Volatile.Read(ref _lastContact)) : null;
+
+    /// <summary>Returns the time without contact that closes the buckets. Others need twice as long to declare a silent silo dead.</summary>
+    public static TimeSpan LongestWithout(ClusterMembershipOptions options) => options.MaxProbeTimeout * options.NumMissedProbesLimit / 2;
 
     public void Participate(ISiloLifecycle observer)
     {

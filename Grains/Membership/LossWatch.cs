@@ -16,6 +16,8 @@ internal sealed partial class LossWatch(
     OwnedBuckets owned,
     SiloAgents agents,
     FirstHost first,
+    SoleHost sole,
+    JoinInquiry inquiry,
     IClusterMembershipService membership,
     IMembershipTable table,
     ILocalSiloDetails self,
@@ -52,9 +54,7 @@ internal sealed partial class LossWatch(
         losses.Observe(membership.CurrentSnapshot);
         _following = FollowAsync();
 
-        var reports = await agents.AskAsync<LossReport>(
-            Others(), async agent => await agent.GetLossesAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
-        foreach (var report in reports)
+        foreach (var report in await inquiry.AskAsync(cancellationToken).ConfigureAwait(false))
         {
             Learn(report);
         }
@@ -143,7 +143,7 @@ internal sealed partial class LossWatch(
             return;
         }
 
-        var (stranded, others) = (await handOver.EndAsync(cancellationToken).ConfigureAwait(false), Others());
+        var (stranded, others) = (await handOver.EndAsync(cancellationToken).ConfigureAwait(false) + sole.Claims, Others());
         if (stranded > 0)
         {
             if (others.Length > 0)
@@ -170,5 +170,5 @@ internal sealed partial class LossWatch(
     private static partial void LogSilent(ILogger log);
 
     [LoggerMessage(2, LogLevel.Warning, "The silo could not hand over {Count} in-memory buckets, so the cluster counts it as lost")]
-    private static partial void LogStranded(ILogger log, int count);
+    private static partial void LogStranded(ILogger log, long count);
 }

@@ -10,68 +10,87 @@ using Throttle.Core.Tables;
 namespace Throttle.Grains.Ownership;
 
 /// <summary>Limits the buckets in the memory of this silo, in total and for each rule. Safe for concurrent use.</summary>
+/// <remarks>A row counts like an activation if the user has set a number of buckets, or if another silo could join, which wakes all rows.</remarks>
 internal sealed partial class BucketRoom
 {
+    public const int OfActivation = BucketGrainOptions.BytesPerBucket;
+
+    // A row without its key and its state, with a margin for the collector and for the growth of its table.
+    private const int OfRow = 300;
+
     // Several buckets may have to be dropped before a rule's share can grow.
-    private const int MostDropped = 8;
+    private const int MostDropped = 8 * OfActivation;
 
     private static readonly Exception NoRoom = new InvalidOperationException("The silo has as many buckets as it may have, and none of those checked is full or stored.");
 
     private readonly BucketBudget _budget;
-    private readonly ConcurrentDictionary<string, BucketShare> _shares = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, RoomShare> _shares = new(StringComparer.Ordinal);
     private readonly ClusterRules _rules;
     private readonly FailureLog _failures;
+    private readonly long _max;
+    private readonly bool _areRowsLight;
 
     public BucketRoom(ClusterRules rules, ThrottleInstruments instruments, IOptions<BucketGrainOptions> options, ILogger<BucketRoom> log)
     {
-        var max = options.Value.MaxBuckets;
-        (_rules, _budget) = (rules, new(max, static () => { }));
-        _failures = new((_, owner, _) => LogNoRoom(log, owner, max), TimeProvider.System);
-        instruments.MeasureBuckets(() => _shares.Select(share => (share.Key, share.Value.Count)), () => _shares.Select(share => (share.Key, share.Value.Refused)), max);
+        (_rules, _max, _areRowsLight) = (rules, options.Value.MaxBuckets, options.Value.AreRowsLight);
+        _budget = new(Math.Min(_max, long.MaxValue / OfActivation) * OfActivation, static () => { });
+        _failures = new((_, owner, _) => LogNoRoom(log, owner, Max), TimeProvider.System);
+        instruments.MeasureBuckets(() => Each(share => share.Count), () => Each(share => share.Refused), () => Max);
+        instruments.MeasureSleepingBuckets(() => Each(share => share.Asleep));
+
+        IEnumerable<(string, long)> Each(Func<RoomShare, long> count) => _shares.Select(share => (share.Key, count(share.Value)));
     }
 
     /// <summary>The number of buckets.</summary>
     public long Count => _shares.Sum(share => share.Value.Count);
 
-    /// <summary>Returns the number of an owner's buckets.</summary>
-    public long CountOf(string owner) => ShareOf(owner).Count;
+    /// <summary>The number of buckets that fit, at the present proportion of rows.</summary>
+    private long Max => _areRowsLight && _budget.Count is > 0 and var used ? Math.Max(_max, (long)((Int128)_budget.Max * Count / used)) : _max;
 
-    /// <summary>Adds a bucket, and drops others if that makes room for it.</summary>
-    /// <param name="owner">The rule, or <see cref="InlineCall.CountedAs"/> for limits that come with the calls.</param>
-    /// <param name="tryReplace">Drops a bucket of the same owner, whose room the new one takes, and tells whether it found one.</param>
-    /// <param name="tryDrop">Drops any bucket and frees its room, and tells whether it found one.</param>
-    /// <returns>The reason why there is no room, or null.</returns>
-    public Failure? Add(string owner, Func<bool> tryReplace, Func<bool> tryDrop)
+    /// <summary>Whether this many activations take a third of the room that the rows leave, and would take less as rows.</summary>
+    public bool IsCrowdedBy(long activations) => _areRowsLight && 2 * activations * OfActivation > _budget.Max - _budget.Count;
+
+    /// <summary>Returns the room that a row needs.</summary>
+    public int OfRowWith(string key, int stateBytes) => _areRowsLight ? OfRow + (sizeof(char) * key.Length) + stateBytes : OfActivation;
+
+    /// <summary>Gives a bucket room, if there is some without dropping another.</summary>
+    public bool TryAdd(RoomShare share, OwnedBucket bucket, int bytes)
     {
-        var share = ShareOf(owner);
         _budget.Rules = _rules.Current.Rules.Length;
-        for (var dropped = 0; !share.TryAdd() && !(dropped == 0 && tryReplace()); dropped++)
+        return share.TryAdd(bucket, bytes);
+    }
+
+    /// <summary>Drops other buckets until an activation has room.</summary>
+    /// <param name="share">The share of the bucket.</param>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="dropOwn">Drops a bucket of the same share, whose room the new one takes, and returns its bytes; 0 if it finds none.</param>
+    /// <param name="dropAny">The same for a bucket of any share.</param>
+    /// <returns>The reason why there is no room, or null.</returns>
+    public Failure? MakeRoom(RoomShare share, OwnedBucket bucket, Func<int> dropOwn, Func<int> dropAny)
+    {
+        var replaced = 0;
+        while (replaced < OfActivation && dropOwn() is > 0 and var freed)
         {
-            if (dropped == MostDropped || !tryDrop())
+            replaced += freed;
+        }
+
+        for (int dropped = 0, freed; !share.TryAdd(bucket, OfActivation, isForced: replaced >= OfActivation); dropped += freed)
+        {
+            if (dropped >= MostDropped || (freed = dropAny()) == 0)
             {
                 share.Refuse();
-                return _failures.Tell(FailureReason.NoRoom, owner, NoRoom);
+                return _failures.Tell(FailureReason.NoRoom, share.Name, NoRoom);
             }
         }
 
         return null;
     }
 
-    /// <summary>Adds a bucket that has come from another silo, even if there is no room for it.</summary>
-    public void AddMoved(string owner) => ShareOf(owner).Move();
-
-    /// <summary>Removes a bucket.</summary>
-    public void Remove(string owner) => ShareOf(owner).Remove();
-
-    private BucketShare ShareOf(string owner)
+    /// <param name="owner">The rule, or <see cref="InlineCall.CountedAs"/> for limits that come with the calls.</param>
+    public RoomShare ShareOf(string owner)
     {
-        if (_shares.TryGetValue(owner, out var share))
-        {
-            return share;
-        }
-
         _budget.IsShared |= owner == InlineCall.CountedAs("");
-        return _shares.GetOrAdd(owner, static (_, budget) => new(budget, static () => { }), _budget);
+        return _shares.GetOrAdd(owner, static (owner, budget) => new(owner, budget), _budget);
     }
 
     [LoggerMessage(1, LogLevel.Warning, BucketBudget.NoRoomWarning)]

@@ -16,6 +16,9 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
 
     // Buckets whose limits come with the calls have tables of their own, because a space may have the same name as a rule.
     private readonly ConcurrentDictionary<string, BucketTable> _spaces = new(StringComparer.Ordinal);
+
+    // After an edit of its rule, a key can have both kinds of grain for a while.
+    private readonly ConcurrentDictionary<string, BucketTable> _queues = new(StringComparer.Ordinal);
     private volatile bool _isClosed;
     private long _openUntil = Ticks.Never;
 
@@ -39,50 +42,24 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
     public long Count => room.Count;
 
     /// <summary>The tables of all rules and spaces.</summary>
-    public IEnumerable<BucketTable> Tables => _rules.Concat(_spaces).Select(table => table.Value);
+    public IEnumerable<BucketTable> Tables => _rules.Concat(_spaces).Concat(_queues).Select(table => table.Value);
 
     /// <summary>The keys of the buckets' grains.</summary>
     public IEnumerable<string> GrainKeys => Tables.SelectMany(table => table.Buckets.Select(bucket => BucketGrainKey.Of(table.Owner, bucket.Key)));
 
-    /// <summary>Registers a bucket that this silo is about to have, if there is room for it.</summary>
-    /// <param name="grainKey">The key of the bucket's grain.</param>
-    /// <param name="bucket">The bucket.</param>
-    /// <param name="isMoved">Whether another silo has handed the bucket over. There is always room for such a bucket.</param>
+    public BucketRoom Room => room;
+
+    /// <summary>Returns the table for the first part of a grain's key.</summary>
+    public BucketTable TableOf(string owner, bool isQueue = false)
+    {
+        var (tables, name) = isQueue ? (_queues, owner) : BucketGrainKey.IsInline(owner) ? (_spaces, owner[1..]) : (_rules, owner);
+        return tables.GetOrAdd(name, static (_, made) => new(made.owner, made.room), (owner, room));
+    }
+
+    /// <summary>Finds room for the bucket of an activation, and drops others if necessary. The caller must not lock any bucket.</summary>
     /// <returns>The reason why there is no room, or null.</returns>
-    public Failure? Add(string grainKey, IOwnedBucket bucket, bool isMoved)
-    {
-        var (table, name) = Find(grainKey);
-        while (!table.Buckets.TryAdd(name, bucket))
-        {
-            // The previous activation of the grain may not have removed its bucket yet. The new one then takes over its room.
-            if (table.Buckets.TryGetValue(name, out var previous) && table.Buckets.TryUpdate(name, bucket, previous))
-            {
-                return null;
-            }
-        }
-
-        if (isMoved)
-        {
-            room.AddMoved(table.Room);
-        }
-        else if (room.Add(table.Room, () => table.TryDrop(clock.Now), TryDrop) is { } failure)
-        {
-            table.Buckets.TryRemove(KeyValuePair.Create(name, bucket));
-            return failure;
-        }
-
-        return null;
-    }
-
-    /// <summary>Removes a bucket that has left this silo, unless another one has replaced it.</summary>
-    public void Remove(string grainKey, IOwnedBucket bucket)
-    {
-        var (table, name) = Find(grainKey);
-        if (table.Buckets.TryRemove(KeyValuePair.Create(name, bucket)))
-        {
-            room.Remove(table.Room);
-        }
-    }
+    public Failure? FindRoom(BucketTable table, OwnedBucket bucket) =>
+        room.TryAdd(table.Share, bucket, BucketRoom.OfActivation) ? null : MakeRoom(table, bucket);
 
     /// <inheritdoc cref="IsOpen"/>
     public bool IsOpenAt(long now) => !_isClosed && now <= OpenUntil;
@@ -106,7 +83,7 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
         if (call is { Action: InlineAction.Take, Limit: { } limit }
             && call is { Space: not null, Key: not null }
             && _spaces.TryGetValue(call.Space, out var table)
-            && table.Buckets.TryGetValue(call.Key, out var bucket)
+            && table.Entries.TryGetValue(call.Key, out var bucket)
             && clock.Now is var now
             && IsOpenAt(now))
         {
@@ -117,8 +94,11 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
         return false;
     }
 
-    /// <summary>Returns the <see cref="IOwnedBucket.LastRemaining"/> of a bucket; null if it is not in the memory of this silo.</summary>
-    public long? LastRemainingOf(string grainKey) => Find(grainKey) is var (table, name) && table.Buckets.TryGetValue(name, out var bucket) ? bucket.LastRemaining : null;
+    /// <summary>Returns the <see cref="OwnedBucket.LastRemaining"/> of a bucket; null if it is not in the memory of this silo.</summary>
+    public long? LastRemainingOf(string owner, string key) =>
+        (TableOf(owner).Entries.GetValueOrDefault(key) ?? _queues.GetValueOrDefault(owner)?.Entries.GetValueOrDefault(key)) is { Room: > 0 } bucket
+            ? bucket.LastRemaining
+            : null;
 
     /// <summary>Returns the first keys of a rule, in the order of their UTF-16 units. It scans every bucket of the rule.</summary>
     /// <param name="ruleId">The rule's id.</param>
@@ -127,7 +107,8 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
     public string[] KeysOf(string ruleId, string? after, int limit)
     {
         var first = new PriorityQueue<string, string>(Comparer<string>.Create((a, b) => string.CompareOrdinal(b, a)));
-        foreach (var (key, _) in _rules.GetValueOrDefault(ruleId)?.Buckets ?? [])
+        var (counting, queues) = (_rules.GetValueOrDefault(ruleId), _queues.GetValueOrDefault(ruleId)?.Buckets ?? []);
+        foreach (var (key, _) in queues.Where(queue => counting?.Entries.GetValueOrDefault(queue.Key) is not { Room: > 0 }).Concat(counting?.Buckets ?? []))
         {
             if (after is null || string.CompareOrdinal(key, after) > 0)
             {
@@ -146,8 +127,8 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
     }
 
     // Only the grain can tell its bucket a billing cycle.
-    private IOwnedBucket? Find(in BucketCall call) =>
-        !CallerText.HasCycle(call.Caller) && _rules.TryGetValue(call.Rule.BucketsId, out var table) && table.Buckets.TryGetValue(call.Key, out var bucket) ? bucket : null;
+    private OwnedBucket? Find(in BucketCall call) =>
+        !CallerText.HasCycle(call.Caller) && _rules.TryGetValue(call.Rule.BucketsId, out var table) && table.Entries.TryGetValue(call.Key, out var bucket) ? bucket : null;
 
     private static string Enqueue(PriorityQueue<string, string> queue, string key)
     {
@@ -155,24 +136,6 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
         return key;
     }
 
-    /// <summary>Drops a bucket of any rule.</summary>
-    private bool TryDrop()
-    {
-        var table = Tables.FirstOrDefault(table => room.CountOf(table.Room) > 0 && table.TryDrop(clock.Now));
-        if (table is not null)
-        {
-            room.Remove(table.Room);
-        }
-
-        return table is not null;
-    }
-
-    /// <summary>Returns the table for a grain's bucket, and the bucket's key in it.</summary>
-    private (BucketTable Table, string Key) Find(string grainKey)
-    {
-        var (owner, key) = BucketGrainKey.Parse(grainKey);
-        return BucketGrainKey.IsInline(grainKey)
-            ? (_spaces.GetOrAdd(owner[1..], static space => new(BucketGrainKey.OwnerOfInline(space), InlineCall.CountedAs(""))), key)
-            : (_rules.GetOrAdd(owner, static rule => new(rule, rule)), key);
-    }
+    private Failure? MakeRoom(BucketTable table, OwnedBucket bucket) => room.MakeRoom(
+        table.Share, bucket, () => table.DropOne(clock.Now), () => Tables.Select(any => any.DropOne(clock.Now)).FirstOrDefault(freed => freed > 0));
 }

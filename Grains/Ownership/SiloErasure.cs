@@ -21,4 +21,16 @@ internal static class SiloErasure
     /// <summary>Searches a silo's buckets on another thread, because there can be millions.</summary>
     public static Task<string[]> FindAsync(OwnedBuckets buckets, CustomerKeys customer) =>
         Task.Run(() => buckets.GrainKeys.Where(key => MayHave(customer, key)).ToArray());
+
+    /// <summary>Drops the rows of a customer's stored buckets. The erasure of a bucket would miss its row if the grain starts on another silo.</summary>
+    public static Task DropRowsAsync(OwnedBuckets buckets, CustomerKeys customer) => Task.Run(() =>
+    {
+        foreach (var table in buckets.Tables.Where(table => table.Asleep > 0))
+        {
+            foreach (var (key, row) in table.Buckets.Where(entry => entry.Value is StoredRow && Has(customer, BucketGrainKey.Of(table.Owner, entry.Key))))
+            {
+                table.Drop(key, row, buckets.Clock.Now, isUrgent: true);
+            }
+        }
+    });
 }

@@ -78,7 +78,8 @@ internal sealed partial class BatchAnswers(
 
     /// <summary>Leaves a call to the bucket's grain. A look learns the last remainder of a bucket in memory, so that a spent one is not shed.</summary>
     private BucketReply Unasked(BatchWire batch, int i) =>
-        (batch.InlineCalls.Length > 0 ? batch.InlineCalls[i].Permits : batch.Permits[i]) == 0 && owned.LastRemainingOf(batch.GrainKey(i)) is { } remaining
+        (batch.InlineCalls.Length > 0 ? batch.InlineCalls[i].Permits : batch.Permits[i]) == 0
+        && owned.LastRemainingOf(batch.Owners[batch.OwnerOf[i]], batch.Keys[i]) is { } remaining
             ? new() { Status = BucketStatus.Unasked, Owner = _owner, Remaining = remaining }
             : new() { Status = BucketStatus.Unasked };
 

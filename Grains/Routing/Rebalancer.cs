@@ -74,7 +74,7 @@ internal sealed class Rebalancer(
     {
         var strays = owned.Tables
             .SelectMany(table => table.Buckets.Select(bucket => (table.Owner, bucket.Key, Bucket: bucket.Value, Home: BucketPlacement.HomeOf(table.Owner, bucket.Key, silos))))
-            .Where(stray => !stray.Home.Equals(self.SiloAddress))
+            .Where(stray => !stray.Bucket.IsAsleep && !stray.Home.Equals(self.SiloAddress))
 
             // The buckets of one client move together.
             .OrderBy(stray => stray.Key, StringComparer.Ordinal).ThenBy(stray => stray.Owner, StringComparer.Ordinal);

@@ -218,7 +218,8 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         }
 
         // Each request with an id needs its own write, so only plain requests gain from reserved permits.
-        var ahead = !isExact && wanted == Wanted.Nothing && _changes.Exists(change => change.IsGrant) ? _ahead.PermitsFor(bucket, now, Silo.Options) : 0;
+        var mayReserve = !isExact && !owner.IsBrief && wanted == Wanted.Nothing && _changes.Exists(change => change.IsGrant);
+        var ahead = mayReserve ? _ahead.PermitsFor(bucket, now, Silo.Options) : 0;
         (mustWrite, IsDirty) = (mustWrite || IsDirty, ahead > 0);
         if (ahead == 0 && bucket.IsFresh(now))
         {

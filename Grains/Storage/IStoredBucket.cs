@@ -18,6 +18,9 @@ internal interface IStoredBucket
     /// <summary>Whether the silo is sure of its place in the cluster, so that no other silo was given its buckets.</summary>
     bool IsInCluster { get; }
 
+    /// <summary>Whether the owner leaves after this call, so that reserved permits would only cost a second write.</summary>
+    bool IsBrief { get; }
+
     /// <summary>Whether the calling thread holds the lock of direct calls.</summary>
     bool IsInTurn { get; }
 

@@ -8,4 +8,9 @@ namespace Throttle.Grains.Membership;
 [Alias("throttle.LossReport")]
 internal sealed record LossReport(
     [property: Id(0)] TimeSpan? LatestLossAge,
-    [property: Id(1)] SiloAddress[] Goodbyes);
+    [property: Id(1)] SiloAddress[] Goodbyes)
+{
+    /// <summary>The sleeping buckets that the silo must still wake before another one may take grains; see <see cref="SoleHost"/>.</summary>
+    [Id(2)]
+    public long Claims { get; init; }
+}

@@ -4,7 +4,9 @@ using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Buckets;
+using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Upkeep;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;
@@ -18,6 +20,7 @@ internal static class CrowdedCluster
     {
         Silos = silos,
         Rules = rules,
+        Services = services => services.AddUpkeep(),
         Buckets = options =>
         {
             (options.FewActivations, options.IsStoreSwept) = (0, true);
@@ -26,6 +29,11 @@ internal static class CrowdedCluster
     });
 
     public static OwnedBuckets Owned(this InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<OwnedBuckets>();
+
+    public static SoleHost Sole(this InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<SoleHost>();
+
+    /// <summary>Lets every owner leave after each call, however busy its key is.</summary>
+    public static void SleepAtOnce(BucketGrainOptions options) => (options.FewActivations, options.IdleTime) = (0, TimeSpan.Zero);
 
     /// <summary>Asks in the first silo, and returns the remaining permits; -1 for a refusal.</summary>
     public static async Task<long> TakeAsync(this ThrottleCluster cluster, string user, long permits = 1)

@@ -1,4 +1,7 @@
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core.Audit;
 using Throttle.Core.Rules;
+using Throttle.Grains.Ownership;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;
@@ -58,6 +61,59 @@ public sealed class IdleBucketTests
         await cluster.AdvanceUntilAsync(() => cluster.Silos.All(silo => silo.Owned().Count == 0), "the bucket leaves");
 
         Assert.Equal(979, await cluster.TakeAsync("1"));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task Sweep_StoreWithoutExpiry_EndsTheActivationAndStillDeletesTheRecord(bool isSiloStopped, bool isRuleRemoved)
+    {
+        await using var cluster = await CrowdedCluster.StartAsync(2, [Daily], options => options.IsStoreSwept = false);
+        var grain = cluster.Bucket("daily", "1").GetGrainId();
+        await cluster.PlaceAsync(cluster.Silos[1], "daily", "1");
+        await cluster.TakeAsync("1");
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+        await cluster.SweepUntilAsync();
+
+        await (isSiloStopped ? cluster.Host.StopSiloAsync(cluster.Silos[1]) : Task.CompletedTask);
+        await cluster.Rules.ReplaceAsync([isRuleRemoved ? Burst : Daily]);
+        Assert.True(cluster.Storage.Holds(grain));
+        await cluster.AdvanceAsync(TimeSpan.FromDays(1));
+
+        await cluster.AdvanceUntilAsync(() => !cluster.Storage.Holds(grain) && cluster.Silos.All(silo => silo.Owned().Count == 0), "record and row are gone");
+    }
+
+    [Fact]
+    public async Task Sweep_ManySpentQuotas_LeavesRowsThatKeepThemFromBeingShed()
+    {
+        await using var cluster = await CrowdedCluster.StartAsync(2, [Daily]);
+        await cluster.PlaceAsync(cluster.Silos[1], "daily", "1");
+        await cluster.TakeAsync("1", 1000);
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+
+        await cluster.SweepUntilAsync();
+
+        Assert.Equal(0, cluster.Silos[1].Owned().LastRemainingOf("daily", "1"));
+        Assert.Equal(-1, await cluster.TakeAsync("1"));
+    }
+
+    [Fact]
+    public async Task Erase_RowsOfAStoredBucketOnBothSilos_DropsBoth()
+    {
+        await using var cluster = await CrowdedCluster.StartAsync(2, [Daily], options => options.IsStoreSwept = false);
+        await cluster.TakeAsync("1");
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+        await cluster.SweepUntilAsync();
+
+        // The other silo keeps such a row if it has had the bucket earlier.
+        var (table, row) = (cluster.Silos.Single(silo => silo.Owned().Count == 0).Owned().TableOf("daily"), new StoredRow(999, long.MaxValue, true));
+        Assert.True(table.Share.TryAdd(row, BucketRoom.OfActivation) && table.TryReplace("1", null, row));
+
+        await cluster.Silos[0].ServiceProvider.GetRequiredService<IErasure>().EraseAsync(new(cluster.Rules.Current, "1", null), [], false, default);
+
+        Assert.All(cluster.Silos, silo => Assert.Empty(silo.Owned().GrainKeys));
+        Assert.Equal(999, await cluster.TakeAsync("1"));
     }
 
     [Fact]

@@ -50,9 +50,11 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
             .AddSingleton(workLog, services => ActivatorUtilities.CreateInstance(services, workLog, NullLogger.Instance, Time))
             .AddSingleton<ClusterFormat>().AddSingleton<SiloDrain>().AddSingleton<SiloContext>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
             .AddSingleton<QueueMemory>().AddSingleton<BucketRoom>().AddSingleton<OwnedBuckets>().AddSingleton<IdleBuckets>()
+            .AddSingleton(Fake.Of<IMembershipTable>(_ => throw new NotSupportedException())).AddSingleton<SoleHost>()
             .AddSingleton(services => ActivatorUtilities.CreateInstance<BucketContext>(services, new HandOver(null!, null!, null!, null!)))
             .BuildServiceProvider();
         Owner = new(_services.GetRequiredService<BucketContext>(), this, isQueue: false);
+        Owner.Tenancy.Begin();
     }
 
     public VirtualTimeProvider Time { get; } = new(new(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
@@ -116,7 +118,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
     }
 
     /// <summary>Replaces the owner without an end of the old one.</summary>
-    public void Crash() => Owner = new(Owner.Context, this, isQueue: false);
+    public void Crash() => (Owner = new(Owner.Context, this, isQueue: false)).Tenancy.Begin();
 
     /// <summary>Waits until the actions that were posted so far have run.</summary>
     public Task CatchUpAsync() => _scheduler.StartNew(static () => { }, CancellationToken.None);

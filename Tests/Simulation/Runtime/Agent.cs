@@ -18,7 +18,7 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// </summary>
 internal sealed class Agent(
     ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, Rebalancer rebalancer, SiloReports reports,
-    RegionReporter region, HandOver handOver, QueueMemory queues) : ISiloAgent
+    RegionReporter region, HandOver handOver, QueueMemory queues, SoleHost sole) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
@@ -32,7 +32,7 @@ internal sealed class Agent(
 
     public Task<bool> ExcludeAsync(SiloAddress silo) => rebalancer.ExcludeAsync(silo);
 
-    public Task<LossReport> GetLossesAsync() => Task.FromResult(losses.Report());
+    public Task<LossReport> GetLossesAsync() => Task.FromResult(sole.HearJoin(losses.Report()));
 
     public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
 
@@ -65,6 +65,6 @@ internal sealed class Agent(
     {
         var customer = new CustomerKeys(rules.Current, value, attribute, new(formerKeys));
         reports.Monitor?.Erase(customer.Has);
-        return region.EraseAsync(customer.Has);
+        return Task.WhenAll(region.EraseAsync(customer.Has), SiloErasure.DropRowsAsync(buckets, customer));
     }
 }

@@ -1,0 +1,173 @@
+using Orleans.Runtime.Placement;
+using Throttle.Client;
+using Throttle.Client.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>Drops the rows of buckets that are full again, and wakes those that need their grain: all sleeping buckets once another silo joins.</summary>
+internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost sole, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
+{
+    private const int WokenTogether = 256;
+
+    // Each sweep checks some rows of a table, enough for all of them in about a minute. It goes on for as long as a quarter of them changes.
+    private const int LeastChecked = 2_000;
+    private const int SweepsOfPass = 240;
+    private const int CheckedForChange = 4;
+
+    private static readonly TimeSpan CrowdedPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    // Returns no permits. Unlike a look, it loads the bucket even if its rule was removed.
+    private static readonly ReturnOp Load = new(default) { IsOfBalance = true };
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<BucketTable, IEnumerator<KeyValuePair<string, OwnedBucket>>> _hands = [];
+    private readonly TokenBucketReferences _references = new(silo.Grains);
+
+    private bool IsCrowded => sole.Claims > silo.Options.FewActivations;
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        lifecycle.Subscribe(nameof(RowSweep), ServiceLifecycleStage.Active, StartAsync);
+
+        // In this stage, new activations go to other silos.
+        lifecycle.Subscribe(nameof(RowSweep), ServiceLifecycleStage.GrainDeactivation, _ => Task.CompletedTask, PassRecordsOnAsync);
+    }
+
+    /// <summary>Checks some rows of each table.</summary>
+    public Task SweepAsync()
+    {
+        var due = new List<Row>();
+        lock (_gate)
+        {
+            foreach (var table in owned.Tables.Where(table => table.Asleep > 0 || _hands.ContainsKey(table)))
+            {
+                Sweep(table, due);
+            }
+        }
+
+        return WakeAsync(due, silo.Draining);
+    }
+
+    /// <summary>Starts the grain of a bucket, on this silo unless it has an activation elsewhere.</summary>
+    public async Task ActivateAsync(string grainKey)
+    {
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, self.SiloAddress);
+        await _references.Create(grainKey).LeaveAsync(Guid.Empty, CancellationToken.None).ConfigureAwait(false);
+    }
+
+    private async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await FollowMembersAsync().ConfigureAwait(false);
+        RepeatAsync(FollowMembersAsync).Ignore();
+        RepeatAsync(SweepAsync).Ignore();
+    }
+
+    private async Task RepeatAsync(Func<Task> run)
+    {
+        while (true)
+        {
+            await Task.Delay(IsCrowded ? CrowdedPause : Pause, silo.RealTime, silo.Draining).ConfigureAwait(false);
+            await run().ConfigureAwait(false);
+        }
+    }
+
+    private async Task FollowMembersAsync()
+    {
+        // A silo that cannot read the membership table does not become the sole host.
+        await sole.CheckAsync(silo.Draining).WaitAsync(Pause, silo.RealTime, silo.Draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!sole.IsAlone && sole.Claims > 0)
+        {
+            await WakeAsync(RowsThat(row => row is SleepingBucket), silo.Draining).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Lets other silos load the buckets whose records only a grain can delete.</summary>
+    private Task PassRecordsOnAsync(CancellationToken cancellationToken) =>
+        WakeAsync(RowsThat(row => row is StoredRow { NeedsGrain: true }).TakeWhile(_ => silo.HasOtherSilos), cancellationToken);
+
+    private IEnumerable<Row> RowsThat(Predicate<OwnedBucket> fits) =>
+        from table in owned.Tables
+        where table.Asleep > 0
+        from entry in table.Buckets
+        where fits(entry.Value)
+        select new Row(table, entry.Key, entry.Value);
+
+    private void Sweep(BucketTable table, List<Row> due)
+    {
+        var hand = _hands.TryGetValue(table, out var known) ? known : _hands[table] = table.Entries.GetEnumerator();
+        var now = silo.Clock.Now;
+        for (var left = LeastChecked + (table.Asleep / SweepsOfPass); left > 0; left--)
+        {
+            if (!hand.MoveNext())
+            {
+                _hands.Remove(table);
+                return;
+            }
+
+            var (key, bucket) = hand.Current;
+            if (bucket is StoredRow { NeedsGrain: true, Room: > 0 } stored && stored.EndsAt <= now)
+            {
+                due.Add(new(table, key, bucket));
+            }
+            else if (bucket.IsAsleep && TryShrink(new(table, key, bucket), now))
+            {
+                left += CheckedForChange;
+            }
+        }
+    }
+
+    private bool TryShrink(Row row, long now)
+    {
+        lock (row.Bucket)
+        {
+            // While there are few, a full bucket stays as long as its activation would, and so keeps the plan of its last caller.
+            var mayEnd = row.Bucket is not SleepingBucket { FullAt: var fullAt } || IsCrowded || now - fullAt >= SleepingBucket.CollectionAge;
+            return (mayEnd && row.Table.Drop(row.Key, row.Bucket, now, isUrgent: false) > 0)
+                || (row.Bucket is SleepingBucket { Room: > 0 } sleeping && sleeping.Pack() > 0);
+        }
+    }
+
+    /// <summary>A row whose call fails stays for the next sweep.</summary>
+    private async Task WakeAsync(IEnumerable<Row> rows, CancellationToken cancellationToken)
+    {
+        foreach (var some in rows.Chunk(WokenTogether).TakeWhile(_ => !cancellationToken.IsCancellationRequested))
+        {
+            // The order of a table differs from process to process.
+            var waking = Task.WhenAll(some.OrderBy(row => row.GrainKey, StringComparer.Ordinal).Select(WakeAsync));
+            waking.Ignore();
+            await waking.WaitAsync(Pause, silo.RealTime, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task WakeAsync(Row row)
+    {
+        if (row.Table.Drop(row.Key, row.Bucket, silo.Clock.Now, isUrgent: false) > 0)
+        {
+            return;
+        }
+
+        await (row.Bucket is SleepingBucket ? ActivateAsync(row.GrainKey) : LoadAsync(row.GrainKey)).ConfigureAwait(false);
+        lock (row.Bucket)
+        {
+            // If the row is still here, another silo has the grain. That silo has read the record, or has counted the bucket as lost.
+            if (row.Table.TryReplace(row.Key, row.Bucket, null) && row.Bucket is SleepingBucket)
+            {
+                sole.Release();
+            }
+        }
+    }
+
+    private Task LoadAsync(string grainKey) => BucketGrainKey.IsInline(grainKey)
+        ? _references.Create(grainKey).AskAsync(InlineCalls.Look, CancellationToken.None).AsTask()
+        : _references.Create(grainKey).RunAsync(Load, silo.Rules.Current.Version, cancellationToken: CancellationToken.None).AsTask();
+
+    private readonly record struct Row(BucketTable Table, string Key, OwnedBucket Bucket)
+    {
+        public string GrainKey => BucketGrainKey.Of(Table.Owner, Key);
+    }
+}

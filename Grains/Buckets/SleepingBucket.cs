@@ -1,0 +1,72 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Time;
+using Throttle.Grains.Ownership;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>
+/// The row of a bucket that is kept in memory only and is still refilling. It is the owner's state between two activations, and has a claim of the
+/// <see cref="Membership.SoleHost"/>. Lock it, and check its <see cref="OwnedBucket.Room"/>: without room, it no longer owns the key.
+/// </summary>
+internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) : OwnedBucket
+{
+    /// <summary>The time after which Orleans would have collected the activation of a full bucket.</summary>
+    public const long CollectionAge = 2 * TimeSpan.TicksPerMinute;
+
+    // The bucket, or the bytes of its state, which are smaller.
+    private object _state = bucket;
+
+    public SleepTerms Terms { get; } = terms;
+
+    /// <summary>The instant at which the bucket is full again.</summary>
+    public long FullAt { get; private set; } = Ticks.Add(now, bucket.FreshAfter(now));
+
+    public override bool IsAsleep => true;
+
+    public override long LastRemaining
+    {
+        get
+        {
+            lock (this)
+            {
+                return Room > 0 ? Unpack().Peek(0, Terms.Context.Silo.Clock.Now).Remaining : 0;
+            }
+        }
+    }
+
+    /// <summary>Replaces the bucket by its bytes, if they hold all of it.</summary>
+    /// <returns>Their number; 0 if nothing has changed.</returns>
+    public int Pack()
+    {
+        if (_state is not Bucket { HasWaiting: false, Ledger: null } plain)
+        {
+            return 0;
+        }
+
+        var bytes = plain.Save();
+        _state = bytes;
+        return bytes.Length;
+    }
+
+    public Bucket Unpack()
+    {
+        if (_state is not Bucket unpacked)
+        {
+            _state = unpacked = Bucket.Restore(Terms.Limit, (byte[])_state);
+            unpacked.ReportStored(null);
+        }
+
+        return unpacked;
+    }
+
+    public override bool TryEnd(long now, bool isUrgent)
+    {
+        if (now < FullAt || (now - FullAt < CollectionAge && !Unpack().IsFresh(now)))
+        {
+            return false;
+        }
+
+        Terms.Context.Sole.Release();
+        return true;
+    }
+}

@@ -1,0 +1,201 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Failures;
+using Throttle.Core.Time;
+using Throttle.Grains.Ownership;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>
+/// The time in which an owner has its key's entry in the <see cref="BucketTable"/>. It begins by taking the key's row, if there is one, and may end
+/// by leaving a row. Use it only on the owner's scheduler.
+/// </summary>
+internal sealed class Tenancy(BucketOwner owner)
+{
+    // Null if the grain's key names no bucket. Each call then says so.
+    private BucketTable? _table;
+    private LinkedListNode<BucketOwner>? _watched;
+    private bool _hasClaim;
+
+    /// <summary>Whether the owner leaves after its first call, because the key is rare.</summary>
+    public bool IsBrief { get; set; }
+
+    private BucketContext Context => owner.Context;
+
+    private string Key => owner.Key.Name.Key;
+
+    /// <summary>Takes the key for an activation that has started.</summary>
+    public void Begin()
+    {
+        if (!TryFindTable())
+        {
+            return;
+        }
+
+        // An earlier activation is still listed if Orleans has given up waiting for its end.
+        while (!TryTakeFrom(_table!.Entries.GetValueOrDefault(Key)))
+        {
+        }
+
+        // Queues have their own bound on memory.
+        if (owner.Work is null)
+        {
+            IsBrief = Context.Idle.ExpectsOneCall(owner.Activation.Id);
+            Watch();
+        }
+    }
+
+    /// <summary>Finds room for the bucket before it is loaded. Call it outside a turn.</summary>
+    /// <returns>The reason why there is no room, or null.</returns>
+    public Failure? FindRoom() => Context.Owned.FindRoom(_table!, owner.Direct);
+
+    /// <summary>Takes room for a bucket that exists already, even if there is none.</summary>
+    public void TakeRoom() => _table!.Share.TryAdd(owner.Direct, BucketRoom.OfActivation, isForced: true);
+
+    /// <summary>Frees the room of a bucket that is gone, which also removes it from lists.</summary>
+    public void FreeRoom() => _table?.Vacate(owner.Direct);
+
+    /// <summary>Secures the key for the time without an activation, if no other silo can get it.</summary>
+    public bool TryClaim() => _hasClaim = _hasClaim || Context.Sole.TryClaim();
+
+    /// <summary>Gives the key up, after the owner's last write.</summary>
+    /// <param name="isIdle">Whether the owner has left by itself, so that a row keeps what it would have kept.</param>
+    public void End(bool isIdle)
+    {
+        if (_watched is not null)
+        {
+            Context.Idle.Remove(_watched);
+        }
+
+        var row = isIdle && owner.Work is null ? CreateRow(owner.Now) : null;
+        if (row is null)
+        {
+            _table?.TryReplace(Key, owner.Direct, null);
+        }
+        else
+        {
+            Leave(row);
+        }
+
+        ReleaseClaim();
+    }
+
+    private bool TryFindTable()
+    {
+        if (owner.Activation.Id.Key.AsSpan().IndexOf((byte)'/') <= 0)
+        {
+            return false;
+        }
+
+        // All owners of a rule share the text of its id.
+        _table = Context.Owned.TableOf(owner.Key.Name.RuleId, isQueue: owner.Work is not null);
+        owner.Key.Name = (_table.Owner, Key);
+        return true;
+    }
+
+    private void Watch()
+    {
+        owner.Direct.BusyUntil = owner.Now;
+        _watched = Context.Idle.Add(owner);
+    }
+
+    private void ReleaseClaim()
+    {
+        if (_hasClaim)
+        {
+            _hasClaim = false;
+            Context.Sole.Release();
+        }
+    }
+
+    private bool TryTakeFrom(OwnedBucket? previous)
+    {
+        if (previous is not { IsAsleep: true })
+        {
+            return _table!.TryReplace(Key, previous, owner.Direct);
+        }
+
+        // The new entry has its room before it appears, so that no list or erasure misses the key.
+        TakeRoom();
+        lock (previous)
+        {
+            if (!_table!.TryReplace(Key, previous, owner.Direct))
+            {
+                return false;
+            }
+        }
+
+        if (previous is SleepingBucket row)
+        {
+            WakeFrom(row);
+            Context.Sole.Release();
+        }
+        else if (owner.Durable.Arrived is null)
+        {
+            // The record counts even if the key's limit is now kept in memory.
+            owner.Durable.MoveToStorage();
+        }
+
+        return true;
+    }
+
+    /// <summary>Continues exactly where the previous owner stopped. The next call applies the rules that it has missed.</summary>
+    private void WakeFrom(SleepingBucket row)
+    {
+        using var turn = owner.Enter();
+        var (durable, terms) = (owner.Durable, row.Terms);
+        owner.Key.Followed = (terms.Set, owner.Key.IsInline ? InlineCalls.RuleOf(owner, terms.Limit) : terms.Rule, terms.Caller);
+        (durable.BucketVersion, durable.Home, durable.UsedUnread, durable.IsPresumed) = terms.Facts;
+        (durable.Bucket, durable.Arrived) = (row.Unpack(), null);
+    }
+
+    /// <summary>Looks at the bucket again, because a call filter can delay a call until the owner has decided to leave.</summary>
+    private OwnedBucket? CreateRow(long now)
+    {
+        if (owner.Durable is not { Bucket: { } bucket } durable || bucket.IsFresh(now))
+        {
+            return null;
+        }
+
+        if (durable.Storage is not null)
+        {
+            return owner.Direct.Room > 0 ? CreateStoredRow(bucket, now) : null;
+        }
+
+        var (set, rule, caller) = owner.Key.Followed;
+        var facts = (durable.BucketVersion, durable.Home, durable.UsedUnread, durable.IsPresumed);
+        durable.Forget();
+        return new SleepingBucket(Context.Share(new(Context, set, owner.Key.IsInline ? null : rule, caller, bucket.Spec, facts)), bucket, now);
+    }
+
+    /// <summary>Beyond the first keys of a rule, most stored buckets need no row. The rules tell their next owner to read the record.</summary>
+    private StoredRow? CreateStoredRow(Bucket bucket, long now)
+    {
+        var level = bucket.Peek(0, now);
+        if (level.Remaining > 0 && Context.IsStoreSwept && !owner.Key.IsInline && _table!.Asleep >= Context.Silo.Options.FewActivations)
+        {
+            return null;
+        }
+
+        var fullAfter = bucket.FreshAfter(now);
+        var kept = Math.Min(fullAfter, Math.Max(SleepingBucket.CollectionAge, owner.Durable.TimeToKeep(now, level, isInUse: false)));
+        return new(level.Remaining, Ticks.Add(now, kept), needsGrain: !Context.IsStoreSwept && fullAfter != Ticks.Never);
+    }
+
+    private void Leave(OwnedBucket row)
+    {
+        lock (row)
+        {
+            _table!.Share.TryAdd(row, Context.Owned.Room.OfRowWith(Key, (row as SleepingBucket)?.Pack() ?? 0), isForced: true);
+            if (!_table.Entries.TryUpdate(Key, row, owner.Direct))
+            {
+                _table.Vacate(row);
+            }
+            else if (row is SleepingBucket)
+            {
+                Context.Sole.Claim();
+            }
+        }
+
+        FreeRoom();
+    }
+}

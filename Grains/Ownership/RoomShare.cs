@@ -1,0 +1,74 @@
+using Throttle.Core.Tables;
+
+namespace Throttle.Grains.Ownership;
+
+/// <summary>The part of the <see cref="BucketRoom"/> that one rule has, or all limits that come with calls. Safe for concurrent use.</summary>
+/// <param name="name">The name in metrics and logs.</param>
+/// <param name="budget">The bytes of all shares; see <see cref="BucketShare"/> for their division.</param>
+internal sealed class RoomShare(string name, BucketBudget budget)
+{
+    private long _bytes;
+    private long _awake;
+    private long _asleep;
+    private long _refused;
+
+    public string Name => name;
+
+    /// <summary>The number of buckets, asleep or not.</summary>
+    public long Count => Volatile.Read(ref _awake) + Asleep;
+
+    public long Asleep => Volatile.Read(ref _asleep);
+
+    /// <summary>How often there was no room for a bucket.</summary>
+    public long Refused => Volatile.Read(ref _refused);
+
+    /// <summary>Gives a bucket room if there is some, or if it is forced.</summary>
+    public bool TryAdd(OwnedBucket bucket, int bytes, bool isForced = false)
+    {
+        lock (bucket)
+        {
+            if (bucket.Room > 0)
+            {
+                return true;
+            }
+
+            if (isForced)
+            {
+                budget.Remove(-bytes);
+            }
+            else if (!budget.TryAdd(Volatile.Read(ref _bytes), bytes))
+            {
+                return false;
+            }
+
+            Set(bucket, bytes);
+            return true;
+        }
+    }
+
+    /// <summary>Frees the room of a bucket.</summary>
+    /// <returns>The bytes that it had.</returns>
+    public int Remove(OwnedBucket bucket)
+    {
+        lock (bucket)
+        {
+            var bytes = bucket.Room;
+            if (bytes > 0)
+            {
+                budget.Remove(bytes);
+                Set(bucket, 0);
+            }
+
+            return bytes;
+        }
+    }
+
+    public void Refuse() => Interlocked.Increment(ref _refused);
+
+    private void Set(OwnedBucket bucket, int bytes)
+    {
+        Interlocked.Add(ref _bytes, bytes - bucket.Room);
+        Interlocked.Add(ref bucket.IsAsleep ? ref _asleep : ref _awake, bytes > 0 ? 1 : -1);
+        bucket.Room = bytes;
+    }
+}

@@ -1,0 +1,21 @@
+namespace Throttle.Grains.Ownership;
+
+/// <summary>
+/// The row of a bucket whose exact state is in storage. It keeps a spent key from being shed, makes the next owner read the record whatever
+/// its limit, and recalls a record that only the grain can delete. It has no state to lose, so the grain may start on any silo.
+/// </summary>
+/// <param name="remaining">The permits that were left.</param>
+/// <param name="endsAt">The instant at which the activation would have ended.</param>
+/// <param name="needsGrain">Whether the grain must then delete the record.</param>
+internal sealed class StoredRow(long remaining, long endsAt, bool needsGrain) : OwnedBucket
+{
+    public override bool IsAsleep => true;
+
+    public override long LastRemaining => remaining;
+
+    public long EndsAt => endsAt;
+
+    public bool NeedsGrain => needsGrain;
+
+    public override bool TryEnd(long now, bool isUrgent) => isUrgent || (now >= endsAt && !needsGrain);
+}

@@ -1,0 +1,178 @@
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core;
+using Throttle.Core.Audit;
+using Throttle.Core.Failures;
+using Throttle.Core.Local;
+using Throttle.Core.Rules;
+using Throttle.Grains;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Membership;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Lifetime;
+
+/// <summary>Buckets that sleep as rows on the only silo of a cluster.</summary>
+public class SleepingBucketTests
+{
+    protected static readonly Rule Slow = LimitBy.TokenBucket("slow", 10, "1/h", "user") with { Durability = Durability.Memory, OnError = OnError.Deny };
+
+    [Fact]
+    public async Task GrainCall_SleepingBucket_TakesTheRow()
+    {
+        await using var cluster = await StartAsync();
+        await FallAsleepAsync(cluster, 1);
+
+        var reply = await cluster.Bucket("slow", "0").AcquireAsync();
+
+        Assert.Equal(6, reply.Remaining);
+        Assert.Equal((0, -1), (await cluster.TakeAsync("0", 6), await cluster.TakeAsync("0")));
+    }
+
+    [Fact]
+    public async Task Sweep_BucketIsFullAgain_DropsItsRowAndNoOther()
+    {
+        await using var cluster = await StartAsync();
+        await FallAsleepAsync(cluster, 5);
+        await cluster.TakeAsync("longer", 4);
+        await cluster.SweepUntilAsync();
+
+        await cluster.AdvanceAsync(TimeSpan.FromHours(3));
+
+        await Eventually.IsTrueAsync(() => cluster.Silos[0].Owned().Count == 1, "one row is left");
+        Assert.Equal(1, cluster.Silos[0].Sole().Claims);
+        Assert.Equal(8, await cluster.TakeAsync("longer"));
+    }
+
+    [Fact]
+    public async Task ListAndErase_SleepingBuckets_IncludeThem()
+    {
+        await using var cluster = await StartAsync();
+        await FallAsleepAsync(cluster, 3);
+        var services = cluster.Silos[0].ServiceProvider;
+
+        await services.GetRequiredService<IErasure>().EraseAsync(new(cluster.Rules.Current, "1", null), [], isDryRun: false, default);
+        var page = await services.GetRequiredService<IBucketList>().ListAsync("slow", null, 10);
+
+        Assert.Equal([("0", 7L), ("2", 7L)], page!.Buckets.Select(bucket => (bucket.Key, bucket.Limiter.Remaining)));
+        Assert.Equal(9, await cluster.TakeAsync("1"));
+    }
+
+    [Fact]
+    public async Task Acquire_RowsFillMaxBuckets_RefusesNewKeysUntilRowsAreFull()
+    {
+        await using var cluster = await StartAsync(options => options.MaxBuckets = 8);
+        await FallAsleepAsync(cluster, 8);
+
+        Assert.Equal(FailureReason.NoRoom, (await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync([("user", "new")])).Error?.Reason);
+        Assert.Equal(6, await cluster.TakeAsync("0"));
+
+        await cluster.AdvanceAsync(TimeSpan.FromHours(3));
+        Assert.Equal(9, await cluster.TakeAsync("new"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Acquire_FloodOfTenTimesTheActivationsThatFit_CountsEveryKey(int callsOfKey)
+    {
+        await using var cluster = await StartAsync(options => (options.MaxBuckets, options.AreRowsLight) = (200, true));
+
+        for (var call = 0; call < 2_000 * callsOfKey; call++)
+        {
+            Assert.Equal(9 - (call % callsOfKey), await cluster.TakeAsync($"{call / callsOfKey}"));
+        }
+
+        Assert.Equal(9 - callsOfKey, await cluster.TakeAsync("0"));
+    }
+
+    [Fact]
+    public async Task Join_SleepingBuckets_AreHandedOverWithoutALoss()
+    {
+        await using var cluster = await StartAsync();
+        await FallAsleepAsync(cluster, 600);
+
+        var joined = await cluster.Host.StartAdditionalSiloAsync();
+
+        Assert.Equal(0, cluster.Silos[0].Sole().Claims);
+        await AssertRemainingAsync(6);
+        await cluster.Host.StopSiloAsync(cluster.Silos[0]);
+        await AssertRemainingAsync(5);
+        Assert.Equal(9, await cluster.TakeAsync("new"));
+
+        // The new silo is the only one now.
+        await cluster.AdvanceUntilAsync(() => joined.Sole().Claims == 601, "all buckets sleep again");
+        await AssertRemainingAsync(4);
+
+        async Task AssertRemainingAsync(long expected)
+        {
+            for (var key = 0; key < 600; key++)
+            {
+                Assert.Equal(expected, (await cluster.ThrottleOf(joined).AcquireAsync([("user", $"{key}")])).Remaining);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Join_WhileKeysFallAsleepAndWake_GrantsExactlyTheLimit()
+    {
+        await using var cluster = await StartAsync(CrowdedCluster.SleepAtOnce);
+        var joining = cluster.Host.StartAdditionalSiloAsync();
+        var keys = 0;
+        for (; keys < 300 || (!joining.IsCompleted && keys < 3_000); keys++)
+        {
+            var key = $"{keys}";
+            var remaining = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => Task.Run(() => cluster.TakeAsync(key))));
+            Assert.Equal([7, 8, 9], remaining.Order());
+        }
+
+        var decisions = await cluster.ThrottleOf(await joining)
+            .ReserveEachAsync([.. Enumerable.Range(0, keys).Select(key => new ThrottleRequest(new Attributes("user", $"{key}")))]);
+
+        Assert.All(decisions, decision => Assert.Equal((6, null), (decision.Remaining, decision.Error)));
+    }
+
+    [Fact]
+    public async Task GetLosses_OfASiloThatDoesNotWait_ReportsTheRowsAsLostAndKeepsThem()
+    {
+        await using var cluster = await StartAsync();
+        var agent = cluster.Silos[0].ServiceProvider.GetRequiredService<Func<SiloAddress, ISiloAgent>>()(cluster.Silos[0].SiloAddress);
+        await FallAsleepAsync(cluster, 2);
+
+        var report = await agent.GetLossesAsync();
+
+        Assert.Equal((TimeSpan.Zero, 2), (report.LatestLossAge, report.Claims));
+        Assert.Equal((6, 9), (await cluster.TakeAsync("0"), await cluster.TakeAsync("new")));
+    }
+
+    [Fact]
+    public async Task Wait_DelayedByACallFilterUntilTheOwnerLeaves_KeepsItsPermits()
+    {
+        await using var cluster = await StartAsync();
+        var (bucket, goOn) = (cluster.Bucket("slow", "1"), new TaskCompletionSource());
+        cluster.Calls.DelayJoinsUntil(goOn.Task);
+        var waiting = bucket.WaitAsync(Guid.NewGuid(), 4, TimeSpan.Zero, cluster.Rules.Current.Version, null, default).AsTask();
+        await cluster.SweepUntilAsync("slow/1");
+        await cluster.CatchUpAsync(bucket);
+        cluster.Time.Advance(CrowdedCluster.IdleTime);
+        cluster.Sweep();
+        await cluster.CatchUpAsync(bucket);
+
+        goOn.SetResult();
+
+        Assert.Equal(WaitStatus.Answered, (await waiting).Status);
+        Assert.Equal(5, await cluster.TakeAsync("1"));
+    }
+
+    protected virtual Task<ThrottleCluster> StartAsync(Action<BucketGrainOptions>? configure = null) => CrowdedCluster.StartAsync(1, [Slow], configure);
+
+    private static async Task FallAsleepAsync(ThrottleCluster cluster, int keys)
+    {
+        for (var key = 0; key < keys; key++)
+        {
+            Assert.Equal(7, await cluster.TakeAsync($"{key}", 3));
+        }
+
+        await cluster.SweepUntilAsync();
+        Assert.Equal(keys, cluster.Silos[0].Sole().Claims);
+    }
+}
