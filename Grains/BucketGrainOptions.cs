@@ -54,6 +54,12 @@ public sealed class BucketGrainOptions
     public bool AskDirectly { get; set; } = true;
 
     /// <summary>
+    /// Whether a rare key takes permits without an activation of its grain; false by default. The answers are the same, and a call to the grain finds
+    /// the same state. It has an effect while no other silo hosts buckets, and only with <see cref="AskDirectly"/>.
+    /// </summary>
+    public bool LongTail { get; set; }
+
+    /// <summary>
     /// The most keys to remember in order to show those with the most decisions, 0 or more. At 0, the default, the silo does not remember recent
     /// decisions; see <see cref="Core.Usage.IRecentDecisions"/>.
     /// </summary>

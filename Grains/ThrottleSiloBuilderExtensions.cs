@@ -118,6 +118,7 @@ public static class ThrottleSiloBuilderExtensions
         AddToLifecycle<RulesLifecycle>(services);
         AddToLifecycle<IdleBuckets>(services);
         AddToLifecycle<RowSweep>(services);
+        AddToLifecycle<LongTail>(services);
         WorkLog.AddTo(services);
         AddToLifecycle<WorkWaker>(services);
         AddToLifecycle<ProcessorCheck>(services);

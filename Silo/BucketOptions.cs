@@ -28,4 +28,8 @@ public sealed class BucketOptions
     [Option("--answer-timeout", "DURATION", "The longest wait for a bucket's answer. After that, the rule's on-error decides.")]
     [Range(typeof(TimeSpan), "0:00:00.01", "0:01:00")]
     public TimeSpan AnswerTimeout { get; set; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Whether a rare key takes permits without an activation of its grain.</summary>
+    [Option("--long-tail", "true|false", "Answer rare keys without activating their grains, which is faster. It has an effect while this is the only silo.")]
+    public bool LongTail { get; set; }
 }

@@ -58,6 +58,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
                 (context.FirstRules, buckets.BatchPermits, buckets.FlushInterval, buckets.MaxQueuedCalls);
             grains.MaxBuckets = context.Options.MaxBuckets ?? grains.MaxBuckets;
             grains.AreRowsLight = data is not null && context.Options.MaxBuckets is null;
+            grains.LongTail = buckets.LongTail;
             grains.LastEnd = data?.LastEnd;
             grains.WarnsOfIgnoredRules = false;
             grains.MonitoredKeys = context.Options.TopKeys;

@@ -213,7 +213,7 @@ internal sealed class Dispatcher(
     private async ValueTask<bool> AttemptAsync(RemoteCall[] asks, CancellationToken deadline)
     {
         deadline.ThrowIfCancellationRequested();
-        var asking = RemoteCall.SendToGrainAsync(asks);
+        var asking = silo?.TryAskWithoutGrainAsync(asks) ?? RemoteCall.SendToGrainAsync(asks);
         await ((Task)asking.WaitAsync(deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!asking.IsCompleted)
         {

@@ -8,6 +8,9 @@ internal interface ILocalSilo
     /// <summary>Whether a bucket is on this silo, as far as the <see cref="KnownBucket.Owner"/> tells.</summary>
     bool Is(int owner);
 
+    /// <summary>Answers plain calls to one bucket without its grain; null if the grain must be asked.</summary>
+    Task<BucketReply[]>? TryAskWithoutGrainAsync(RemoteCall[] asks);
+
     /// <summary>Does the work of <see cref="IBatchGrain.AskEachAsync"/> without a message to that grain.</summary>
     ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience);
 }

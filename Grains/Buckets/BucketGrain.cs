@@ -1,6 +1,5 @@
 using Orleans.Concurrency;
 using Orleans.Placement;
-using Throttle.Core.Limiters;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 using Throttle.Grains.Storage;
@@ -33,17 +32,9 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
 
     public IGrainContext GrainContext { get; }
 
-    protected BucketOwner Owner { get; }
+    protected BucketOwner Owner { get; private set; }
 
     protected BucketContext Context => Owner.Context;
-
-    public static void CheckPermits(long permits, long least = 0)
-    {
-        if (permits < least || permits > Limits.MaxPermits)
-        {
-            throw new ArgumentOutOfRangeException(nameof(permits), $"permits is {permits}; use {least} to {Limits.MaxPermits}.");
-        }
-    }
 
     public abstract ValueTask<BucketReply> AcquireAsync(long permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken);
 
@@ -67,9 +58,9 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         }
 
         using var call = Admit();
-        CheckPermits(permits, least: 1);
+        PermitCalls.CheckPermits(permits, least: 1);
         var (waiting, failure) = await Owner.ExecuteAsync(
-            Request(maxWait, rulesVersion, caller),
+            PermitCalls.Request(Owner, maxWait, rulesVersion, caller),
             transaction => WaitQueue.WaitAsync(Owner, transaction, ticket, permits, maxWait.Ticks, cancellationToken),
             cancellationToken);
         return failure is { } failed ? new(WaitStatus.Answered, failed) : await waiting!;
@@ -94,10 +85,10 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
 
     public virtual void OnTimer() => Owner.Wake();
 
-    /// <summary>Takes the key's row, if it has one. A bucket from another silo gets its room, so that it can move again before anybody asks it.</summary>
+    /// <summary>Takes the key's row or owner. A bucket from another silo gets its room, so that it can move again before anybody asks it.</summary>
     public Task OnActivateAsync(CancellationToken token)
     {
-        Owner.Tenancy.Begin();
+        Owner = Owner.Tenancy.Begin();
         if (Owner.Durable.Arrived is not null || Owner.HasWork)
         {
             Owner.Tenancy.TakeRoom();
@@ -185,32 +176,7 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         long[] permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
         using var call = Admit();
-        ArgumentNullException.ThrowIfNull(permits);
-        Array.ForEach(permits, each => CheckPermits(each));
-        var (replies, failure) = await Owner.ExecuteAsync(
-            Request(maxWait, rulesVersion, caller), transaction => Array.ConvertAll(permits, each => Take(transaction, each)), cancellationToken);
-
-        // A refusal needs no write.
-        return failure is { } failed ? [.. permits.Select((_, i) => replies?[i] is { Permits: 0 } reply ? reply : failed)] : replies!;
-
-        BucketReply Take(BucketTransaction transaction, long permits)
-        {
-            var decision = transaction.Bucket.Acquire(permits, transaction.Now, maxWait.Ticks);
-            transaction.StoreBeforeAnswer(decision.Grant);
-            return transaction.Reply(decision);
-        }
-    }
-
-    /// <summary>Checks a request for permits.</summary>
-    protected BucketAccess Request(TimeSpan maxWait, long rulesVersion, string? caller)
-    {
-        if (maxWait < TimeSpan.Zero)
-        {
-            throw new ArgumentOutOfRangeException(nameof(maxWait), $"maxWait is {maxWait}; use 0 to {TimeSpan.MaxValue}.");
-        }
-
-        Owner.Key.Check(rulesVersion);
-        return new(rulesVersion, caller, IsRequest: true);
+        return await PermitCalls.AnswerAsync(Owner, permits, maxWait, rulesVersion, caller, cancellationToken);
     }
 
     /// <inheritdoc cref="OpenCall.Begin"/>

@@ -126,17 +126,24 @@ internal static partial class BucketLoader
     /// </summary>
     public static Bucket CreateAfterLosses(BucketOwner owner, LimiterSpec limit, long now)
     {
-        if (owner.Context.Losses.LatestLoss is > 0 and var lostAt && now - lostAt <= limit.RefillTicks)
+        var presumed = PresumeAfterLosses(owner.Context, limit, now);
+        owner.Durable.IsPresumed |= presumed is not null;
+        return presumed ?? Bucket.Create(limit, now);
+    }
+
+    /// <summary>Returns a bucket that was empty at the latest loss of a silo; null if it would be full by now.</summary>
+    public static Bucket? PresumeAfterLosses(BucketContext context, LimiterSpec limit, long now)
+    {
+        if (context.Losses.LatestLoss is > 0 and var lostAt && now - lostAt <= limit.RefillTicks)
         {
             var spent = Bucket.CreateSpent(limit, lostAt);
             if (!spent.IsFresh(now))
             {
-                owner.Durable.IsPresumed = true;
                 return spent;
             }
         }
 
-        return Bucket.Create(limit, now);
+        return null;
     }
 
     private static void Begin(BucketOwner owner, Bucket bucket)

@@ -33,7 +33,7 @@ internal sealed class BucketOwner
 
     public BucketContext Context { get; }
 
-    public IActivation Activation { get; }
+    public IActivation Activation { get; private set; }
 
     /// <summary>The rule of the key.</summary>
     public KeyRule Key { get; }
@@ -189,6 +189,14 @@ internal sealed class BucketOwner
         {
             Tenancy.TakeRoom();
         }
+    }
+
+    /// <summary>Moves from a <see cref="GrainlessCall"/> to the key's grain, which has calls for the owner even if that was about to leave.</summary>
+    public void ContinueIn(IActivation grain)
+    {
+        using var turn = Enter();
+        (Activation, State, _keepAlive) = (grain, OwnerState.Unloaded, default);
+        Tenancy.TakeRoom();
     }
 
     /// <summary>Leaves if that changes no answer.</summary>
@@ -354,7 +362,8 @@ internal sealed class BucketOwner
 
     private void CheckOwnership(long now)
     {
-        if (!Context.Owned.IsOpenAt(now))
+        // Orleans ends an activation after its own calls, and does not know the one that it has adopted.
+        if (State == OwnerState.Ended || !Context.Owned.IsOpenAt(now))
         {
             throw new SiloUnavailableException(CallFailures.NotTheOwner);
         }

@@ -21,6 +21,8 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     private long _remaining;
     private bool _isUsed;
 
+    public IActivation Activation => owner.Activation;
+
     public override bool IsAsleep => false;
 
     public override long LastRemaining => _remaining;

@@ -71,7 +71,7 @@ internal static class InlineCalls
             throw new ArgumentException($"The bucket '{key.GrainKey}' belongs to a rule; a call with its own limit needs another bucket.", nameof(call));
         }
 
-        BucketGrain.CheckPermits(call.Permits);
+        PermitCalls.CheckPermits(call.Permits);
         var action = call.ToAction();
         if (call.Limit is null && action is not (InlineAction.Look or InlineAction.Forget))
         {

@@ -15,6 +15,10 @@ internal sealed record SleepTerms(
     BucketContext Context, RuleSet? Set, Rule? Rule, string? Caller, LimiterSpec Limit,
     (long BucketVersion, BucketHome Home, long UsedUnread, bool IsPresumed) Facts)
 {
+    /// <summary>Whether a row may answer a direct call with these terms; see <see cref="Ownership.OwnedBucket.TryAcquire"/>.</summary>
+    public bool Allow(object terms) => Context.Owned.LongTail is not null && Context.Sole.IsAlone && Facts.Home != BucketHome.MustRead
+        && (terms is LimiterSpec ? terms.Equals(Limit) : ReferenceEquals(terms, Rule) && !Rule.AcrossRegions);
+
     // Direct calls compare rules by reference, so an equal rule is not the same.
     public bool Equals(SleepTerms? other) => other is not null
         && ReferenceEquals(Set, other.Set) && ReferenceEquals(Rule, other.Rule) && ReferenceEquals(Limit, other.Limit)

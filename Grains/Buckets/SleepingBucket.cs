@@ -1,4 +1,5 @@
 using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 using Throttle.Grains.Ownership;
 
@@ -12,6 +13,9 @@ internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) 
 {
     /// <summary>The time after which Orleans would have collected the activation of a full bucket.</summary>
     public const long CollectionAge = 2 * TimeSpan.TicksPerMinute;
+
+    /// <summary>The size of most states after their first call.</summary>
+    public const int UsualStateBytes = 40;
 
     // The bucket, or the bytes of its state, which are smaller.
     private object _state = bucket;
@@ -59,6 +63,29 @@ internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) 
         return unpacked;
     }
 
+    public override bool TryAcquire(object terms, long permits, long now, out LimiterDecision decision)
+    {
+        lock (this)
+        {
+            var answers = Answers(terms);
+            decision = answers ? TakeLocked(permits, now) : default;
+            return answers;
+        }
+    }
+
+    public override bool TryPeekLocked(object terms, long permits, long now, out LimiterDecision decision)
+    {
+        decision = default;
+        return Answers(terms) && Unpack().TryPeek(permits, now, mustBeDurable: false, out decision);
+    }
+
+    public override LimiterDecision TakeLocked(long permits, long now)
+    {
+        var decision = Unpack().Acquire(permits, now);
+        FullAt = Ticks.Add(now, decision.ResetAfterTicks);
+        return decision;
+    }
+
     public override bool TryEnd(long now, bool isUrgent)
     {
         if (now < FullAt || (now - FullAt < CollectionAge && !Unpack().IsFresh(now)))
@@ -69,4 +96,6 @@ internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) 
         Terms.Context.Sole.Release();
         return true;
     }
+
+    private bool Answers(object terms) => Room > 0 && Terms.Allow(terms) && Unpack() is { HasWaiting: false, Ledger: null };
 }

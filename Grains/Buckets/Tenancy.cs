@@ -24,24 +24,47 @@ internal sealed class Tenancy(BucketOwner owner)
     private string Key => owner.Key.Name.Key;
 
     /// <summary>Takes the key for an activation that has started.</summary>
-    public void Begin()
+    /// <returns>The owner for the grain to use: this one, or the one that has the key already.</returns>
+    public BucketOwner Begin()
     {
         if (!TryFindTable())
         {
-            return;
+            return owner;
         }
 
         // An earlier activation is still listed if Orleans has given up waiting for its end.
-        while (!TryTakeFrom(_table!.Entries.GetValueOrDefault(Key)))
+        OwnedBucket? previous;
+        do
         {
+            previous = _table!.Entries.GetValueOrDefault(Key);
+            if (previous is DirectCalls { Activation: GrainlessCall call } && call.TryHandOver(owner.Activation) is { } adopted)
+            {
+                adopted.Tenancy.ReleaseClaim();
+                adopted.Tenancy.Watch(isBrief: false);
+                return adopted;
+            }
         }
+        while (!TryTakeFrom(previous));
 
         // Queues have their own bound on memory.
         if (owner.Work is null)
         {
-            IsBrief = Context.Idle.ExpectsOneCall(owner.Activation.Id);
-            Watch();
+            Watch(Context.Idle.ExpectsOneCall(owner.Activation.Id));
         }
+
+        return owner;
+    }
+
+    /// <summary>Takes the key for a <see cref="GrainlessCall"/>, unless it has an owner, or another silo could get it.</summary>
+    public bool TryBeginWithoutGrain()
+    {
+        IsBrief = TryFindTable() && TryClaim() && _table!.Entries.GetValueOrDefault(Key) is (null or { IsAsleep: true }) and var row && TryTakeFrom(row);
+        if (!IsBrief)
+        {
+            ReleaseClaim();
+        }
+
+        return IsBrief;
     }
 
     /// <summary>Finds room for the bucket before it is loaded. Call it outside a turn.</summary>
@@ -92,9 +115,9 @@ internal sealed class Tenancy(BucketOwner owner)
         return true;
     }
 
-    private void Watch()
+    private void Watch(bool isBrief)
     {
-        owner.Direct.BusyUntil = owner.Now;
+        (IsBrief, owner.Direct.BusyUntil) = (isBrief, owner.Now);
         _watched = Context.Idle.Add(owner);
     }
 
@@ -120,6 +143,7 @@ internal sealed class Tenancy(BucketOwner owner)
         {
             if (!_table!.TryReplace(Key, previous, owner.Direct))
             {
+                FreeRoom();
                 return false;
             }
         }

@@ -16,11 +16,11 @@ internal sealed class TokenBucketGrain(BucketContext context)
         long permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
         using var call = Admit();
-        CheckPermits(permits);
+        PermitCalls.CheckPermits(permits);
 
         // Load. At the first call, the owner reads the bucket from storage, or creates a full one. It gives the bucket the limit that the key has now.
         var (reply, failure) = await Owner.ExecuteAsync(
-            Request(maxWait, rulesVersion, caller),
+            PermitCalls.Request(Owner, maxWait, rulesVersion, caller),
             transaction =>
             {
                 // Refill and decide. A token bucket is a level and the instant at which it had that level. No timer adds permits: the level is

@@ -14,7 +14,7 @@ namespace Throttle.Grains.Ownership;
 /// <param name="others">Places all other grains of that strategy.</param>
 internal sealed class BucketPlacement(IPlacementDirector others) : IPlacementDirector
 {
-    private static readonly GrainType Buckets = GrainType.Create("throttle-token-bucket");
+    public static readonly GrainType Buckets = GrainType.Create("throttle-token-bucket");
 
     /// <summary>Returns the silo on which a bucket belongs.</summary>
     /// <param name="owner">The rule or the space. It counts only for the single bucket of a rule without a key.</param>

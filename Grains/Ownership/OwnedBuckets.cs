@@ -49,6 +49,12 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
 
     public BucketRoom Room => room;
 
+    /// <summary>Answers rare keys; null unless the option is on and the silo runs.</summary>
+    public ILongTail? LongTail { get; set; }
+
+    /// <summary>Whether a key has an owner on this silo, not just a row.</summary>
+    public bool IsAwake(string owner, string key) => TableOf(owner).Entries.GetValueOrDefault(key) is { IsAsleep: false };
+
     /// <summary>Returns the table for the first part of a grain's key.</summary>
     public BucketTable TableOf(string owner, bool isQueue = false)
     {
@@ -126,9 +132,18 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
         return keys;
     }
 
-    // Only the grain can tell its bucket a billing cycle.
-    private OwnedBucket? Find(in BucketCall call) =>
-        !CallerText.HasCycle(call.Caller) && _rules.TryGetValue(call.Rule.BucketsId, out var table) && table.Entries.TryGetValue(call.Key, out var bucket) ? bucket : null;
+    private OwnedBucket? Find(in BucketCall call)
+    {
+        // Only the owner can tell its bucket a billing cycle.
+        if (CallerText.HasCycle(call.Caller))
+        {
+            return null;
+        }
+
+        return _rules.TryGetValue(call.Rule.BucketsId, out var table) && table.Entries.TryGetValue(call.Key, out var bucket)
+            ? bucket
+            : LongTail?.TryCreateRow(table ?? TableOf(call.Rule.BucketsId), call);
+    }
 
     private static string Enqueue(PriorityQueue<string, string> queue, string key)
     {

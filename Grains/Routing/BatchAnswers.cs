@@ -87,7 +87,8 @@ internal sealed partial class BatchAnswers(
     private async Task AskGrainsAsync(BatchWire batch, IEnumerable<int> places, BucketReply[] replies, TimeSpan patience)
     {
         var buckets = places.GroupBy(i => (batch.OwnerOf[i], batch.Keys[i], batch.CallerOf(i), batch.Returns is null ? 0 : i))
-            .Select(bucket => bucket.ToArray()).Select(calls => (Calls: calls, Asking: AskGrainAsync(batch, calls))).ToArray();
+            .Select(bucket => bucket.ToArray())
+            .Select(calls => (Calls: calls, Asking: TryAskWithoutGrainAsync(batch, calls) ?? AskGrainAsync(batch, calls))).ToArray();
 
         // One timer serves the whole batch.
         Task all = Task.WhenAll(buckets.Select(bucket => bucket.Asking));
@@ -167,6 +168,19 @@ internal sealed partial class BatchAnswers(
     }
 
     private static bool IsInRange(long permits) => permits is >= 0 and <= Limits.MaxPermits;
+
+    private Task<BucketReply[]>? TryAskWithoutGrainAsync(BatchWire batch, int[] calls)
+    {
+        if (owned.LongTail is not { } longTail || batch.Returns is not null)
+        {
+            return null;
+        }
+
+        var (owner, key) = (batch.Owners[batch.OwnerOf[calls[0]]], batch.Keys[calls[0]]);
+        return batch.InlineCalls.Length > 0
+            ? longTail.TryAskEachAsync(owner, key, Array.ConvertAll(calls, i => batch.InlineCalls[i]))
+            : longTail.TryAcquireEachAsync(owner, key, Array.ConvertAll(calls, i => batch.Permits[i]), batch.RulesVersion, batch.CallerOf(calls[0]));
+    }
 
     private async Task<BucketReply[]> AskGrainAsync(BatchWire batch, int[] calls)
     {

@@ -6,11 +6,24 @@ using Throttle.Grains.Ownership;
 namespace Throttle.Grains.Routing;
 
 /// <summary>Answers a batch for the buckets of this silo, and asks each other silo once for all of its buckets.</summary>
-internal sealed class BatchRouter(BatchAnswers answers, SiloAgents agents, ILocalSiloDetails self) : ILocalSilo
+internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, SiloAgents agents, ILocalSiloDetails self) : ILocalSilo
 {
     private readonly int _owner = self.SiloAddress.GetConsistentHashCode();
 
     public bool Is(int owner) => owner == _owner || (agents.ActiveSilos is [var only] && only.Equals(self.SiloAddress));
+
+    public Task<BucketReply[]>? TryAskWithoutGrainAsync(RemoteCall[] asks)
+    {
+        if (owned.LongTail is not { } longTail || !Array.TrueForAll(asks, static ask => ask.MayBeImmediate))
+        {
+            return null;
+        }
+
+        var call = asks[0].Call;
+        return asks[0].Inline is { } inline
+            ? longTail.TryAskEachAsync(BucketGrainKey.OwnerOfInline(inline.Space), call.Key, Array.ConvertAll(asks, static ask => ask.Inline!.Value.Wire))
+            : longTail.TryAcquireEachAsync(call.Rule.BucketsId, call.Key, Array.ConvertAll(asks, static ask => ask.Call.Permits), call.Set.Version, call.Caller);
+    }
 
     public async ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience)
     {

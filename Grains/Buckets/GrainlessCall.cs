@@ -1,0 +1,147 @@
+using Throttle.Grains.Interfaces;
+
+namespace Throttle.Grains.Buckets;
+
+/// <summary>
+/// Stands in for the activation while an owner answers one call. Like a grain's scheduler, it runs one stretch of the owner's code at a time.
+/// </summary>
+/// <remarks>
+/// If the key's grain starts meanwhile, it adopts the owner, and the rest of the call runs there. An owner that cannot leave after its call, as after
+/// a failed write, starts the grain itself. So there is no timer and no keep-alive here.
+/// </remarks>
+internal sealed class GrainlessCall : SynchronizationContext, IActivation
+{
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    private readonly RowSweep _rows;
+    private readonly BucketOwner _owner;
+    private bool _isIdle;
+
+    public GrainlessCall(BucketContext context, RowSweep rows, GrainId id, (string RuleId, string Key) name)
+    {
+        (_rows, Id) = (rows, id);
+        _owner = new(context, this, isQueue: false) { Key = { Name = name } };
+    }
+
+    public GrainId Id { get; }
+
+    public MembershipVersion RegisteredAt => MembershipVersion.MinValue;
+
+    public Task Ended => Task.CompletedTask;
+
+    private bool IsAdopted => _owner.Activation != this;
+
+    /// <returns>Null if the key has another owner, or another silo could get it.</returns>
+    public Task<BucketReply[]>? TryRunAsync(Func<BucketOwner, ValueTask<BucketReply[]>> answer)
+    {
+        using var scope = new Scope(this);
+        return _owner.Tenancy.TryBeginWithoutGrain() ? RunAsync(answer) : null;
+    }
+
+    /// <summary>Gives the owner to the key's grain. Call it on the grain's scheduler.</summary>
+    /// <returns>Null if the owner has ended, or belongs to an earlier activation.</returns>
+    public BucketOwner? TryHandOver(IActivation grain)
+    {
+        lock (this)
+        {
+            if (IsAdopted || _owner.State == OwnerState.Ended)
+            {
+                return null;
+            }
+
+            _owner.ContinueIn(grain);
+            return _owner;
+        }
+    }
+
+    public override void Post(SendOrPostCallback d, object? state) =>
+        ThreadPool.UnsafeQueueUserWorkItem(static work => work.Call.Run(work.d, work.state), (Call: this, d, state), preferLocal: false);
+
+    public void Post(Action action) => Post(static action => ((Action)action!)(), action);
+
+    public void End(bool isIdle) => _isIdle = isIdle;
+
+    public void SetTimer(long at)
+    {
+    }
+
+    public void KeepFor(TimeSpan time)
+    {
+    }
+
+    public void Move(SiloAddress silo)
+    {
+    }
+
+    private void Run(SendOrPostCallback callback, object? state)
+    {
+        using var scope = new Scope(this);
+        if (IsAdopted)
+        {
+            Forward(callback, state);
+        }
+        else
+        {
+            callback(state);
+        }
+    }
+
+    private void Forward(SendOrPostCallback callback, object? state) => _owner.Activation.Post(() => callback(state));
+
+    private async Task<BucketReply[]> RunAsync(Func<BucketOwner, ValueTask<BucketReply[]>> answer)
+    {
+        try
+        {
+            using var call = OpenCall.Begin(_owner);
+            return await answer(_owner);
+        }
+        finally
+        {
+            FinishAsync().Ignore();
+        }
+    }
+
+    private async Task FinishAsync()
+    {
+        var silo = _owner.Context.Silo;
+        while (!IsAdopted && _owner.State != OwnerState.Leaving && !silo.Draining.IsCancellationRequested && !await TryStartGrainAsync())
+        {
+            await Task.Delay(RetryPause, silo.RealTime, CancellationToken.None);
+        }
+
+        // If the grain has started without adopting the owner, it is on a silo that has joined without waiting.
+        if (!IsAdopted)
+        {
+            _owner.End();
+            await BucketLoader.StoreAtEndAsync(_owner);
+            _owner.Tenancy.End(_isIdle || silo.Draining.IsCancellationRequested);
+        }
+    }
+
+    private async Task<bool> TryStartGrainAsync()
+    {
+        // Orleans may run code of the new activation on the calling thread, which must not have this context.
+        var starting = Task.Run(() => _rows.ActivateAsync(_owner.Key.GrainKey), CancellationToken.None);
+        await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return starting.IsCompletedSuccessfully;
+    }
+
+    /// <summary>Locks the call, and makes awaits return to it.</summary>
+    private readonly struct Scope : IDisposable
+    {
+        private readonly GrainlessCall _call;
+        private readonly SynchronizationContext? _outer = Current;
+
+        public Scope(GrainlessCall call)
+        {
+            Monitor.Enter(_call = call);
+            SetSynchronizationContext(call);
+        }
+
+        public void Dispose()
+        {
+            SetSynchronizationContext(_outer);
+            Monitor.Exit(_call);
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Ownership;
+
+namespace Throttle.Grains.Buckets;
+
+/// <inheritdoc cref="ILongTail"/>
+/// <remarks>
+/// A row answers by itself where an activated bucket would answer a direct call. Any other plain acquire gets a <see cref="BucketOwner"/> for one call,
+/// so that reading, deciding, storing and undoing exist only once.
+/// </remarks>
+internal sealed class LongTail(IServiceProvider services, SiloContext silo, OwnedBuckets owned, RowSweep rows)
+    : ILongTail, ILifecycleParticipant<ISiloLifecycle>
+{
+    // The context creates the application's work processors, which may need a throttle themselves.
+    private BucketContext Context => field ??= services.GetRequiredService<BucketContext>();
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        if (silo.Options is { LongTail: true, AskDirectly: true })
+        {
+            lifecycle.Subscribe(nameof(LongTail), ServiceLifecycleStage.Active, _ => UseAsync(this), _ => UseAsync(null));
+        }
+    }
+
+    public OwnedBucket? TryCreateRow(BucketTable table, in BucketCall call)
+    {
+        var (rules, rule) = (silo.Rules, call.Rule);
+        if (!ReferenceEquals(call.Set, rules.Current) || !NeedsOnlyMemory(rule) || !Context.Sole.IsAlone)
+        {
+            return null;
+        }
+
+        var (now, caller) = (silo.Clock.Now, KeyLimit.Recall(rule, call.Caller, null));
+        if (rules.LeftRecords.MayHaveRecord(rule.BucketsId, call.Key, now)
+            || !ReferenceEquals(rule, KeyLimit.Choose(new(call.Set, call.Index), call.Key, caller, rules.Overrides, now))
+            || !Context.Sole.TryClaim())
+        {
+            return null;
+        }
+
+        var presumed = BucketLoader.PresumeAfterLosses(Context, rule.Limit, now);
+        var terms = Context.Share(new(Context, call.Set, rule, caller, rule.Limit, (call.Set.Version, BucketHome.Unread, 0, presumed is not null)));
+        var row = new SleepingBucket(terms, presumed ?? Bucket.Create(rule.Limit, now), now);
+
+        // The caller may lock other buckets, so none is dropped here.
+        if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(call.Key, SleepingBucket.UsualStateBytes)) && table.TryReplace(call.Key, null, row))
+        {
+            return row;
+        }
+
+        table.Vacate(row);
+        Context.Sole.Release();
+        return table.Entries.GetValueOrDefault(call.Key);
+    }
+
+    public Task<BucketReply[]>? TryAcquireEachAsync(string ruleId, string key, long[] permits, long rulesVersion, string? caller) => TryAnswerAsync(
+        ruleId, key, owner => PermitCalls.AnswerAsync(owner, permits, TimeSpan.Zero, rulesVersion, caller, CancellationToken.None));
+
+    public Task<BucketReply[]>? TryAskEachAsync(string owner, string key, InlineCallWire[] calls) =>
+        TryAnswerAsync(owner, key, bucket => InlineCalls.AnswerAsync(bucket, calls, CancellationToken.None));
+
+    private static bool NeedsOnlyMemory(Rule rule) => rule is { AcrossRegions: false, Limit: { HasBuckets: true } and not QueueSpec } && !rule.IsPersisted();
+
+    private Task UseAsync(ILongTail? longTail)
+    {
+        owned.LongTail = longTail;
+        return Task.CompletedTask;
+    }
+
+    /// <summary>A key that comes again soon gets its grain, which writes ahead and answers direct calls.</summary>
+    private Task<BucketReply[]>? TryAnswerAsync(string owner, string key, Func<BucketOwner, ValueTask<BucketReply[]>> answer)
+    {
+        if (!Context.Sole.IsAlone || owned.IsAwake(owner, key))
+        {
+            return null;
+        }
+
+        var grain = GrainId.Create(BucketPlacement.Buckets, BucketGrainKey.Of(owner, key));
+        return Context.Idle.IsRare(grain) ? new GrainlessCall(Context, rows, grain, (owner, key)).TryRunAsync(answer) : null;
+    }
+}
