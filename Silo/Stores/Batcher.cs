@@ -1,11 +1,13 @@
 namespace Throttle.Silo.Stores;
 
-/// <summary>Runs concurrent calls as batches, one batch at a time. A single call starts at once. Safe for concurrent use.</summary>
+/// <summary>Runs concurrent calls as batches, by default one at a time. A single call starts at once. Safe for concurrent use.</summary>
 /// <param name="run">Returns one result for each call. If it throws, all calls of the batch fail.</param>
-internal sealed class Batcher<TCall, TResult>(Func<TCall[], Task<TResult[]>> run)
+/// <param name="overlapClock">With a clock, the next batch also starts when a batch has taken <see cref="Patience"/>, so a hung one blocks nobody.</param>
+internal sealed class Batcher<TCall, TResult>(Func<TCall[], Task<TResult[]>> run, TimeProvider? overlapClock = null)
 {
     private const int MostCalls = 1_000;
     private const int MostBytes = 4 * 1024 * 1024;
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(10);
     private readonly Lock _gate = new();
     private readonly Queue<Entry> _waiting = new();
     private bool _isRunning;
@@ -31,18 +33,24 @@ internal sealed class Batcher<TCall, TResult>(Func<TCall[], Task<TResult[]>> run
     {
         while (Take() is { Count: > 0 } batch)
         {
-            try
+            var running = RunBatchAsync(batch);
+            await (overlapClock is null ? running : running.WaitAsync(Patience, overlapClock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task RunBatchAsync(List<Entry> batch)
+    {
+        try
+        {
+            var results = await run([.. batch.Select(entry => entry.Call)]).ConfigureAwait(false);
+            for (var i = 0; i < batch.Count; i++)
             {
-                var results = await run([.. batch.Select(entry => entry.Call)]).ConfigureAwait(false);
-                for (var i = 0; i < batch.Count; i++)
-                {
-                    batch[i].SetResult(results[i]);
-                }
+                batch[i].SetResult(results[i]);
             }
-            catch (Exception e)
-            {
-                batch.ForEach(entry => entry.TrySetException(e));
-            }
+        }
+        catch (Exception e)
+        {
+            batch.ForEach(entry => entry.TrySetException(e));
         }
     }
 

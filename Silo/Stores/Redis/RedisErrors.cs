@@ -13,6 +13,10 @@ internal static class RedisErrors
     /// <summary>Whether an ACL forbids the command or its key, or the command was removed.</summary>
     public static bool IsForbidden(Exception e) => e is RedisServerException && Says(e, "NOPERM", "ACL failure", "user executing the script", "unknown command");
 
+    /// <summary>Whether the script of a group did not start, and never will: the keys must share a slot, or Redis before 7 cannot parse its flags.</summary>
+    public static bool RefusesGroups(Exception e) =>
+        e is RedisServerException or RedisCommandException && Says(e, "CROSSSLOT", "same slot", "single slot", "Error compiling script");
+
     /// <summary>Returns the fields of a hash; none if the key has a value of another type, and so is not Throttle's.</summary>
     public static async Task<T[]> OfHashAsync<T>(Task<T[]> reading)
     {

@@ -8,6 +8,9 @@ internal sealed class RedisLink(RedisAddress address, RedisPrimary primary) : IA
 {
     public RedisAddress Address => address;
 
+    /// <inheritdoc cref="RedisPrimary.IsSharded"/>
+    public bool IsSharded => primary.IsSharded;
+
     /// <param name="address">The store.</param>
     /// <param name="unusedKey">A key of Throttle's that never exists.</param>
     /// <exception cref="IOException">Redis cannot be reached, or refuses.</exception>

@@ -39,6 +39,11 @@ internal sealed class RedisPrimary : IAsyncDisposable
     /// <summary>The database on the primary. While Sentinel replaces the primary, this waits as long as a command would.</summary>
     public Task<IDatabase> Database => _open.Task.WaitAsync(TimeSpan.FromMilliseconds(_options.AsyncTimeout), TimeProvider.System, CancellationToken.None);
 
+    /// <summary>Whether keys may be on different servers, as with Redis Cluster or a proxy that the options name.</summary>
+    public bool IsSharded => _options.Proxy != Proxy.None || IsCluster;
+
+    private bool IsCluster => Array.Exists(_redis.GetServers(), server => server.ServerType == ServerType.Cluster);
+
     /// <param name="options">The options of the client.</param>
     /// <param name="unusedKey">A key of Throttle's that never exists. Only a primary accepts its deletion.</param>
     public static async Task<RedisPrimary> ConnectAsync(ConfigurationOptions options, string unusedKey)
@@ -141,7 +146,7 @@ internal sealed class RedisPrimary : IAsyncDisposable
 
     private async Task<bool> IsStaleAsync()
     {
-        var isDoubted = _isDoubted && !Array.Exists(_redis.GetServers(), server => server.ServerType == ServerType.Cluster);
+        var isDoubted = _isDoubted && !IsCluster;
         _isDoubted = false;
         return isDoubted && !await TakesWritesAsync(_redis).ConfigureAwait(false);
     }

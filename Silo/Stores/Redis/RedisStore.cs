@@ -1,53 +1,36 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using StackExchange.Redis;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 
 namespace Throttle.Silo.Stores;
 
 /// <summary>Records in Redis, in the layout of Orleans' provider: one hash for each record, with the fields <c>etag</c> and <c>data</c>.</summary>
-internal sealed class RedisStore(RedisLink link, string serviceId) : SharedStore(link.Address, new RedisMembers(link, serviceId))
+internal sealed class RedisStore(RedisLink link, string serviceId, TimeProvider time) : SharedStore(link.Address, new RedisMembers(link, serviceId))
 {
-    // Orleans' provider can leave a cleared record behind, with a tag of this length and no data. Our tags are shorter, so an emptied record is damage.
-    private const int OrleansTagLength = 32;
-
     private const int QueuesAtOnce = 8;
     private const char UnreadMark = '+';
 
-    private const string WriteScript = """
-        local tag = redis.call('HGET', KEYS[1], 'etag') or ''
-        if tag ~= ARGV[1] and not (ARGV[1] == '' and #tag == 32 and redis.call('HSTRLEN', KEYS[1], 'data') == 0) then return 0 end
-        redis.call('HSET', KEYS[1], 'etag', ARGV[2], 'data', ARGV[3])
-        return 1
-        """;
-
-    private const string DeleteScript = "return (redis.call('HGET', KEYS[1], 'etag') or '') == ARGV[1] and redis.call('DEL', KEYS[1]) or 0";
-
-    private static readonly RedisValue[] Fields = ["etag", "data"];
+    private readonly RedisReads _reads = new(link, time);
+    private readonly RedisWrites _writes = new(link, time);
+    private readonly RedisDeletions _deletions = new(link, time);
     private readonly RedisScan _scan = new(link);
     private readonly string _prefix = $"{serviceId}/state/";
     private long _lastTag = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
     public static async Task<RedisStore> OpenAsync(RedisAddress address, string serviceId) =>
-        new(await RedisLink.OpenAsync(address, UnusedKeyOf(serviceId)).ConfigureAwait(false), serviceId);
+        new(await RedisLink.OpenAsync(address, UnusedKeyOf(serviceId)).ConfigureAwait(false), serviceId, TimeProvider.System);
 
-    public override async Task<RawRecord?> ReadAsync(RecordName name)
-    {
-        var fields = await link.RunAsync(database => RedisErrors.OfHashAsync(database.HashGetAsync(KeyOf(name), Fields, CommandFlags.DemandMaster))).ConfigureAwait(false);
-        var (tag, value) = fields is [var etag, var data] ? ((string?)etag, (byte[]?)data ?? []) : (null, []);
-        return value.Length == 0 && tag?.Length is null or OrleansTagLength ? null : new(name, tag ?? "", value);
-    }
+    public override Task<RawRecord?> ReadAsync(RecordName name) => _reads.RunAsync((KeyOf(name), name));
 
-    public override async Task<string?> WriteAsync(RecordName name, string? expected, byte[] value)
+    public override Task<string?> WriteAsync(RecordName name, string? expected, byte[] value)
     {
         var tag = Interlocked.Increment(ref _lastTag).ToString("x", CultureInfo.InvariantCulture);
-        return (bool)await link.EvaluateAsync(WriteScript, KeyOf(name), expected ?? "", tag, value).ConfigureAwait(false) ? tag : null;
+        return _writes.RunAsync(new(KeyOf(name), expected ?? "", tag, value), value.Length);
     }
 
-    public override async Task<bool> DeleteAsync(RecordName name, string expected) =>
-        (bool)await link.EvaluateAsync(DeleteScript, KeyOf(name), expected).ConfigureAwait(false);
+    public override Task<bool> DeleteAsync(RecordName name, string expected) => _deletions.RunAsync((KeyOf(name), expected));
 
     public override async Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count)
     {
