@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Numerics;
-using System.Text;
 
 namespace Throttle.Grains.Storage;
 
@@ -44,7 +43,8 @@ internal static class RecordChecksum
         return BinaryPrimitives.ReadUInt32LittleEndian(value.AsSpan(payload.Length)) == Of(name, payload.Span);
     }
 
-    private static uint Of(RecordName name, ReadOnlySpan<byte> payload) => ~Add(Add(uint.MaxValue, Encoding.UTF8.GetBytes(name.ToString())), payload);
+    private static uint Of(RecordName name, ReadOnlySpan<byte> payload) =>
+        ~Add(Add(uint.MaxValue, name.ToUtf8(stackalloc byte[RecordName.UsualBytes])), payload);
 
     private static uint Add(uint crc, ReadOnlySpan<byte> bytes)
     {

@@ -1,3 +1,6 @@
+using System.Text;
+using System.Text.Unicode;
+
 namespace Throttle.Grains.Storage;
 
 /// <summary>Identifies a record, in the same way in every store.</summary>
@@ -6,6 +9,9 @@ namespace Throttle.Grains.Storage;
 /// <param name="Key">The whole key of the grain, such as <c>per-client/42</c>.</param>
 internal readonly record struct RecordName(string State, string Type, string Key)
 {
+    /// <summary>The size of a buffer for <see cref="ToUtf8"/> that fits on the stack and holds most names.</summary>
+    public const int UsualBytes = 256;
+
     public GrainId GrainId => GrainId.Create(Type, Key);
 
     public static RecordName Of(string state, GrainId grain) => new(state, grain.Type.ToString()!, grain.Key.ToString()!);
@@ -16,6 +22,10 @@ internal readonly record struct RecordName(string State, string Type, string Key
         var parts = text.Split('/', 3);
         return new(parts[0], parts.ElementAtOrDefault(1) ?? "", parts.ElementAtOrDefault(2) ?? "");
     }
+
+    /// <summary>Returns the text of <see cref="ToString"/> in UTF-8: in the buffer if it fits, and otherwise in a new array.</summary>
+    public ReadOnlySpan<byte> ToUtf8(Span<byte> buffer) =>
+        Utf8.TryWrite(buffer, $"{State}/{Type}/{Key}", out var length) ? buffer[..length] : Encoding.UTF8.GetBytes(ToString());
 
     public override string ToString() => $"{State}/{Type}/{Key}";
 }
