@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Globalization;
 using System.Text;
 using Microsoft.Data.Sqlite;
 using Throttle.Grains.Storage;
@@ -14,36 +12,33 @@ namespace Throttle.Silo.Data;
 /// </summary>
 internal sealed class RecordFile : IRecords, IDisposable
 {
-    private const int MostInTransaction = 1_000;
+    private const int LockPatienceSeconds = 1;
     private const long Format = 1;
 
     // The casts keep a NUL in a key, and turn a damaged column into a damaged record.
-    private const string Select = "SELECT ifnull(CAST(version AS TEXT), '0'), ifnull(CAST(value AS BLOB), x''), CAST(key AS BLOB) FROM records";
+    private const string Columns = "ifnull(CAST(version AS TEXT), '0'), ifnull(CAST(value AS BLOB), x'')";
+    private const string Select = $"SELECT {Columns}, CAST(key AS BLOB) FROM records";
 
     private readonly SqliteConnection _writing;
     private readonly SqliteConnection _reading;
-    private readonly SqliteCommand _insert;
-    private readonly SqliteCommand _update;
-    private readonly SqliteCommand _delete;
-    private readonly SqliteCommand _find;
+    private readonly SqliteCommand _beginReads;
+    private readonly SqliteCommand _endReads;
+    private readonly RecordStatement _find;
     private readonly Lock _readingGate = new();
     private readonly Lock _writingGate = new();
     private readonly Batcher<RecordName, RawRecord?> _reads;
-    private readonly BlockingCollection<Change> _waiting = [];
-    private readonly Thread _writer;
-    private long _lastVersion;
+    private readonly RecordFileWriter _writer;
 
     private RecordFile(SqliteConnection writing, SqliteConnection reading)
     {
         (_writing, _reading) = (writing, reading);
-        _insert = Prepare(writing, "INSERT INTO records (key, version, value) VALUES ($key, $version, $value) ON CONFLICT (key) DO NOTHING");
-        _update = Prepare(writing, "UPDATE records SET version = $version, value = $value WHERE key = $key AND version = $expected");
-        _delete = Prepare(writing, "DELETE FROM records WHERE key = $key AND version = $expected");
-        _find = Prepare(reading, $"{Select} WHERE key = $key");
+        (_beginReads, _endReads) = (new("SAVEPOINT reads", reading), new("RELEASE reads", reading));
+
+        // Unlike a command, the statement does not wait for a locked file by itself.
+        SQLitePCL.raw.sqlite3_busy_timeout(reading.Handle, LockPatienceSeconds * 1_000);
+        _find = new(reading, $"SELECT {Columns} FROM records WHERE key = ?1");
         _reads = new(names => Task.FromResult(Use(_readingGate, () => FindAll(names))));
-        _lastVersion = (long)Ask(writing, "SELECT ifnull(max(version), 0) FROM records")!;
-        _writer = new Thread(WriteAll) { IsBackground = true, Name = "Throttle data" };
-        _writer.Start();
+        _writer = new(writing, _writingGate, (long)Ask(writing, "SELECT ifnull(max(version), 0) FROM records")!);
     }
 
     /// <summary>Whether the file was missing or had no table, and was set up by <see cref="Open"/>.</summary>
@@ -85,13 +80,9 @@ internal sealed class RecordFile : IRecords, IDisposable
 
     public Task<RawRecord?> ReadAsync(RecordName name) => _reads.RunAsync(name);
 
-    public async Task<string?> WriteAsync(RecordName name, string? expected, byte[] value)
-    {
-        var version = Interlocked.Increment(ref _lastVersion);
-        return await ChangeAsync(new(name.ToString(), expected, version, value)).ConfigureAwait(false) ? version.ToString(CultureInfo.InvariantCulture) : null;
-    }
+    public Task<string?> WriteAsync(RecordName name, string? expected, byte[] value) => _writer.ChangeAsync(name, expected, value);
 
-    public Task<bool> DeleteAsync(RecordName name, string expected) => ChangeAsync(new(name.ToString(), expected, 0, null));
+    public async Task<bool> DeleteAsync(RecordName name, string expected) => await _writer.ChangeAsync(name, expected, null).ConfigureAwait(false) is not null;
 
     public Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count) => Task.Run(() => Use(_readingGate, () =>
     {
@@ -117,18 +108,19 @@ internal sealed class RecordFile : IRecords, IDisposable
     /// <summary>Finishes the changes that wait, and closes the file.</summary>
     public void Dispose()
     {
-        _waiting.CompleteAdding();
-        _writer.Join();
-        _waiting.Dispose();
+        _writer.Dispose();
         lock (_readingGate)
         {
+            _find.Dispose();
+            _beginReads.Dispose();
+            _endReads.Dispose();
             _reading.Dispose();
         }
 
         _writing.Dispose();
     }
 
-    private static IOException Explain(Exception e) => new($"The data folder cannot be used: {e.Message}", e);
+    internal static IOException Explain(Exception e) => new($"The data folder cannot be used: {e.Message}", e);
 
     private static T Use<T>(Lock gate, Func<T> use)
     {
@@ -148,7 +140,7 @@ internal sealed class RecordFile : IRecords, IDisposable
     private static SqliteConnection Connect(string path, bool isReadOnly)
     {
         // A backup with another program can lock the file for a moment.
-        var text = new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = 1 };
+        var text = new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = LockPatienceSeconds };
         text.Mode = isReadOnly ? new DatabaseFiles(path).ReadingMode : SqliteOpenMode.ReadWriteCreate;
         var connection = new SqliteConnection(text.ToString());
         try
@@ -211,125 +203,22 @@ internal sealed class RecordFile : IRecords, IDisposable
         return command.ExecuteScalar();
     }
 
-    private static SqliteCommand Prepare(SqliteConnection connection, string sql)
-    {
-        var command = connection.CreateCommand();
-        command.CommandText = sql;
-        foreach (var name in (string[])["$key", "$expected", "$version", "$value"])
-        {
-            command.Parameters.AddWithValue(name, DBNull.Value);
-        }
-
-        return command;
-    }
-
     /// <summary>Reads in one transaction, because each transaction locks the file. Unlike <c>BEGIN</c>, a savepoint also works within a snapshot.</summary>
     private RawRecord?[] FindAll(RecordName[] names)
     {
         if (names is [var only])
         {
-            return [Find(only)];
+            return [_find.Find(only)];
         }
 
-        Ask(_reading, "SAVEPOINT reads");
+        _beginReads.ExecuteNonQuery();
         try
         {
-            return Array.ConvertAll(names, Find);
+            return Array.ConvertAll(names, _find.Find);
         }
         finally
         {
-            Ask(_reading, "RELEASE reads");
+            _endReads.ExecuteNonQuery();
         }
-    }
-
-    private RawRecord? Find(RecordName name)
-    {
-        _find.Parameters["$key"].Value = name.ToString();
-        using var found = _find.ExecuteReader();
-        return found.Read() ? new(name, found.GetString(0), found.GetFieldValue<byte[]>(1)) : null;
-    }
-
-    private Task<bool> ChangeAsync(Change change)
-    {
-        _waiting.Add(change);
-        return change.Ended.Task;
-    }
-
-    private void WriteAll()
-    {
-        var changes = new List<Change>();
-        foreach (var first in _waiting.GetConsumingEnumerable())
-        {
-            changes.Add(first);
-            while (changes.Count < MostInTransaction && _waiting.TryTake(out var next))
-            {
-                changes.Add(next);
-            }
-
-            lock (_writingGate)
-            {
-                Write(changes);
-            }
-
-            changes.Clear();
-        }
-    }
-
-    private void Write(List<Change> changes)
-    {
-        var areMade = new bool[changes.Count];
-        try
-        {
-            Ask(_writing, "BEGIN IMMEDIATE");
-            for (var i = 0; i < areMade.Length; i++)
-            {
-                areMade[i] = Make(changes[i]);
-            }
-
-            Ask(_writing, "COMMIT");
-        }
-        catch (Exception e)
-        {
-            RollBack();
-            changes.ForEach(change => change.Ended.SetException(Explain(e)));
-            return;
-        }
-
-        for (var i = 0; i < areMade.Length; i++)
-        {
-            changes[i].Ended.SetResult(areMade[i]);
-        }
-    }
-
-    private bool Make(Change change)
-    {
-        var command = change.Value is null ? _delete : change.Expected is null ? _insert : _update;
-        command.Parameters["$key"].Value = change.Key;
-        command.Parameters["$expected"].Value = (object?)change.Expected ?? DBNull.Value;
-        command.Parameters["$version"].Value = change.Version;
-        command.Parameters["$value"].Value = (object?)change.Value ?? DBNull.Value;
-        return command.ExecuteNonQuery() == 1;
-    }
-
-    private void RollBack()
-    {
-        try
-        {
-            Ask(_writing, "ROLLBACK");
-        }
-        catch (SqliteException)
-        {
-            // SQLite itself ends the transaction after some failures, such as a full disk.
-        }
-    }
-
-    /// <summary>A change that waits for the writer.</summary>
-    /// <param name="Key">The key of the record.</param>
-    /// <param name="Expected">The version that the record must have; null if there must be none.</param>
-    /// <param name="Version">The new version.</param>
-    /// <param name="Value">The new value; null removes the record.</param>
-    private sealed record Change(string Key, string? Expected, long Version, byte[]? Value)
-    {
-        public TaskCompletionSource<bool> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

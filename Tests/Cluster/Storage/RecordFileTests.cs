@@ -76,6 +76,38 @@ public sealed class RecordFileTests : IDisposable
         Assert.Equal("3", await TextAsync(file, "a"));
     }
 
+    [Fact]
+    public async Task Dispose_WithWaitingChanges_FinishesThemAndReleasesTheFile()
+    {
+        var file = RecordFile.Open(FilePath);
+        await file.ReadAsync(Name("a"));
+        var writing = Enumerable.Range(0, 2_500).Select(i => file.WriteAsync(Name($"{i}"), null, [1])).ToArray();
+
+        file.Dispose();
+
+        Assert.All(await Task.WhenAll(writing), Assert.NotNull);
+        Assert.Equal([FilePath], Directory.GetFiles(_folder.Root));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => file.WriteAsync(Name("a"), null, [1]));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => file.ReadAsync(Name("a")));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Read_TableIsAway_FailsAndGoesOnLater(bool hasReadBefore)
+    {
+        using var file = RecordFile.Open(FilePath);
+        await file.WriteAsync(Name("a"), null, [1]);
+        await (hasReadBefore ? file.ReadAsync(Name("a")) : Task.CompletedTask);
+        Run("ALTER TABLE records RENAME TO away");
+
+        var fault = await Assert.ThrowsAsync<IOException>(() => file.ReadAsync(Name("a")));
+        Assert.Contains("no such table", fault.Message, StringComparison.Ordinal);
+
+        Run("ALTER TABLE away RENAME TO records");
+        Assert.Equal("1", await TextAsync(file, "a"));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(4096)]
