@@ -10,7 +10,7 @@ namespace Throttle.Grains.Storage;
 /// <param name="writes">Receives how long each write took, and whether it succeeded.</param>
 internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : IGrainStorage
 {
-    /// <summary>Raised for each read of a damaged record.</summary>
+    /// <summary>Raised for each read of a damaged record, on any thread.</summary>
     public event Action<RecordName>? Damaged;
 
     /// <summary>Asks grains of this silo to store again what the store has lost.</summary>
@@ -23,22 +23,24 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : 
     public Task WriteBackAsync() => Task.WhenAll((WritingBack?.GetInvocationList() ?? []).Cast<Func<Task>>().Select(writeBack => writeBack()));
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        TraceAsync("read", stateName, () => inner.ReadStateAsync(stateName, grainId, grainState));
+        TraceAsync("read", stateName, grainId, grainState, static (storage, record, id, state) => storage.ReadStateAsync(record, id, state));
 
     public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        TraceAsync("write", stateName, () => inner.WriteStateAsync(stateName, grainId, grainState), writes);
+        TraceAsync("write", stateName, grainId, grainState, static (storage, record, id, state) => storage.WriteStateAsync(record, id, state), writes);
 
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        TraceAsync("clear", stateName, () => inner.ClearStateAsync(stateName, grainId, grainState), writes);
+        TraceAsync("clear", stateName, grainId, grainState, static (storage, record, id, state) => storage.ClearStateAsync(record, id, state), writes);
 
-    private async Task TraceAsync(string name, string record, Func<Task> operation, LatencyLog? log = null)
+    private async Task TraceAsync<TState>(
+        string name, string record, GrainId grainId, TState state, Func<IGrainStorage, string, GrainId, TState, Task> operation, LatencyLog? log = null)
     {
         using var span = ThrottleTraces.StartStorage(name, record);
         var startedAt = log?.Start() ?? 0;
         var isSuccess = false;
         try
         {
-            await operation();
+            // The operation starts in the grain's turn, because it reads the state. The rest touches no grain, and so needs no turn.
+            await operation(inner, record, grainId, state).ConfigureAwait(false);
             isSuccess = true;
         }
         catch (DamagedRecordException e)

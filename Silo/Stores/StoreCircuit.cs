@@ -20,6 +20,14 @@ internal sealed class StoreCircuit(IRecords inner, string storeName, int patienc
     private long _succeededAt;
     private long _writeFailedAt;
 
+    /// <summary>The part of the store's health that the outcome of an operation shows.</summary>
+    private enum Evidence
+    {
+        None,
+        Read,
+        Write,
+    }
+
     public string? Problem => _readFailure ?? (_open.IsCancellationRequested ? Silence : _writeFailure);
 
     /// <summary>The problem without the store's address, because anybody may read the health.</summary>
@@ -27,15 +35,18 @@ internal sealed class StoreCircuit(IRecords inner, string storeName, int patienc
 
     private string Silence => $"{storeName} cannot be used: it does not answer.";
 
-    public Task<RawRecord?> ReadAsync(RecordName name) => PassAsync(() => ObserveAsync(inner.ReadAsync(name), isWrite: false));
+    public Task<RawRecord?> ReadAsync(RecordName name) =>
+        IsClosed(out var open) ? PassAsync(inner.ReadAsync(name), Evidence.Read, open) : RefuseAsync<RawRecord?>();
 
     public Task<string?> WriteAsync(RecordName name, string? expected, byte[] value) =>
-        PassAsync(() => ObserveAsync(inner.WriteAsync(name, expected, value), isWrite: true));
+        IsClosed(out var open) ? PassAsync(inner.WriteAsync(name, expected, value), Evidence.Write, open) : RefuseAsync<string?>();
 
     // Deletions and scans say nothing about the store. A full Redis still deletes, and a missing right or a reshard fails only these.
-    public Task<bool> DeleteAsync(RecordName name, string expected) => PassAsync(() => inner.DeleteAsync(name, expected));
+    public Task<bool> DeleteAsync(RecordName name, string expected) =>
+        IsClosed(out var open) ? PassAsync(inner.DeleteAsync(name, expected), Evidence.None, open) : RefuseAsync<bool>();
 
-    public Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count) => PassAsync(() => inner.ScanAsync(prefix, cursor, count));
+    public Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count) =>
+        IsClosed(out var open) ? PassAsync(inner.ScanAsync(prefix, cursor, count), Evidence.None, open) : RefuseAsync<RecordPage>();
 
     public Task<bool> ScrubAsync() => inner.ScrubAsync();
 
@@ -58,47 +69,53 @@ internal sealed class StoreCircuit(IRecords inner, string storeName, int patienc
         }
 
         // Changing keys reach all shards of Redis Cluster, so that one lost shard does not open the circuit for the others.
-        ObserveAsync(inner.ReadAsync(new("probe", "probe", FormattableString.Invariant($"{now}"))), isWrite: false).Ignore();
+        PassAsync(inner.ReadAsync(new("probe", "probe", FormattableString.Invariant($"{now}"))), Evidence.Read, CancellationToken.None).Ignore();
     }
 
-    private async Task<T> PassAsync<T>(Func<Task<T>> operation)
+    private bool IsClosed(out CancellationToken open)
     {
-        var open = _open.Token;
-        if (!open.IsCancellationRequested)
-        {
-            var running = operation();
-            try
-            {
-                return await running.WaitAsync(open).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (open.IsCancellationRequested)
-            {
-                running.Ignore();
-            }
-        }
-
-        throw new IOException(_readFailure ?? Silence);
+        open = _open.Token;
+        return !open.IsCancellationRequested;
     }
 
-    private async Task<T> ObserveAsync<T>(Task<T> operation, bool isWrite)
+    private IOException Refusal() => new(_readFailure ?? Silence);
+
+    private Task<T> RefuseAsync<T>() => Task.FromException<T>(Refusal());
+
+    private async Task<T> PassAsync<T>(Task<T> running, Evidence evidence, CancellationToken open)
     {
         try
         {
-            var result = await operation.ConfigureAwait(false);
-            Volatile.Write(ref _succeededAt, Volatile.Read(ref _ticks));
-            Note(null, isWrite);
+            var result = await running.WaitAsync(open).ConfigureAwait(false);
+            Note(null, evidence);
             return result;
         }
         catch (IOException e)
         {
-            Note(e.Message, isWrite);
+            Note(e.Message, evidence);
             throw;
+        }
+        catch (OperationCanceledException) when (open.IsCancellationRequested)
+        {
+            // A late outcome still shows whether the store is back.
+            PassAsync(running, evidence, CancellationToken.None).Ignore();
+            throw Refusal();
         }
     }
 
-    private void Note(string? failure, bool isWrite)
+    private void Note(string? failure, Evidence evidence)
     {
-        if (isWrite)
+        if (evidence == Evidence.None)
+        {
+            return;
+        }
+
+        if (failure is null)
+        {
+            Volatile.Write(ref _succeededAt, Volatile.Read(ref _ticks));
+        }
+
+        if (evidence == Evidence.Write)
         {
             Volatile.Write(ref _writeFailedAt, Volatile.Read(ref _ticks));
             _writeFailure = failure;

@@ -29,6 +29,22 @@ public sealed class StoreCircuitTests
         Assert.Equal((null, "tag"), (_circuit.Problem, await _circuit.WriteAsync(Name, null, [])));
     }
 
+    [Fact]
+    public async Task Write_AnsweredAfterTheCircuitOpened_ClosesIt()
+    {
+        var late = new TaskCompletionSource<string?>();
+        (_store.Read, _store.Write) = (new TaskCompletionSource<RawRecord?>().Task, late.Task);
+        var waiting = _circuit.WriteAsync(Name, null, []);
+        Tick(5);
+        await Assert.ThrowsAsync<IOException>(() => waiting);
+
+        // Outside the test's synchronization context, the circuit hears of the answer before this call returns.
+        await Task.Run(() => late.SetResult("tag"));
+        Tick(1);
+
+        Assert.Null(_circuit.Problem);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
