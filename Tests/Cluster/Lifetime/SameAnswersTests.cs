@@ -1,0 +1,110 @@
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Lifetime;
+
+/// <summary>The same random steps on a silo whose buckets stay activated, on one where they sleep, and on one where they also answer asleep.</summary>
+public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixture<SameAnswersTests.Silos>
+{
+    private static readonly Dictionary<string, Func<int, Rule>> Algorithms = new(StringComparer.Ordinal)
+    {
+        ["token-bucket"] = size => LimitBy.TokenBucket("r", size, $"{size}/50s", "user"),
+        ["slow token-bucket"] = size => LimitBy.TokenBucket("r", size, "1/7s", "user"),
+        ["gcra"] = size => LimitBy.Gcra("r", $"{size}/50s", size, "user"),
+        ["leaky-bucket"] = size => LimitBy.LeakyBucket("r", size, $"{size}/50s", "user"),
+        ["fixed-window"] = size => LimitBy.FixedWindow("r", size, "50s", "user"),
+        ["long fixed-window"] = size => LimitBy.FixedWindow("r", 3 * size, "200s", "user"),
+        ["sliding-log"] = size => LimitBy.SlidingLog("r", size, "50s", "user"),
+        ["sliding-window"] = size => LimitBy.SlidingWindow("r", size, "25s", "user"),
+        ["spacing"] = size => LimitBy.Spacing("r", $"{size}s", 2, "user"),
+        ["concurrency"] = size => LimitBy.Concurrency("r", size, "50s", "user"),
+        ["fair-share"] = size => LimitBy.FairShare("r", $"{size}/50s", size, "plan", "user"),
+    };
+
+    public static TheoryData<string, Durability> Cases()
+    {
+        var cases = new TheoryData<string, Durability>();
+        Algorithms.Keys.ToList().ForEach(algorithm => Array.ForEach(Enum.GetValues<Durability>(), durability => cases.Add(algorithm, durability)));
+        return cases;
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Steps_WhereverTheBucketIs_GetTheSameAnswers(string algorithm, Durability durability)
+    {
+        for (var seed = 0; seed < 6; seed++)
+        {
+            var logs = await Task.WhenAll(silos.All.Select(cluster => RunAsync(cluster, Algorithms[algorithm], durability, seed)));
+            for (var step = 0; step < logs[0].Count; step++)
+            {
+                if (logs.Any(log => log[step] != logs[0][step]))
+                {
+                    Assert.Fail(string.Join('\n', [$"seed {seed}, after", .. logs[0][..step].TakeLast(7), "these differ:", .. logs.Select(log => log[step])]));
+                }
+            }
+        }
+    }
+
+    private static async Task<List<string>> RunAsync(ThrottleCluster cluster, Func<int, Rule> sized, Durability durability, int seed)
+    {
+        var (random, log, user, taken) = (new Random(seed), new List<string>(), $"{Guid.NewGuid()}", new Stack<Decision>());
+        var (throttle, rules, isShared) = (cluster.ThrottleOf(cluster.Silos[0]), ThrottleCluster.RulesOf(cluster.Silos[0]), sized(1).Limit is FairShareSpec);
+        var maxWait = sized(1).Limit is ConcurrencySpec ? TimeSpan.Zero : TimeSpan.FromSeconds(9);
+        await cluster.UseAsync(RuleOf(6));
+        for (var step = 0; step < 80; step++)
+        {
+            var (size, plan, cost) = (random.Next(4, 14), random.Next(5) == 0 ? "pro" : "free", sized(1).Limit is SpacingSpec ? 1 : random.Next(1, 4));
+            var request = new ThrottleRequest([("user", user), ("plan", plan)], cost);
+            log.Add(random.Next(24) switch
+            {
+                < 6 => await DoAsync($"{size} s pass", cluster.AdvanceAsync(TimeSpan.FromSeconds(size))),
+                6 when seed >= 2 => await DoAsync($"edit to {size}", rules.ReplaceAsync([RuleOf(size)]).AsTask()),
+                7 when seed >= 4 && !isShared => await DoAsync($"override {size}", rules.SetOverrideAsync(new("r", user, sized(size).Limit, Note())).AsTask()),
+                8 when seed >= 4 => await DoAsync("no override", rules.RemoveOverrideAsync("r", user).AsTask()),
+                9 or 10 when taken.TryPop(out var earlier) => $"return: {await throttle.ReturnAsync(earlier)}",
+                11 => $"inspect: {Show((await throttle.InspectAsync("r", user))!.Value)}",
+                12 => $"reserve {cost} as {plan}: {Keep(await throttle.ReserveAsync(request with { MaxWait = maxWait }))}",
+                _ => $"take {cost} as {plan}: {Keep(await throttle.AcquireAsync(request))}",
+            });
+        }
+
+        return log;
+
+        Rule RuleOf(int size) => sized(size) with
+        {
+            Durability = durability,
+            Prefetch = Prefetch.Off,
+            Plans = seed % 2 == 0 || isShared ? null : new("plan", [new("pro", sized(size + 2).Limit)]),
+        };
+
+        string Keep(Decision decision)
+        {
+            taken.Push(decision);
+            return Show(decision.Rules[0]);
+        }
+    }
+
+    private static EditNote Note() => new("test", "test");
+
+    private static string Show(RuleDecision answer) => $"{answer.Limiter}, full after {answer.Limiter.ResetAfterTicks} {answer.Error}";
+
+    private static async Task<string> DoAsync(string what, Task doing)
+    {
+        await doing;
+        return what;
+    }
+
+    public sealed class Silos : IAsyncLifetime
+    {
+        public ThrottleCluster[] All { get; private set; } = [];
+
+        public async Task InitializeAsync() => All = await Task.WhenAll(
+            CrowdedCluster.StartAsync(1, [], options => options.FewActivations = 1_000),
+            CrowdedCluster.StartAsync(1, [], CrowdedCluster.SleepAtOnce),
+            CrowdedCluster.StartAsync(1, [], options => (options.FewActivations, options.IdleTime, options.LongTail) = (1_000, TimeSpan.Zero, true)));
+
+        public Task DisposeAsync() => Task.WhenAll(All.Select(cluster => cluster.DisposeAsync().AsTask()));
+    }
+}
