@@ -39,8 +39,11 @@ internal sealed class RedisPrimary : IAsyncDisposable
     /// <summary>The database on the primary. While Sentinel replaces the primary, this waits as long as a command would.</summary>
     public Task<IDatabase> Database => _open.Task.WaitAsync(TimeSpan.FromMilliseconds(_options.AsyncTimeout), TimeProvider.System, CancellationToken.None);
 
-    /// <summary>Whether keys may be on different servers, as with Redis Cluster or a proxy that the options name.</summary>
-    public bool IsSharded => _options.Proxy != Proxy.None || IsCluster;
+    /// <summary>
+    /// Whether keys may be on different servers, as with Redis Cluster or a proxy. A proxy may send a script to the shard of its first key without an
+    /// error, so a server counts as one unless it has reported version 7 or later.
+    /// </summary>
+    public bool IsSharded => _options.Proxy != Proxy.None || IsCluster || !Array.Exists(_redis.GetServers(), server => server.Version.Major >= 7);
 
     private bool IsCluster => Array.Exists(_redis.GetServers(), server => server.ServerType == ServerType.Cluster);
 

@@ -129,7 +129,7 @@ public sealed class RedisGroupTests : IAsyncLifetime
     public async Task Proxy_AnswersCrossSlot_GetsSingleCommandsFromThenOn()
     {
         // A client that may not ask for the kind of server sees this node as it would see a proxy.
-        await StartClusterAsync(",protocol=resp2,$CLUSTER=,$INFO=,$HELLO=");
+        await StartClusterAsync(",protocol=resp2,$CLUSTER=,$INFO=,$HELLO=,version=7.0");
         Assert.False(_link.IsSharded);
 
         var tags = await WriteAllAsync();
@@ -139,6 +139,17 @@ public sealed class RedisGroupTests : IAsyncLifetime
 
         await WriteAllAsync();
         Assert.Equal(Calls, await ScriptsAsync());
+        Assert.DoesNotContain("CROSSSLOT", await _redis.TellAsync("INFO errorstats"), StringComparison.Ordinal);
+    }
+
+    [RedisFact]
+    public async Task Proxy_ReportsNoVersion_GetsSingleCommands()
+    {
+        await StartClusterAsync(",protocol=resp2,$CLUSTER=,$INFO=,$HELLO=");
+
+        await WriteAllAsync();
+
+        Assert.True(_link.IsSharded);
         Assert.DoesNotContain("CROSSSLOT", await _redis.TellAsync("INFO errorstats"), StringComparison.Ordinal);
     }
 
