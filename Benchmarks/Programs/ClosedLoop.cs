@@ -17,6 +17,9 @@ internal sealed class ClosedLoop(int port, string request, int pipeline, Func<Re
 
     public int Connections { get; set; } = 50;
 
+    /// <summary>The number of requests in a group.</summary>
+    public int Pipeline { get; set; } = pipeline;
+
     /// <summary>Receives each answer with its key, on any thread.</summary>
     public Action<long, ReadOnlySpan<byte>>? OnAnswer { get; set; }
 
@@ -57,12 +60,12 @@ internal sealed class ClosedLoop(int port, string request, int pipeline, Func<Re
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(IPAddress.Loopback, port);
-        var (group, place) = (Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(request, pipeline))), request.IndexOf(Key, StringComparison.Ordinal));
-        var (keys, buffer) = (new long[pipeline], new byte[pipeline * 4096]);
+        var (group, place) = (Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(request, Pipeline))), request.IndexOf(Key, StringComparison.Ordinal));
+        var (keys, buffer) = (new long[Pipeline], new byte[Pipeline * 4096]);
         for (long sent = 0; ;)
         {
             var count = 0;
-            for (; count < pipeline && nextKey() is { } key; count++)
+            for (; count < Pipeline && nextKey() is { } key; count++)
             {
                 Utf8Formatter.TryFormat(keys[count] = key, group.AsSpan((count * request.Length) + place), out _, new('D', (byte)Key.Length));
             }
@@ -72,7 +75,8 @@ internal sealed class ClosedLoop(int port, string request, int pipeline, Func<Re
                 return sent;
             }
 
-            await socket.SendAsync(group.AsMemory(0, count * request.Length));
+            // A server may read the rest of a long group only after its first answers are read.
+            var sending = socket.SendAsync(group.AsMemory(0, count * request.Length));
             for (var (answered, start, end) = (0, 0, 0); answered < count;)
             {
                 end += await socket.ReceiveAsync(buffer.AsMemory(end)) is > 0 and var read ? read : throw new IOException($"The server on port {port} closed the connection.");
@@ -81,6 +85,8 @@ internal sealed class ClosedLoop(int port, string request, int pipeline, Func<Re
                     OnAnswer?.Invoke(keys[answered], buffer.AsSpan(start, length));
                 }
             }
+
+            await sending;
         }
     }
 }

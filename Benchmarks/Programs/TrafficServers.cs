@@ -23,6 +23,12 @@ internal sealed class TrafficServers : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("throttle-traffic-");
     private readonly List<ServerProcess> _processes = [];
 
+    /// <summary>Further options of each silo.</summary>
+    public string[] Options { get; init; } = [];
+
+    /// <summary>The size of the files of all servers.</summary>
+    public long Bytes => _folder.EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+
     /// <summary>Adds up the samples of a server's metrics whose names and labels contain all of some texts.</summary>
     public static async Task<double> MetricAsync(RunningServer server, params string[] texts) =>
         (await Http.GetStringAsync(new Uri($"http://127.0.0.1:{server.HttpPort}/metrics"))).Split('\n')
@@ -48,16 +54,17 @@ internal sealed class TrafficServers : IDisposable
     }
 
     /// <summary>Starts a silo.</summary>
-    /// <param name="redis">The store of its cluster; null for one server with a data folder.</param>
+    /// <param name="redis">The store of its cluster; null for one server with a data folder, which is the same after a stop.</param>
     /// <param name="variables">Environment variables, as <c>NAME=value</c>.</param>
     public async Task<RunningServer> StartAsync(RunningServer? redis, params string[] variables)
     {
         var (server, rules) = (RunningServer.OnFreePorts() with { GatewayPort = FreePorts.Take() }, Path.Combine(NewFolder(), "rules.yaml"));
         await File.WriteAllTextAsync(rules, Rules);
-        string[] store = redis is null ? ["--data", NewFolder()] : ["--redis", $"127.0.0.1:{redis.RedisPort}", "--silo-port", $"{FreePorts.Take()}", "--advertised-address", "127.0.0.1"];
+        string[] store = redis is null ? ["--data", Path.Combine(_folder.FullName, "data")] : ["--redis", $"127.0.0.1:{redis.RedisPort}", "--silo-port", $"{FreePorts.Take()}", "--advertised-address", "127.0.0.1"];
+        string[] options = [.. store, .. Options, .. server.Arguments(rules)];
         _processes.Add(await ServerProcess.StartAsync(
             server.RedisPort,
-            ["env", .. variables, "dotnet", Path.Combine(AppContext.BaseDirectory, "throttle.dll"), "serve", "--gateway-port", $"{server.GatewayPort}", .. store, .. server.Arguments(rules)]));
+            ["env", .. variables, "dotnet", Path.Combine(AppContext.BaseDirectory, "throttle.dll"), "serve", "--gateway-port", $"{server.GatewayPort}", .. options]));
         return server with { Processes = [_processes[^1].Id] };
     }
 

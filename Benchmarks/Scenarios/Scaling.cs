@@ -93,13 +93,13 @@ internal static class Scaling
         }
     }
 
-    private static Func<long?> Each(long keys, long step = 1)
+    public static Func<long?> Each(long keys, long step = 1)
     {
         var last = -step;
         return () => Interlocked.Add(ref last, step) is var key && key < keys ? key : null;
     }
 
-    private static long RemainingOf(ReadOnlySpan<byte> answer)
+    public static long RemainingOf(ReadOnlySpan<byte> answer)
     {
         var name = "remaining\r\n:"u8;
         return answer.IndexOf(name) is >= 0 and var at && Utf8Parser.TryParse(answer[(at + name.Length)..], out long remaining, out _) ? remaining : -1;

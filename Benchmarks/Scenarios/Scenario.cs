@@ -18,6 +18,8 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new("traffic", "Several rules, stored quotas, new keys and holds on one server and three silos, against Lua on Redis", Traffic.RunAsync),
+        new("long-tail", "New keys and Zipf traffic on one server, with and without --long-tail, against Lua on Redis", LongTail.CompareAsync),
+        new("ten-million", "Ten million keys with a stored quota on one server, and a burst of them after a restart", LongTail.FillAsync) { RunsOnce = true },
         new("many-keys", "Two million keys with a stored quota on one server with 1 GiB", Scaling.FillAsync) { RunsOnce = true },
         new("scaling", "Silos that join and restart under 500,000 live keys", Scaling.RollAsync) { RunsOnce = true },
         new("local", "LocalThrottle against System.Threading.RateLimiting, on 1 to 1,000,000 keys", Local.RunAsync),

@@ -75,14 +75,15 @@ internal static class Traffic
         ("one rule, warm", "one", Warm),
         ("two rules, warm", "two", Warm),
         ("API, warm", "api", Warm),
-
-        // The key of rank r comes with a probability that is proportional to 1/r. The golden ratio spreads the samples evenly.
-        ("API, Zipf over 1,000,000 keys", "api", number => (long)Math.Pow(1_000_000, number * 0.6180339887498949 % 1)),
+        ("API, Zipf over 1,000,000 keys", "api", number => Zipf(number, 1_000_000)),
         ("one rule, new keys", "one", number => 1_000_000 + number),
         ("API, new keys", "api", number => 1_000_000 + number),
     ];
 
-    private static long Warm(long number) => number * 7919 % WarmKeys;
+    public static long Warm(long number) => number * 7919 % WarmKeys;
+
+    /// <summary>The key of rank r comes with a probability that is proportional to 1/r. The golden ratio spreads the samples evenly.</summary>
+    public static long Zipf(long number, long keys) => (long)Math.Pow(keys, number * 0.6180339887498949 % 1);
 
     private static async Task<IHost> ConnectAsync(RunningServer server)
     {
@@ -109,7 +110,7 @@ internal static class Traffic
         long Next() => keyOf(Interlocked.Increment(ref ours));
     }
 
-    private static Contender Ask(RunningServer server, ClosedLoop load, Func<long> nextKey) => new("", server.Processes, async time =>
+    public static Contender Ask(RunningServer server, ClosedLoop load, Func<long> nextKey) => new("", server.Processes, async time =>
     {
         var (undecided, start) = (await TrafficServers.UndecidedAsync(server), Stopwatch.GetTimestamp());
         var answers = await load.RunAsync(() => Stopwatch.GetElapsedTime(start) < time ? nextKey() : null);
@@ -117,11 +118,15 @@ internal static class Traffic
         return new(Math.Max(0, answers - (await TrafficServers.UndecidedAsync(server) - undecided)), seconds);
     });
 
-    private static async Task<string[]> TimeAsync(Session session, int port, string[] command)
+    private static Task<string[]> TimeAsync(Session session, int port, string[] command) =>
+        TimeAsync(port, command, Warm, 2_000, session.Effort.RoundTime * 15);
+
+    /// <summary>Returns p50 and p99 in milliseconds, while requests arrive at a fixed rate.</summary>
+    public static async Task<string[]> TimeAsync(int port, string[] command, Func<long, long> keyOf, int perSecond, TimeSpan time)
     {
-        byte[][] requests = [.. Enumerable.Range(0, WarmKeys).Select(i =>
-            System.Text.Encoding.ASCII.GetBytes($"{string.Join(' ', command)}\r\n".Replace(ClosedLoop.Key, $"{Warm(i):D12}", StringComparison.Ordinal)))];
-        long[] sorted = [.. (await new OpenLoop(port, requests, received => ClosedLoop.RespLength(received) > 0).RunAsync(2_000, session.Effort.RoundTime * 15)).Order()];
+        byte[][] requests = [.. Enumerable.Range(0, (int)(perSecond * time.TotalSeconds)).Select(i =>
+            System.Text.Encoding.ASCII.GetBytes($"{string.Join(' ', command)}\r\n".Replace(ClosedLoop.Key, $"{keyOf(i):D12}", StringComparison.Ordinal)))];
+        long[] sorted = [.. (await new OpenLoop(port, requests, received => ClosedLoop.RespLength(received) > 0).RunAsync(perSecond, time)).Order()];
         return [$"{sorted[sorted.Length / 2] / 1000.0:N2}", $"{sorted[sorted.Length * 99 / 100] / 1000.0:N2}"];
     }
 
