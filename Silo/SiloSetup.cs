@@ -76,6 +76,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
         if (data is not null && !orleans.GetSection("Clustering").Exists())
         {
             LoneDirectory.AddTo(silo.Services);
+            LonePlacement.AddTo(silo.Services);
         }
 
         if (member.Dashboard)
