@@ -29,6 +29,9 @@ public static class BucketGrainKey
     /// <summary>Whether a grain key belongs to a bucket with an inline limit.</summary>
     public static bool IsInline(string grainKey) => grainKey?.StartsWith(Inline) == true;
 
+    /// <summary>The same for the key in UTF-8.</summary>
+    internal static bool IsInline(ReadOnlySpan<byte> grainKey) => grainKey is [(byte)Inline, ..];
+
     /// <summary>Splits a grain key into rule and bucket.</summary>
     /// <exception cref="ArgumentException">The key has no slash.</exception>
     public static (string RuleId, string Key) Parse(string grainKey)

@@ -5,7 +5,8 @@ namespace Throttle.Core.Limiters;
 /// <summary>Writes a state: one byte for the format, followed by little-endian numbers.</summary>
 internal sealed class StateWriter(StateKind kind)
 {
-    private readonly List<byte> _bytes = [kind.Number];
+    // Most states fit without growing the list.
+    private readonly List<byte> _bytes = new(48) { kind.Number };
 
     public StateWriter Add(long value)
     {

@@ -120,8 +120,9 @@ public static class RuleExtensions
     {
         ArgumentNullException.ThrowIfNull(rule);
         return rule.Durability == Durability.Persisted
-            || (rule.Durability == Durability.Auto
-                && rule.AllLimits.Any(limit => limit is QueueSpec or { HasLockout: true } || limit.RefillTicks > TimeSpan.TicksPerMinute));
+            || (rule.Durability == Durability.Auto && (rule.Plans is null ? IsLasting(rule.Limit) : rule.AllLimits.Any(IsLasting)));
+
+        static bool IsLasting(LimiterSpec limit) => limit is QueueSpec or { HasLockout: true } || limit.RefillTicks > TimeSpan.TicksPerMinute;
     }
 
     /// <summary>

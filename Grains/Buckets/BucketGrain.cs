@@ -39,7 +39,7 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
     public abstract ValueTask<BucketReply> AcquireAsync(long permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken);
 
     public ValueTask<BucketReply[]> AcquireEachAsync(long[] permits, long rulesVersion, string? caller, CancellationToken cancellationToken) =>
-        AcquireEachAsync(permits, TimeSpan.Zero, rulesVersion, caller, cancellationToken);
+        PermitCalls.AnswerAsync(Owner, permits, TimeSpan.Zero, rulesVersion, caller, cancellationToken);
 
     public async ValueTask<OpReply> RunAsync(OpWire op, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
@@ -171,13 +171,6 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
     /// <param name="isTrusted">Whether the state in memory may be stored.</param>
     /// <param name="reason">The reason for the end.</param>
     protected virtual Task OnEndAsync(bool isTrusted, DeactivationReasonCode reason) => Task.CompletedTask;
-
-    protected async ValueTask<BucketReply[]> AcquireEachAsync(
-        long[] permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken)
-    {
-        using var call = Admit();
-        return await PermitCalls.AnswerAsync(Owner, permits, maxWait, rulesVersion, caller, cancellationToken);
-    }
 
     /// <inheritdoc cref="OpenCall.Begin"/>
     protected OpenCall Admit(int factor = 1) => OpenCall.Begin(Owner, factor);

@@ -22,7 +22,9 @@ internal static partial class BucketLoader
         var (limit, isPersisted) = (rule?.Limit ?? KeyLimit.None, rule?.IsPersisted() != false);
         if (durable.Bucket is null)
         {
-            Begin(owner, Unpack(owner, limit, isPersisted) ?? await FindAsync(owner, limit, isPersisted));
+            Begin(owner, Unpack(owner, limit, isPersisted) ?? (isPersisted || durable.Storage is not null
+                ? Continue(owner, limit, await durable.MoveToStorage().ReadAsync(limit))
+                : await CreateInMemoryAsync(owner, limit)));
         }
 
         if (durable.MustRead)
@@ -40,7 +42,7 @@ internal static partial class BucketLoader
     public static async Task StoreAtEndAsync(BucketOwner owner)
     {
         var (durable, silo) = (owner.Durable, owner.Context.Silo);
-        if (durable.Arrived is { } arrived)
+        if (durable.Arrived is not null)
         {
             // Nobody has used the bucket here, but it must be stored or moved again.
             await owner.RunOrJoinLoadAsync(UnpackAsync).InTimeAsync(silo, CancellationToken.None);
@@ -56,10 +58,11 @@ internal static partial class BucketLoader
             await deleted.InTimeAsync(silo, CancellationToken.None);
         }
 
-        async Task UnpackAsync()
+        static async Task UnpackAsync(BucketOwner owner)
         {
+            var arrived = owner.Durable.Arrived!;
             var limit = arrived.Limit.ToSpec();
-            Begin(owner, Unpack(owner, limit, arrived.IsPersisted) ?? await FindAsync(owner, limit, isPersisted: true));
+            Begin(owner, Unpack(owner, limit, arrived.IsPersisted) ?? Continue(owner, limit, await owner.Durable.MoveToStorage().ReadAsync(limit)));
         }
     }
 
@@ -71,7 +74,7 @@ internal static partial class BucketLoader
         var (hasRun, error) = (false, (Failure?)null);
         while (!hasRun)
         {
-            error = await owner.RunOrJoinLoadAsync(RunAsync);
+            error = await owner.RunOrJoinLoadAsync(_ => RunAsync());
         }
 
         return error;
@@ -154,18 +157,18 @@ internal static partial class BucketLoader
         owner.Durable.Adapt(turn.Now);
     }
 
-    /// <summary>Reads the bucket from its record, or creates it.</summary>
-    private static async ValueTask<Bucket> FindAsync(BucketOwner owner, LimiterSpec limit, bool isPersisted)
+    /// <summary>Continues with the bucket of a record that was read, or creates one if there is none.</summary>
+    private static Bucket Continue(BucketOwner owner, LimiterSpec limit, (BucketRecord?, Bucket?) read)
+    {
+        var (durable, (record, stored)) = (owner.Durable, read);
+        (durable.IsRestored, durable.Heard) = (stored is not null, RegionShare.FromWire(record?.Heard));
+        durable.BucketVersion = record?.RulesVersion ?? owner.Key.Version;
+        return stored is null ? Bucket.Create(limit, owner.Now) : SinceWritten(owner, stored, record!.WrittenAt);
+    }
+
+    private static async ValueTask<Bucket> CreateInMemoryAsync(BucketOwner owner, LimiterSpec limit)
     {
         var durable = owner.Durable;
-        if (isPersisted || durable.Storage is not null)
-        {
-            var (record, stored) = await durable.MoveToStorage().ReadAsync(limit);
-            (durable.IsRestored, durable.Heard) = (stored is not null, RegionShare.FromWire(record?.Heard));
-            durable.BucketVersion = record?.RulesVersion ?? owner.Key.Version;
-            return stored is null ? Bucket.Create(limit, owner.Now) : SinceWritten(owner, stored, record!.WrittenAt);
-        }
-
         await owner.Context.Losses.CatchUpAsync(owner.Activation.RegisteredAt);
 
         // A record is exact, so permits that are only presumed to be used must not count in it.

@@ -85,27 +85,23 @@ internal sealed class BucketOwner
             }
         }
 
-        while (true)
+        TResult? result;
+        ValueTask<Failure?> stored;
+        while (!TryRun(access, operation, cancellationToken, out result, out stored))
         {
-            (TResult Result, ValueTask<Failure?> Stored)? done = null;
-            using (var turn = Enter())
+            if (Key.Rule is null && !MayHaveLeftState(access))
             {
-                if (TryBegin(access, turn.Now) is { } transaction)
-                {
-                    done = (operation(transaction), Durable.ConfirmAsync(transaction.Changes, cancellationToken));
-                }
+                return access.RulesVersion > 0 ? (default, BucketReply.Stale(Key.Version)) : throw Key.NoRule(Now);
             }
 
-            if (done is var (result, stored))
+            if (await LoadAsync().InTimeAsync(Context.Silo, cancellationToken) is { } error)
             {
-                return (result, Failed(await stored));
-            }
-
-            if (await LoadAsync(access, cancellationToken) is { } failure)
-            {
-                return (default, failure);
+                return (default, Failed(error));
             }
         }
+
+        var failure = await stored;
+        return (result, Failed(failure));
     }
 
     /// <summary>Begins a turn, in which direct calls wait. A turn within another one is a part of that.</summary>
@@ -122,7 +118,7 @@ internal sealed class BucketOwner
 
     /// <summary>Runs a load or an erasure. If one is under way, it waits for that one instead, and the caller must check again.</summary>
     /// <returns>The reason for a failure, or null.</returns>
-    public Task<Failure?> RunOrJoinLoadAsync(Func<Task> load)
+    public Task<Failure?> RunOrJoinLoadAsync(Func<BucketOwner, Task> load)
     {
         var loading = _loading ?? RunLoadAsync(load);
         using (Enter())
@@ -234,6 +230,17 @@ internal sealed class BucketOwner
         CloseWaitQueue();
     }
 
+    /// <summary>Runs an operation in one turn, and requests the write for its changes.</summary>
+    /// <returns>False if the bucket must be loaded first.</returns>
+    private bool TryRun<TResult>(
+        in BucketAccess access, Func<BucketTransaction, TResult> operation, CancellationToken token, out TResult? result, out ValueTask<Failure?> stored)
+    {
+        using var turn = Enter();
+        var transaction = TryBegin(access, turn.Now);
+        (result, stored) = transaction is null ? default : (operation(transaction), Durable.ConfirmAsync(transaction.Changes, token));
+        return transaction is not null;
+    }
+
     /// <summary>Gives the bucket the limit that the key has for this operation.</summary>
     /// <returns>Null if the bucket cannot answer.</returns>
     private BucketTransaction? TryBegin(in BucketAccess access, long now)
@@ -267,15 +274,9 @@ internal sealed class BucketOwner
         return new(this, access is { IsLook: true, Caller: { } caller } ? Key.AsSeenBy(caller, bucket, now) : bucket, now);
     }
 
-    /// <returns>The reply for a bucket that cannot be loaded, or null.</returns>
-    private async ValueTask<BucketReply?> LoadAsync(BucketAccess access, CancellationToken cancellationToken)
+    /// <returns>The reason why the bucket cannot be loaded, or null.</returns>
+    private Task<Failure?> LoadAsync()
     {
-        var mayHaveLeftState = NeedsNoRule(access) && (Durable.Bucket is null || Durable.MustRead);
-        if (Key.Rule is null && !mayHaveLeftState)
-        {
-            return access.RulesVersion > 0 ? BucketReply.Stale(Key.Version) : throw Key.NoRule(Now);
-        }
-
         if (Durable.Arrived is not null || HasWork)
         {
             Tenancy.TakeRoom();
@@ -283,17 +284,17 @@ internal sealed class BucketOwner
         else if (Key.Rule is not null && Tenancy.FindRoom() is { } noRoom)
         {
             Leave();
-            return Failed(noRoom);
+            return Task.FromResult<Failure?>(noRoom);
         }
 
-        return Failed(await RunOrJoinLoadAsync(() => BucketLoader.LoadAsync(this)).InTimeAsync(Context.Silo, cancellationToken));
+        return RunOrJoinLoadAsync(BucketLoader.LoadAsync);
     }
 
-    private async Task<Failure?> RunLoadAsync(Func<Task> load)
+    private async Task<Failure?> RunLoadAsync(Func<BucketOwner, Task> load)
     {
         try
         {
-            await load();
+            await load(this);
             return null;
         }
         catch (Exception e)
@@ -307,6 +308,8 @@ internal sealed class BucketOwner
             _loading = null;
         }
     }
+
+    private bool MayHaveLeftState(in BucketAccess access) => NeedsNoRule(access) && (Durable.Bucket is null || Durable.MustRead);
 
     private bool NeedsNoRule(in BucketAccess access) => Key.Rule is null && Work is null && access.OutlivesRule;
 

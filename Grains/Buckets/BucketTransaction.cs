@@ -24,7 +24,7 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
     /// <summary>The changes; null for none.</summary>
     public List<PendingChange>? Changes { get; private set; }
 
-    public void Record(PendingChange change) => (Changes ??= []).Add(change);
+    public void Record(PendingChange change) => (Changes ??= new(1)).Add(change);
 
     /// <summary>Records the permits of a decision. A refusal has none, and is answered at once.</summary>
     public void StoreBeforeAnswer(in Grant grant)

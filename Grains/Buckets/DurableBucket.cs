@@ -259,11 +259,15 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     void IStoredBucket.OnWriteEnded(List<PendingChange> changes, Failure? error)
     {
         using var turn = owner.Enter();
-        changes.ForEach(change => (change.IsStored, change.Failure) = (error is null, error));
+        foreach (var change in changes)
+        {
+            (change.IsStored, change.Failure) = (error is null, error);
+        }
+
         Undo(error is null ? changes.FindAll(change => change.IsAbandoned) : changes, turn.Now);
 
         // A grant without an id is counted when its caller receives it.
-        RegionShare.Count(owner, changes.FindAll(change => error is null ? !change.IsGrant : change.Stays));
+        RegionShare.Count(owner, changes.FindAll(error is null ? static change => !change.IsGrant : static change => change.Stays));
         DropUnneededRecord();
     }
 
@@ -278,7 +282,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     private async ValueTask<Failure?> AwaitWriteAsync(Task<Failure?> write, List<PendingChange> changes, CancellationToken cancellationToken)
     {
-        var (grants, isConfirmed) = (changes.FindAll(change => change.Granted > 0), false);
+        var (grants, isConfirmed) = (changes is [{ Granted: > 0 }] ? changes : changes.FindAll(change => change.Granted > 0), false);
         try
         {
             // The write before this one may have failed these changes, too.

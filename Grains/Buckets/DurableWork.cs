@@ -269,7 +269,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         }
         else
         {
-            await ((_storage ?? _dropped)?.WaitForDeletionsAsync().InTimeAsync(_silo, CancellationToken.None) ?? Task.CompletedTask);
+            await ((_storage ?? _dropped)?.WaitForDeletionsAsync().InTimeAsync(_silo, CancellationToken.None).AsTask() ?? Task.CompletedTask);
             if (!MustBeWoken && !IsSleeping && reason == DeactivationReasonCode.ActivationIdle)
             {
                 await Listing.RemoveAsync(Queue, owner.Activation.Id);

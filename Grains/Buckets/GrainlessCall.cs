@@ -92,7 +92,6 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
     {
         try
         {
-            using var call = OpenCall.Begin(_owner);
             return await answer(_owner);
         }
         finally

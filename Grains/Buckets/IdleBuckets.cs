@@ -37,7 +37,7 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned, SoleHost
     /// Whether a new activation should end after its first call. It then dies young, which costs the collector far less. Beside other silos, its
     /// end and a second start would each cost a message to the grain directory.
     /// </summary>
-    public bool ExpectsOneCall(GrainId grain) => 2 * _owners.Count >= silo.Options.FewActivations && sole.IsAlone && IsRare(grain);
+    public bool ExpectsOneCall(GrainId grain) => Excess >= -silo.Options.FewActivations / 10 && sole.IsAlone && IsRare(grain);
 
     /// <summary>Watches an owner until <see cref="Remove"/>.</summary>
     public LinkedListNode<BucketOwner> Add(BucketOwner owner)

@@ -19,9 +19,10 @@ internal static class InlineCalls
     /// <summary>Answers calls in their order.</summary>
     public static async ValueTask<BucketReply[]> AnswerAsync(BucketOwner owner, InlineCallWire[] wires, CancellationToken cancellationToken)
     {
+        using var open = OpenCall.Begin(owner);
         var (key, calls, replies) = (owner.Key, Array.ConvertAll(wires, wire => Read(owner, wire)), new BucketReply[wires.Length]);
         if (key.Rule is null && calls is [{ Limit: null }, ..]
-            && await owner.RunOrJoinLoadAsync(() => ReadLimitAsync(owner)).InTimeAsync(owner.Context.Silo, cancellationToken) is { } error)
+            && await owner.RunOrJoinLoadAsync(ReadLimitAsync).InTimeAsync(owner.Context.Silo, cancellationToken) is { } error)
         {
             Array.Fill(replies, BucketReply.Failed(error, key.Version));
             return replies;
@@ -89,7 +90,7 @@ internal static class InlineCalls
     /// <summary>Continues with the limit that the bucket had before this activation, unless a call brings one meanwhile.</summary>
     private static async Task ReadLimitAsync(BucketOwner owner)
     {
-        var limit = owner.Durable.Arrived?.Limit ?? (await owner.Durable.OpenStorage().ReadAsync())?.Limit;
+        var limit = owner.Durable.Arrived?.Limit ?? (await owner.Durable.OpenStorage().ReadAsync(limit: null)).Record?.Limit;
         owner.Key.Rule ??= RuleOf(owner, limit?.ToSpec());
     }
 

@@ -28,7 +28,7 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
     public bool IsBehind => rules.Ready.IsCompleted && !ReferenceEquals(_set, rules.Current);
 
     /// <summary>Whether the limit comes with the calls.</summary>
-    public bool IsInline { get; } = !isQueue && BucketGrainKey.IsInline(activation.Id.Key.ToString()!);
+    public bool IsInline { get; } = !isQueue && BucketGrainKey.IsInline(activation.Id.Key.AsSpan());
 
     public string GrainKey => activation.Id.Key.ToString()!;
 

@@ -86,7 +86,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
     /// <summary>Reserves the caller's slot in the same line as the queued work.</summary>
     public override async ValueTask<BucketReply> AcquireAsync(
         long permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken) =>
-        (await AcquireEachAsync([permits], maxWait, rulesVersion, caller, cancellationToken))[0];
+        (await PermitCalls.AnswerAsync(Owner, [permits], maxWait, rulesVersion, caller, cancellationToken))[0];
 
     public ValueTask<WorkReply> CancelAsync(string id, long rulesVersion, CancellationToken cancellationToken) =>
         EditAsync(rulesVersion, queue => queue.Cancel(id, _slots, Now), cancellationToken);
@@ -285,7 +285,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
     {
         while (_work.MayHaveRecord)
         {
-            if (await Owner.RunOrJoinLoadAsync(_work.AdoptRecordAsync).InTimeAsync(Context.Silo, CancellationToken.None) is { } error)
+            if (await Owner.RunOrJoinLoadAsync(_ => _work.AdoptRecordAsync()).InTimeAsync(Context.Silo, CancellationToken.None) is { } error)
             {
                 return Failed(error);
             }

@@ -30,19 +30,28 @@ internal static class PermitCalls
     public static async ValueTask<BucketReply[]> AnswerAsync(
         BucketOwner owner, long[] permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
+        using var call = OpenCall.Begin(owner);
         ArgumentNullException.ThrowIfNull(permits);
-        Array.ForEach(permits, each => CheckPermits(each));
+        Array.ForEach(permits, static each => CheckPermits(each));
         var (replies, failure) = await owner.ExecuteAsync(
-            Request(owner, maxWait, rulesVersion, caller), transaction => Array.ConvertAll(permits, each => Take(transaction, each)), cancellationToken);
-
-        // A refusal needs no write.
-        return failure is { } failed ? [.. permits.Select((_, i) => replies?[i] is { Permits: 0 } reply ? reply : failed)] : replies!;
-
-        BucketReply Take(BucketTransaction transaction, long permits)
-        {
-            var decision = transaction.Bucket.Acquire(permits, transaction.Now, maxWait.Ticks);
-            transaction.StoreBeforeAnswer(decision.Grant);
-            return transaction.Reply(decision);
-        }
+            Request(owner, maxWait, rulesVersion, caller), transaction => TakeEach(transaction, permits, maxWait), cancellationToken);
+        return failure is null ? replies! : Fail(replies, permits.Length, failure.Value);
     }
+
+    private static BucketReply[] TakeEach(BucketTransaction transaction, long[] permits, TimeSpan maxWait)
+    {
+        var replies = new BucketReply[permits.Length];
+        for (var i = 0; i < replies.Length; i++)
+        {
+            var decision = transaction.Bucket.Acquire(permits[i], transaction.Now, maxWait.Ticks);
+            transaction.StoreBeforeAnswer(decision.Grant);
+            replies[i] = transaction.Reply(decision);
+        }
+
+        return replies;
+    }
+
+    // A refusal needs no write.
+    private static BucketReply[] Fail(BucketReply[]? replies, int count, BucketReply failure) =>
+        [.. Enumerable.Range(0, count).Select(i => replies?[i] is { Permits: 0 } reply ? reply : failure)];
 }

@@ -65,9 +65,12 @@ internal static class RegionShare
     /// <summary>Counts changes that can no longer be undone.</summary>
     public static void Count(BucketOwner owner, List<PendingChange>? changes)
     {
-        if (owner is { Key.Rule.AcrossRegions: true, Durable.Bucket: { } bucket })
+        if (changes is not null && owner is { Key.Rule.AcrossRegions: true, Durable.Bucket: { } bucket })
         {
-            changes?.ForEach(change => Count(owner, change.Taken, bucket.Peek(0, owner.Now).ResetAfterTicks));
+            foreach (var change in changes)
+            {
+                Count(owner, change.Taken, bucket.Peek(0, owner.Now).ResetAfterTicks);
+            }
         }
     }
 

@@ -41,12 +41,8 @@ internal sealed class TokenBucketGrain(BucketContext context)
     public async ValueTask<BucketReply> AskAsync(InlineCallWire call, CancellationToken cancellationToken) =>
         (await AskEachAsync([call ?? throw new ArgumentNullException(nameof(call))], cancellationToken))[0];
 
-    public async ValueTask<BucketReply[]> AskEachAsync(InlineCallWire[] calls, CancellationToken cancellationToken)
-    {
-        using var call = Admit();
-        ArgumentNullException.ThrowIfNull(calls);
-        return await InlineCalls.AnswerAsync(Owner, calls, cancellationToken);
-    }
+    public ValueTask<BucketReply[]> AskEachAsync(InlineCallWire[] calls, CancellationToken cancellationToken) =>
+        InlineCalls.AnswerAsync(Owner, calls ?? throw new ArgumentNullException(nameof(calls)), cancellationToken);
 
     public async ValueTask<long?> ChargeAsync(ChargeWire[] charges, long rulesVersion, CancellationToken cancellationToken)
     {

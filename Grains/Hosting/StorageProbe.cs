@@ -17,7 +17,7 @@ internal sealed class StorageProbe(SiloContext context) : IStorageProbe
         lock (_lock)
         {
             _reading = _reading is { IsCompleted: false } ? _reading : ReadAsync();
-            return _reading.InTimeAsync(context, cancellationToken);
+            return _reading.InTimeAsync(context, cancellationToken).AsTask();
         }
     }
 

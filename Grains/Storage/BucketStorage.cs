@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
@@ -16,6 +17,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
 {
     /// <summary>The time for which a record outlives its last write and its content, because the clocks of silos differ.</summary>
     public const long ExpiryMarginTicks = TimeSpan.TicksPerMinute;
+
+    // All buckets of a rule share their limit, and converting it costs more than the rest of a record.
+    private static readonly ConditionalWeakTable<LimiterSpec, LimitWire> Wires = [];
 
     // The changes that wait for a write, the oldest first. The running write covers the first ones.
     private List<PendingChange> _changes = [];
@@ -57,7 +61,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// <summary>Restores a bucket. It shares the object of an equal limit.</summary>
     public static Bucket Restore(LimitWire wire, LimiterSpec limit, byte[] state, IEnumerable<LedgerEntry>? paged = null)
     {
-        var spec = wire.ToSpec();
+        var own = WireOf(limit);
+        var isOwn = wire.Algorithm == own.Algorithm && wire.Numbers.AsSpan().SequenceEqual(own.Numbers) && wire.Texts.AsSpan().SequenceEqual(own.Texts);
+        var spec = isOwn ? limit : wire.ToSpec();
         return SharedLimiter.Of(spec == limit ? limit : spec).Restore(state, paged);
     }
 
@@ -132,20 +138,14 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     public void DisownChanges() => _changes.ForEach(change => change.IsPurged = true);
 
     /// <summary>Waits for the current write, and reads the record; null if there is none.</summary>
-    public async Task<BucketRecord?> ReadAsync()
+    /// <param name="limit">The present limit of the key, to restore the record's bucket, too; null for the record alone.</param>
+    public async Task<(BucketRecord? Record, Bucket? Bucket)> ReadAsync(LimiterSpec? limit)
     {
         await IdleAsync();
         var record = await Record.ReadAsync();
         _last = _inherited = (record?.Sequence ?? 0, record?.WrittenAt ?? 0);
         _pages = null;
-        return record;
-    }
-
-    /// <summary>Reads the record, and restores its bucket; null if it holds none.</summary>
-    public async Task<(BucketRecord? Record, Bucket? Bucket)> ReadAsync(LimiterSpec limit)
-    {
-        var record = await ReadAsync();
-        if (record?.Limit is not { } wire || (record.WholeState ?? record.State) is not { } state)
+        if (limit is null || record?.Limit is not { } wire || (record.WholeState ?? record.State) is not { } state)
         {
             return (record, null);
         }
@@ -266,6 +266,8 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         owner.OnConflict();
     }
 
+    private static LimitWire WireOf(LimiterSpec limit) => Wires.GetValue(limit, LimitWire.From);
+
     private static InvalidOperationException NoBucket() => new("the grain no longer has the bucket");
 
     private async Task WriteRecordAsync(long ahead)
@@ -283,7 +285,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         bucket.ReportStored(null);
         await Record.WriteAsync(new()
         {
-            Limit = LimitWire.From(spec),
+            Limit = WireOf(spec),
             State = saved.Bytes,
             Heard = owner.Heard,
             RulesVersion = version,

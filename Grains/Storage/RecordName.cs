@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Unicode;
 
@@ -12,9 +13,12 @@ internal readonly record struct RecordName(string State, string Type, string Key
     /// <summary>The size of a buffer for <see cref="ToUtf8"/> that fits on the stack and holds most names.</summary>
     public const int UsualBytes = 256;
 
+    private static readonly ConcurrentDictionary<GrainType, string> TypeNames = [];
+
     public GrainId GrainId => GrainId.Create(Type, Key);
 
-    public static RecordName Of(string state, GrainId grain) => new(state, grain.Type.ToString()!, grain.Key.ToString()!);
+    public static RecordName Of(string state, GrainId grain) =>
+        new(state, TypeNames.GetOrAdd(grain.Type, static type => type.ToString()!), grain.Key.ToString()!);
 
     /// <summary>Reads the text of <see cref="ToString"/>. The parts that a damaged text lacks are empty.</summary>
     public static RecordName Parse(string text)

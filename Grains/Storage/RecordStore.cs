@@ -106,19 +106,18 @@ internal sealed class RecordStore<TRecord>(
     }
 
     /// <summary>Writes the record. Its tag must be known.</summary>
-    public Task WriteAsync(TRecord record) =>
-        DoAsync(record, record, state => storage.WriteStateAsync(stateName, grainId, state, CancellationToken.None));
+    public Task WriteAsync(TRecord record) => StoreAsync(record);
 
     /// <summary>Clears the record, if there is one. Its tag must be known.</summary>
-    public Task ClearAsync() => HasRecord
-        ? DoAsync(null, new(), state => storage.ClearStateAsync(stateName, grainId, state, CancellationToken.None))
-        : Task.CompletedTask;
+    public Task ClearAsync() => HasRecord ? StoreAsync(null) : Task.CompletedTask;
 
-    private async Task DoAsync(TRecord? attempted, TRecord record, Func<GrainState<TRecord>, Task> operation)
+    private async Task StoreAsync(TRecord? attempted)
     {
-        var state = new GrainState<TRecord>(record, Etag) { RecordExists = HasRecord };
+        var state = new GrainState<TRecord>(attempted ?? new(), Etag) { RecordExists = HasRecord };
         (_isDoubtful, _attempted) = (true, attempted);
-        await operation(state);
+        await (attempted is null
+            ? storage.ClearStateAsync(stateName, grainId, state, CancellationToken.None)
+            : storage.WriteStateAsync(stateName, grainId, state, CancellationToken.None));
         (Etag, HasRecord, _isDoubtful, _attempted) = (state.ETag, state.RecordExists, false, null);
     }
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Throttle.Client.Buckets;
 using Throttle.Core.Failures;
 
 namespace Throttle.Grains.Storage;
@@ -6,21 +8,36 @@ namespace Throttle.Grains.Storage;
 internal static class StoragePatience
 {
     /// <summary>Waits for an operation for a limited time. An operation that takes longer continues in the background.</summary>
-    /// <returns>The reason for a failure, or null.</returns>
-    public static Task<Failure?> InTimeAsync(this Task<Failure?> operation, SiloContext context, CancellationToken cancellationToken) =>
-        operation.IsCompleted ? operation : WaitAsync(operation, context, cancellationToken);
-
-    private static async Task<Failure?> WaitAsync(Task<Failure?> operation, SiloContext context, CancellationToken cancellationToken)
+    /// <returns>The reason for a failure, or null. Await it once.</returns>
+    public static Wait InTimeAsync(this Task<Failure?> operation, SiloContext context, CancellationToken cancellationToken)
     {
-        using var deadline = context.StorageDeadlines.Next(cancellationToken);
-        try
+        var deadline = operation.IsCompleted ? default : context.StorageDeadlines.Next(cancellationToken);
+        return new(operation.WaitAsync(deadline.Token), deadline, cancellationToken);
+    }
+
+    /// <summary>An async method would cost each first request two more frames and tasks on the grain's scheduler.</summary>
+    public readonly struct Wait(Task<Failure?> waiting, CallDeadline deadline, CancellationToken cancellationToken) : ICriticalNotifyCompletion
+    {
+        public bool IsCompleted => waiting.IsCompleted;
+
+        public Wait GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation) => waiting.GetAwaiter().OnCompleted(continuation);
+
+        public void UnsafeOnCompleted(Action continuation) => waiting.GetAwaiter().UnsafeOnCompleted(continuation);
+
+        public Failure? GetResult()
         {
-            return await operation.WaitAsync(deadline.Token);
-        }
-        catch (OperationCanceledException) when (deadline.Token.IsCancellationRequested)
-        {
+            deadline.Dispose();
+            if (!waiting.IsCanceled)
+            {
+                return waiting.GetAwaiter().GetResult();
+            }
+
             cancellationToken.ThrowIfCancellationRequested();
             return Failure.Of(FailureReason.Storage);
         }
+
+        public async Task<Failure?> AsTask() => await this;
     }
 }

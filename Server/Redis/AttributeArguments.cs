@@ -98,9 +98,12 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
             throw new RedisException($"ERR There are more than {ApiLimits.MaxAttributes} attributes; use 1 to {ApiLimits.MaxAttributes}.");
         }
 
-        if (items.Exists(item => string.Equals(item.Name, text, StringComparison.Ordinal)))
+        foreach (var item in items)
         {
-            throw new RedisException($"ERR Attribute '{RedisText.Shown(name)}' is given twice; give it once.");
+            if (string.Equals(item.Name, text, StringComparison.Ordinal))
+            {
+                throw new RedisException($"ERR Attribute '{RedisText.Shown(name)}' is given twice; give it once.");
+            }
         }
 
         if (value.Length > ApiLimits.MaxValueBytes)

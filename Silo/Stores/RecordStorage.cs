@@ -1,10 +1,11 @@
+using Orleans.Serialization;
 using Orleans.Storage;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Silo.Stores;
 
 /// <summary>Keeps the state of grains in one of the server's stores, with checksums.</summary>
-internal sealed class RecordStorage(IRecords records, IGrainStorageSerializer serializer) : IGrainStorage
+internal sealed class RecordStorage(IRecords records, Serializer serializer) : IGrainStorage
 {
     /// <inheritdoc/>
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
@@ -18,7 +19,7 @@ internal sealed class RecordStorage(IRecords records, IGrainStorageSerializer se
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         var name = RecordName.Of(stateName, grainId);
-        var value = RecordChecksum.Seal(name, serializer.Serialize(grainState.State).ToMemory().Span);
+        var value = RecordChecksum.Seal(name, serializer.SerializeToArray(grainState.State));
         var tag = await records.WriteAsync(name, grainState.ETag, value).ConfigureAwait(false);
         (grainState.ETag, grainState.RecordExists) = (tag ?? throw Conflict(name, grainState.ETag), true);
     }
@@ -43,7 +44,7 @@ internal sealed class RecordStorage(IRecords records, IGrainStorageSerializer se
     {
         try
         {
-            if (RecordChecksum.TryOpen(record.Name, record.Value, out var payload) && serializer.Deserialize<T>(new BinaryData(payload)) is { } state)
+            if (RecordChecksum.TryOpen(record.Name, record.Value, out var payload) && serializer.Deserialize<T>(payload) is { } state)
             {
                 return state;
             }

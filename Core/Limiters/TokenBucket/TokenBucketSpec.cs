@@ -43,8 +43,20 @@ public sealed record TokenBucketSpec(ValueList<Bandwidth> Bandwidths) : LimiterS
     public override bool CanPrefetch => !HasLockout && Bandwidths is not null && Bandwidths.All(bandwidth => IsSlowEnough(bandwidth.Refill.TicksFor(bandwidth.Capacity)));
 
     /// <inheritdoc/>
-    public override long RefillTicks =>
-        AtLeastLockout(Bandwidths is null ? 0 : Bandwidths.Select(bandwidth => bandwidth.Refill.TicksFor(bandwidth.Capacity)).DefaultIfEmpty().Max());
+    public override long RefillTicks
+    {
+        get
+        {
+            // Every new key asks for this, so it allocates nothing.
+            var longest = 0L;
+            foreach (var bandwidth in Bandwidths is null ? [] : Bandwidths.AsSpan())
+            {
+                longest = Math.Max(longest, bandwidth.Refill.TicksFor(bandwidth.Capacity));
+            }
+
+            return AtLeastLockout(longest);
+        }
+    }
 
     /// <inheritdoc/>
     /// <remarks>Of several bandwidths, it is the one that limits a single request: the smallest, and of equal ones the slowest.</remarks>

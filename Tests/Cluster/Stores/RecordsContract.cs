@@ -17,10 +17,11 @@ internal sealed class RecordsContract(IRecords records)
         .. Enumerable.Range(970, 30).Select(length => new string('x', length)), Noise(5_000) + "1", Noise(5_000) + "2",
     ];
 
-    public static readonly OrleansGrainStorageSerializer Serializer = new(new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>());
+    public static readonly Serializer Binary = new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>();
+    public static readonly OrleansGrainStorageSerializer Serializer = new(Binary);
 
     private static readonly RecordName One = Name("1");
-    private readonly RecordStorage _storage = new(records, Serializer);
+    private readonly RecordStorage _storage = new(records, Binary);
 
     public static RecordName Name(string key) => new("bucket", RecordNames.QueueGrain, $"rule/{key}");
 
