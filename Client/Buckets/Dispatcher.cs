@@ -31,7 +31,7 @@ internal sealed class Dispatcher(
 
     public OpCalls Ops => ops;
 
-    public GrainCache Grains { get; } = new(factory, options.Value.MaxCachedGrains);
+    public GrainCache Grains { get; } = new(factory, options.Value.MaxCachedGrains, silo);
 
     /// <summary>Answers one call.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -128,7 +128,7 @@ internal sealed class Dispatcher(
     {
         var isReturn = firsts[0].Return is not null;
         (firsts, var load) = isReturn ? (firsts, default) : await AdmitAsync(firsts, deadline).ConfigureAwait(false);
-        var isWorthABatch = isReturn || (firsts.Length >= LeastTogether && silo?.Is(owner) != true);
+        var isWorthABatch = isReturn || (firsts.Length >= LeastTogether && (owner == 0 || silo?.Is(owner) != true));
         if (isWorthABatch && OpenOf(firsts, static ask => ask.FitsBatch) is { Length: >= LeastTogether } asks)
         {
             Accept(asks, await batches.AskAsync(asks, immediateAt: null, deadline).ConfigureAwait(false));

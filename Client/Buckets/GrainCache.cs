@@ -10,7 +10,7 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client.Buckets;
 
 /// <summary>Caches the grain references of recently used buckets, because creating a reference costs about as much as a call.</summary>
-internal sealed class GrainCache(IGrainFactory factory, int maxCount)
+internal sealed class GrainCache(IGrainFactory factory, int maxCount, ILocalSilo? silo = null)
 {
     private readonly RecentCache<Name, KnownBucket> _recent = new(maxCount);
     private readonly ConditionalWeakTable<RuleSet, Family[]> _familiesOfSets = [];
@@ -29,14 +29,14 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount)
     public KnownBucket Find(in BucketCall call)
     {
         var name = NameOf(call);
-        return _recent.Find(name) ?? _recent.Add(name, new(Create(call)));
+        return _recent.Find(name) ?? (call.Rule.Limit is QueueSpec ? _recent.Add(name, new(Create(call))) : Add(name, call.Rule.BucketsId));
     }
 
     /// <summary>Returns the bucket of a call with its own limit, whose names are valid.</summary>
     public KnownBucket Find(in InlineCall call)
     {
         var name = NameOf(call);
-        return _recent.Find(name) ?? _recent.Add(name, new(_references.Create(BucketGrainKey.OfInline(call.Space, call.Key))));
+        return _recent.Find(name) ?? Add(name, BucketGrainKey.OwnerOfInline(call.Space));
     }
 
     public Name NameOf(in InlineCall call) => new(_spaces.GetOrAdd(call.Space, static _ => new()), call.Key);
@@ -49,6 +49,13 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount)
     {
         var known = Volatile.Read(ref _known);
         return new((ReferenceEquals(known.Set, call.Set) ? known.Families : FamiliesOf(call.Set))[call.Index], call.Key);
+    }
+
+    /// <summary>A rare key is not cached. Its entry would outlive its activation, and cost the collector more.</summary>
+    private KnownBucket Add(in Name name, string owner)
+    {
+        var bucket = new KnownBucket(_references, owner, name.Key);
+        return silo?.IsRare(owner, name.Key) == true ? bucket : _recent.Add(name, bucket);
     }
 
     private IBucketGrain Create(in BucketCall call) => call.Rule.Limit is QueueSpec

@@ -4,14 +4,19 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client.Buckets;
 
 /// <summary>A bucket that this process has asked recently.</summary>
-internal sealed class KnownBucket(IBucketGrain grain)
+internal sealed class KnownBucket
 {
+    private readonly (TokenBucketReferences References, string Owner, string Key) _name;
     private CallFrequency _frequency;
     private BucketPrefetch? _prefetch;
     private int _owner;
 
-    /// <summary>The reference to the bucket's grain. Creating one costs about as much as a call.</summary>
-    public IBucketGrain Grain => grain;
+    public KnownBucket(IBucketGrain grain) => Grain = grain;
+
+    public KnownBucket(TokenBucketReferences references, string owner, string key) => _name = (references, owner, key);
+
+    /// <summary>The reference to the bucket's grain. Creating one costs about as much as a call, and a batch needs none.</summary>
+    public IBucketGrain Grain { get => field ??= _name.References.Create(BucketGrainKey.Of(_name.Owner, _name.Key)); private init; }
 
     /// <summary>The silo that last answered for the bucket, as a <see cref="BucketReply.Owner"/>; 0 if none has.</summary>
     public int Owner => Volatile.Read(ref _owner);

@@ -68,6 +68,7 @@ internal sealed partial class BatchAnswers(
             }
             else
             {
+                unasked.EnsureCapacity(replies.Length - i);
                 unasked.Add(bucket);
                 rest.Add(i);
             }
@@ -84,24 +85,46 @@ internal sealed partial class BatchAnswers(
             : new() { Status = BucketStatus.Unasked };
 
     /// <summary>Asks the grains of the buckets at these indexes. Each grain receives all calls for its bucket in one message.</summary>
-    private async Task AskGrainsAsync(BatchWire batch, IEnumerable<int> places, BucketReply[] replies, TimeSpan patience)
+    private async Task AskGrainsAsync(BatchWire batch, List<int> places, BucketReply[] replies, TimeSpan patience)
     {
-        var buckets = places.GroupBy(i => (batch.OwnerOf[i], batch.Keys[i], batch.CallerOf(i), batch.Returns is null ? 0 : i))
-            .Select(bucket => bucket.ToArray())
-            .Select(calls => (Calls: calls, Asking: TryAskWithoutGrainAsync(batch, calls) ?? AskGrainAsync(batch, calls))).ToArray();
+        var buckets = GroupByMessage(batch, places);
+        var asking = buckets.ConvertAll(calls => AskOwnerAsync(batch, calls));
 
         // One timer serves the whole batch.
-        Task all = Task.WhenAll(buckets.Select(bucket => bucket.Asking));
+        var all = Task.WhenAll((IEnumerable<Task>)asking);
         all.Ignore();
         await all.WaitAsync(patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (var (calls, asking) in buckets)
+        foreach (var (calls, asked) in buckets.Zip(asking))
         {
-            var answers = await TryAsync(batch.Owners[batch.OwnerOf[calls[0]]], batch, calls.Length, () => new(asking), TimeSpan.Zero).ConfigureAwait(false);
+            var answers = await (asked.IsCompletedSuccessfully ? asked : ExplainAsync(batch, calls, asked)).ConfigureAwait(false);
             for (var i = 0; i < calls.Length; i++)
             {
                 replies[calls[i]] = answers[i];
             }
         }
+    }
+
+    private Task<BucketReply[]> ExplainAsync(BatchWire batch, int[] calls, Task<BucketReply[]> failedOrLate) =>
+        TryAsync(batch.Owners[batch.OwnerOf[calls[0]]], batch, calls.Length, () => new(failedOrLate), TimeSpan.Zero);
+
+    /// <summary>Returns the calls of each message, in order. Most batches that need grains have each key once.</summary>
+    private static List<int[]> GroupByMessage(BatchWire batch, List<int> places)
+    {
+        var keys = new HashSet<string>(places.Count, StringComparer.Ordinal);
+        return batch.Returns is not null || places.TrueForAll(i => keys.Add(batch.Keys[i]))
+            ? places.ConvertAll(static i => new[] { i })
+            : [.. places.GroupBy(i => (batch.OwnerOf[i], batch.Keys[i], batch.CallerOf(i))).Select(bucket => bucket.ToArray())];
+    }
+
+    private static T[] Pick<T>(T[] all, int[] places)
+    {
+        var picked = new T[places.Length];
+        for (var i = 0; i < places.Length; i++)
+        {
+            picked[i] = all[places[i]];
+        }
+
+        return picked;
     }
 
     /// <summary>Makes several calls, and turns a failure into an answer for each of them.</summary>
@@ -169,6 +192,19 @@ internal sealed partial class BatchAnswers(
 
     private static bool IsInRange(long permits) => permits is >= 0 and <= Limits.MaxPermits;
 
+    private Task<BucketReply[]> AskOwnerAsync(BatchWire batch, int[] calls)
+    {
+        try
+        {
+            return TryAskWithoutGrainAsync(batch, calls) ?? AskGrainAsync(batch, calls);
+        }
+        catch (Exception e)
+        {
+            // The other buckets of the batch may have taken permits, so their answers must still arrive.
+            return Task.FromException<BucketReply[]>(e);
+        }
+    }
+
     private Task<BucketReply[]>? TryAskWithoutGrainAsync(BatchWire batch, int[] calls)
     {
         if (owned.LongTail is not { } longTail || batch.Returns is not null)
@@ -178,24 +214,24 @@ internal sealed partial class BatchAnswers(
 
         var (owner, key) = (batch.Owners[batch.OwnerOf[calls[0]]], batch.Keys[calls[0]]);
         return batch.InlineCalls.Length > 0
-            ? longTail.TryAskEachAsync(owner, key, Array.ConvertAll(calls, i => batch.InlineCalls[i]))
-            : longTail.TryAcquireEachAsync(owner, key, Array.ConvertAll(calls, i => batch.Permits[i]), batch.RulesVersion, batch.CallerOf(calls[0]));
+            ? longTail.TryAskEachAsync(owner, key, Pick(batch.InlineCalls, calls))
+            : longTail.TryAcquireEachAsync(owner, key, Pick(batch.Permits, calls), batch.RulesVersion, batch.CallerOf(calls[0]));
     }
 
-    private async Task<BucketReply[]> AskGrainAsync(BatchWire batch, int[] calls)
+    private Task<BucketReply[]> AskGrainAsync(BatchWire batch, int[] calls)
     {
         var grain = _references.Create(batch.GrainKey(calls[0]));
-        if (batch.Returns is { } returns)
-        {
-            var reply = await grain.RunAsync(returns[calls[0]], batch.RulesVersion, batch.CallerOf(calls[0]), CancellationToken.None).ConfigureAwait(false);
-            return [reply.Status == BucketStatus.Answered
-                ? new(reply.ToAnswer(new ReturnOp(default)).Value.Present, reply.RulesVersion)
-                : new() { Status = reply.Status, Error = reply.Error, RulesVersion = reply.RulesVersion }];
-        }
+        return batch.Returns is not null ? ReturnAsync(grain, batch, calls[0])
+            : batch.InlineCalls.Length > 0 ? grain.AskEachAsync(Pick(batch.InlineCalls, calls), CancellationToken.None).AsTask()
+            : grain.AcquireEachAsync(Pick(batch.Permits, calls), batch.RulesVersion, batch.CallerOf(calls[0]), CancellationToken.None).AsTask();
+    }
 
-        return batch.InlineCalls.Length > 0
-            ? await grain.AskEachAsync(Array.ConvertAll(calls, i => batch.InlineCalls[i]), CancellationToken.None).ConfigureAwait(false)
-            : await grain.AcquireEachAsync(Array.ConvertAll(calls, i => batch.Permits[i]), batch.RulesVersion, batch.CallerOf(calls[0]), CancellationToken.None).ConfigureAwait(false);
+    private static async Task<BucketReply[]> ReturnAsync(ITokenBucketGrain grain, BatchWire batch, int call)
+    {
+        var reply = await grain.RunAsync(batch.Returns![call], batch.RulesVersion, batch.CallerOf(call), CancellationToken.None).ConfigureAwait(false);
+        return [reply.Status == BucketStatus.Answered
+            ? new(reply.ToAnswer(new ReturnOp(default)).Value.Present, reply.RulesVersion)
+            : new() { Status = reply.Status, Error = reply.Error, RulesVersion = reply.RulesVersion }];
     }
 
     [LoggerMessage(1, LogLevel.Warning, "{Whose} did not answer a part of a batch in time (failure {Id})")]

@@ -10,7 +10,11 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Silo
 {
     private readonly int _owner = self.SiloAddress.GetConsistentHashCode();
 
-    public bool Is(int owner) => owner == _owner || (agents.ActiveSilos is [var only] && only.Equals(self.SiloAddress));
+    private bool IsOnlySilo => agents.ActiveSilos is [var only] && only.Equals(self.SiloAddress);
+
+    public bool Is(int owner) => owner == _owner || IsOnlySilo;
+
+    public bool IsRare(string owner, string key) => IsOnlySilo && !owned.IsAwake(owner, key);
 
     public Task<BucketReply[]>? TryAskWithoutGrainAsync(RemoteCall[] asks)
     {
@@ -28,7 +32,7 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Silo
     public async ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience)
     {
         var silos = agents.ActiveSilos is { Length: > 0 } active ? active : [self.SiloAddress];
-        if (Array.Find(silos, silo => silo.GetConsistentHashCode() == batch.Silo) is { } named)
+        if (Array.Find(silos, silo => silos.Length == 1 || silo.GetConsistentHashCode() == batch.Silo) is { } named)
         {
             return await AskSiloAsync(named, batch, patience).ConfigureAwait(false);
         }
