@@ -28,6 +28,7 @@ internal sealed class Dispatcher(
     private const int LeastTogether = 4;
 
     private readonly RecentCache<(int Silo, bool IsInline), SiloBatcher> _batchers = new(4096);
+    private BulkTurns? _turns;
 
     public OpCalls Ops => ops;
 
@@ -43,6 +44,9 @@ internal sealed class Dispatcher(
 
     /// <summary>Answers calls of one kind. The list has the first call to each bucket.</summary>
     public Task AskAsync(List<RemoteCall> firsts) =>
+        (_turns ?? LazyInitializer.EnsureInitialized(ref _turns, () => new(AskSilosAsync, 250 * Environment.ProcessorCount))).SendAsync(firsts);
+
+    private Task AskSilosAsync(List<RemoteCall> firsts) =>
         Task.WhenAll(firsts.GroupBy(static ask => ask.Bucket.Owner).Select(group => AskSiloAsync(group.Key, [.. group]).AsTask()));
 
     /// <summary>Runs an operation. Only one that takes permits can be shed.</summary>
