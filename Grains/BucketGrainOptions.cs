@@ -40,7 +40,8 @@ public sealed class BucketGrainOptions
     public int MaxQueuedCalls { get; set; } = 10_000;
 
     /// <summary>
-    /// The most buckets in the memory of this silo, 1 or more. By default there are as many as fit into half of the memory that the process may use.
+    /// The most buckets in the memory of this silo, 1 or more, including those that sleep without an activation. By default there are as many as fit
+    /// into half of the memory that the process may use.
     /// At the maximum, a bucket that is full again or stored is dropped for each new one. If there is none, the rule's <c>on-error</c> decides. Buckets that are
     /// in memory are served as before, and so are those that come from other silos. For the share of a single rule, see
     /// <see cref="Core.Local.LocalThrottleOptions.MaxBuckets"/>.

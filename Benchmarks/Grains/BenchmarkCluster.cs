@@ -37,7 +37,9 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         var silo = await StartAsync(builder => builder.UseOrleans(orleans =>
         {
             storage(orleans);
-            orleans.UseLocalhostClustering(siloPort, gatewayPort).AddThrottleGrains();
+
+            // These benchmarks measure activated buckets, however many there are.
+            orleans.UseLocalhostClustering(siloPort, gatewayPort).AddThrottleGrains(options => options.FewActivations = int.MaxValue);
         }));
 
         // No client can use the capacity up, not even one that takes permits ahead. The bucket refills within a second, so the silo keeps it in memory.

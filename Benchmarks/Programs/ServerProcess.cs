@@ -9,7 +9,7 @@ namespace Throttle.Benchmarks.Programs;
 /// <summary>A server in a process of its own, which ends together with the benchmark.</summary>
 internal sealed class ServerProcess : IDisposable
 {
-    private static readonly TimeSpan MostToStart = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MostToStart = TimeSpan.FromMinutes(10);
     private readonly Process _process;
 
     private readonly Task<string[]> _printed;

@@ -7,7 +7,7 @@ namespace Throttle.Benchmarks.Programs;
 /// <summary>Starts servers that keep their data on disk, with rules as users write them. The attribute <c>t</c> chooses the rules.</summary>
 internal sealed class TrafficServers : IDisposable
 {
-    private const string Rules = """
+    public const string Rules = """
         version: 1
         rules:
           - { id: one, match: { t: [one, two] }, key: [user], limit: { algorithm: token-bucket, capacity: 10000000, refill: 10000000/m } }

@@ -21,6 +21,9 @@ internal static class Memory
     private const string Grain = "TokenBucketGrain";
     private const string Persisted = "TokenBucketGrain-persisted";
     private const string EmptyGrain = "empty-grain";
+    private const string Row = "sleeping-row";
+    private const string FirstRequest = "first-request";
+    private const string WithLongTail = "-long-tail";
 
     public static async Task RunAsync(Session session)
     {
@@ -37,6 +40,12 @@ internal static class Memory
                 FormattableString.Invariant($"{own / other:N2}×"),
             ]);
         }
+
+        var rare = session.AddTable("Bytes for a rare key, with `--data`", "By default", "With `--long-tail`");
+        foreach (var (name, what) in ((string, string)[])[("kept by a sleeping token bucket", Row), ("allocated by a first API request", FirstRequest)])
+        {
+            rare.Rows.Add([name, $"{await MeasureAsync(what, 200_000):N0}", $"{await MeasureAsync(what + WithLongTail, 200_000):N0}"]);
+        }
     }
 
     /// <summary>Creates this many buckets, and prints the bytes that each one takes.</summary>
@@ -50,7 +59,10 @@ internal static class Memory
             Persisted => await ActivateAsync(
                 count, (grains, key) => grains.GetGrain<ITokenBucketGrain>(key).AcquireAsync().AsTask(), BenchmarkCluster.PersistedRuleId, ForgetfulStorage.AddTo),
             EmptyGrain => await ActivateAsync(count, (grains, key) => grains.GetGrain<IEmptyGrain>(key).DoAsync().AsTask()),
-            _ => throw new ArgumentException($"'{what}' is unknown; use {Ours}, {Theirs}, {Grain}, {Persisted} or {EmptyGrain}.", nameof(what)),
+            Row or Row + WithLongTail => await KeyCosts.KeptAsync(count, isLongTail: what != Row),
+            FirstRequest or FirstRequest + WithLongTail => await KeyCosts.AllocatedAsync(count, isLongTail: what != FirstRequest),
+            _ => throw new ArgumentException(
+                $"'{what}' is unknown; use {Ours}, {Theirs}, {Grain}, {Persisted}, {EmptyGrain}, {Row} or {FirstRequest}.", nameof(what)),
         };
         Console.WriteLine((bytes / (double)count).ToString(CultureInfo.InvariantCulture));
     }
@@ -85,7 +97,7 @@ internal static class Memory
         return Heap() - before;
     }
 
-    private static long Heap()
+    public static long Heap()
     {
         GC.Collect();
         GC.WaitForPendingFinalizers();

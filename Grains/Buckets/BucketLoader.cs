@@ -23,7 +23,7 @@ internal static partial class BucketLoader
         if (durable.Bucket is null)
         {
             Begin(owner, Unpack(owner, limit, isPersisted) ?? (isPersisted || durable.Storage is not null
-                ? Continue(owner, limit, await durable.MoveToStorage().ReadAsync(limit))
+                ? await RestoreAsync(owner, limit, await durable.MoveToStorage().ReadAsync())
                 : await CreateInMemoryAsync(owner, limit)));
         }
 
@@ -62,7 +62,7 @@ internal static partial class BucketLoader
         {
             var arrived = owner.Durable.Arrived!;
             var limit = arrived.Limit.ToSpec();
-            Begin(owner, Unpack(owner, limit, arrived.IsPersisted) ?? Continue(owner, limit, await owner.Durable.MoveToStorage().ReadAsync(limit)));
+            Begin(owner, Unpack(owner, limit, arrived.IsPersisted) ?? await RestoreAsync(owner, limit, await owner.Durable.MoveToStorage().ReadAsync()));
         }
     }
 
@@ -158,9 +158,10 @@ internal static partial class BucketLoader
     }
 
     /// <summary>Continues with the bucket of a record that was read, or creates one if there is none.</summary>
-    private static Bucket Continue(BucketOwner owner, LimiterSpec limit, (BucketRecord?, Bucket?) read)
+    private static async ValueTask<Bucket> RestoreAsync(BucketOwner owner, LimiterSpec limit, BucketRecord? record)
     {
-        var (durable, (record, stored)) = (owner.Durable, read);
+        var durable = owner.Durable;
+        var stored = await durable.OpenStorage().RestoreAsync(record, limit);
         (durable.IsRestored, durable.Heard) = (stored is not null, RegionShare.FromWire(record?.Heard));
         durable.BucketVersion = record?.RulesVersion ?? owner.Key.Version;
         return stored is null ? Bucket.Create(limit, owner.Now) : SinceWritten(owner, stored, record!.WrittenAt);
@@ -214,7 +215,8 @@ internal static partial class BucketLoader
     private static async Task MergeRecordAsync(BucketOwner owner, LimiterSpec limit)
     {
         var durable = owner.Durable;
-        var (record, earlier) = await durable.OpenStorage().ReadAsync(limit);
+        var record = await durable.OpenStorage().ReadAsync();
+        var earlier = await durable.OpenStorage().RestoreAsync(record, limit);
         using var turn = owner.Enter();
         if (!durable.MustRead)
         {

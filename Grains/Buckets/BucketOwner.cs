@@ -94,7 +94,10 @@ internal sealed class BucketOwner
                 return access.RulesVersion > 0 ? (default, BucketReply.Stale(Key.Version)) : throw Key.NoRule(Now);
             }
 
-            if (await LoadAsync().InTimeAsync(Context.Silo, cancellationToken) is { } error)
+            // Orleans has let a cancelled caller go already, so it is enough that its operation does not run.
+            var error = await LoadAsync().InTimeAsync(Context.Silo, CancellationToken.None);
+            cancellationToken.ThrowIfCancellationRequested();
+            if (error is not null)
             {
                 return (default, Failed(error));
             }

@@ -267,7 +267,11 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         Undo(error is null ? changes.FindAll(change => change.IsAbandoned) : changes, turn.Now);
 
         // A grant without an id is counted when its caller receives it.
-        RegionShare.Count(owner, changes.FindAll(error is null ? static change => !change.IsGrant : static change => change.Stays));
+        if (Key.Rule is { AcrossRegions: true })
+        {
+            RegionShare.Count(owner, changes.FindAll(error is null ? static change => !change.IsGrant : static change => change.Stays));
+        }
+
         DropUnneededRecord();
     }
 

@@ -17,10 +17,10 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
     private readonly BucketOwner _owner;
     private bool _isIdle;
 
-    public GrainlessCall(BucketContext context, RowSweep rows, GrainId id, (string RuleId, string Key) name)
+    public GrainlessCall(BucketContext context, RowSweep rows, GrainId id)
     {
         (_rows, Id) = (rows, id);
-        _owner = new(context, this, isQueue: false) { Key = { Name = name } };
+        _owner = new(context, this, isQueue: false);
     }
 
     public GrainId Id { get; }
@@ -34,8 +34,14 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
     /// <returns>Null if the key has another owner, or another silo could get it.</returns>
     public Task<BucketReply[]>? TryRunAsync(Func<BucketOwner, ValueTask<BucketReply[]>> answer)
     {
-        using var scope = new Scope(this);
-        return _owner.Tenancy.TryBeginWithoutGrain() ? RunAsync(answer) : null;
+        // The scope ends at the first await, and each continuation gets a new one.
+        Task<BucketReply[]>? running;
+        using (new Scope(this))
+        {
+            running = _owner.Tenancy.TryBeginWithoutGrain() ? RunAsync(answer) : null;
+        }
+
+        return running;
     }
 
     /// <summary>Gives the owner to the key's grain. Call it on the grain's scheduler.</summary>

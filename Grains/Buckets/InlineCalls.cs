@@ -90,7 +90,14 @@ internal static class InlineCalls
     /// <summary>Continues with the limit that the bucket had before this activation, unless a call brings one meanwhile.</summary>
     private static async Task ReadLimitAsync(BucketOwner owner)
     {
-        var limit = owner.Durable.Arrived?.Limit ?? (await owner.Durable.OpenStorage().ReadAsync(limit: null)).Record?.Limit;
+        var limit = owner.Durable.Arrived?.Limit;
+        if (limit is null)
+        {
+            var record = await owner.Durable.OpenStorage().ReadAsync();
+            await owner.Durable.OpenStorage().RestoreAsync(record, limit: null);
+            limit = record?.Limit;
+        }
+
         owner.Key.Rule ??= RuleOf(owner, limit?.ToSpec());
     }
 

@@ -35,6 +35,12 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
             return null;
         }
 
+        // A grain's key is UTF-8, which changes half of a surrogate pair. The grain would then not find the row.
+        if (call.Key.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF'))
+        {
+            return null;
+        }
+
         var (now, caller) = (silo.Clock.Now, KeyLimit.Recall(rule, call.Caller, null));
         if (rules.LeftRecords.MayHaveRecord(rule.BucketsId, call.Key, now)
             || !ReferenceEquals(rule, KeyLimit.Choose(new(call.Set, call.Index), call.Key, caller, rules.Overrides, now))
@@ -81,6 +87,6 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
         }
 
         var grain = GrainId.Create(BucketPlacement.Buckets, BucketGrainKey.Of(owner, key));
-        return Context.Idle.IsRare(grain) ? new GrainlessCall(Context, rows, grain, (owner, key)).TryRunAsync(answer) : null;
+        return Context.Idle.IsRare(grain) ? new GrainlessCall(Context, rows, grain).TryRunAsync(answer) : null;
     }
 }

@@ -127,8 +127,18 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
         {
             // While there are few, a full bucket stays as long as its activation would, and so keeps the plan of its last caller.
             var mayEnd = row.Bucket is not SleepingBucket { FullAt: var fullAt } || IsCrowded || now - fullAt >= SleepingBucket.CollectionAge;
-            return (mayEnd && row.Table.Drop(row.Key, row.Bucket, now, isUrgent: false) > 0)
-                || (row.Bucket is SleepingBucket { Room: > 0 } sleeping && sleeping.Pack() > 0);
+            if (mayEnd && row.Table.Drop(row.Key, row.Bucket, now, isUrgent: false) > 0)
+            {
+                return true;
+            }
+
+            var packed = row.Bucket is SleepingBucket { Room: > 0 } sleeping ? sleeping.Pack() : 0;
+            if (packed > 0)
+            {
+                row.Table.Share.Resize(row.Bucket, owned.Room.OfRowWith(row.Key, packed));
+            }
+
+            return packed > 0;
         }
     }
 

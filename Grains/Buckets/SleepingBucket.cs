@@ -14,7 +14,7 @@ internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) 
     /// <summary>The time after which Orleans would have collected the activation of a full bucket.</summary>
     public const long CollectionAge = 2 * TimeSpan.TicksPerMinute;
 
-    /// <summary>The size of most states after their first call.</summary>
+    /// <summary>The size of most states. Many rows end within a second, so only the sweep packs a row and learns its size.</summary>
     public const int UsualStateBytes = 40;
 
     // The bucket, or the bytes of its state, which are smaller.

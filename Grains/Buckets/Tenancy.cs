@@ -1,3 +1,4 @@
+using System.Text;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
@@ -104,14 +105,15 @@ internal sealed class Tenancy(BucketOwner owner)
 
     private bool TryFindTable()
     {
-        if (owner.Activation.Id.Key.AsSpan().IndexOf((byte)'/') <= 0)
+        var grainKey = owner.Activation.Id.Key.AsSpan();
+        if (grainKey.IndexOf((byte)'/') is not (> 0 and var slash))
         {
             return false;
         }
 
         // All owners of a rule share the text of its id.
-        _table = Context.Owned.TableOf(owner.Key.Name.RuleId, isQueue: owner.Work is not null);
-        owner.Key.Name = (_table.Owner, Key);
+        _table = Context.Owned.TableOf(Encoding.UTF8.GetString(grainKey[..slash]), isQueue: owner.Work is not null);
+        owner.Key.Name = (_table.Owner, Encoding.UTF8.GetString(grainKey[(slash + 1)..]));
         return true;
     }
 
@@ -209,7 +211,7 @@ internal sealed class Tenancy(BucketOwner owner)
     {
         lock (row)
         {
-            _table!.Share.TryAdd(row, Context.Owned.Room.OfRowWith(Key, (row as SleepingBucket)?.Pack() ?? 0), isForced: true);
+            _table!.Share.TryAdd(row, Context.Owned.Room.OfRowWith(Key, SleepingBucket.UsualStateBytes), isForced: true);
             if (!_table.Entries.TryUpdate(Key, row, owner.Direct))
             {
                 _table.Vacate(row);

@@ -63,12 +63,19 @@ internal sealed class RoomShare(string name, BucketBudget budget)
         }
     }
 
+    /// <summary>Changes the room of a bucket that has some. The caller locks the bucket.</summary>
+    public void Resize(OwnedBucket bucket, int bytes)
+    {
+        budget.Remove(bucket.Room - bytes);
+        Set(bucket, bytes);
+    }
+
     public void Refuse() => Interlocked.Increment(ref _refused);
 
     private void Set(OwnedBucket bucket, int bytes)
     {
         Interlocked.Add(ref _bytes, bytes - bucket.Room);
-        Interlocked.Add(ref bucket.IsAsleep ? ref _asleep : ref _awake, bytes > 0 ? 1 : -1);
+        Interlocked.Add(ref bucket.IsAsleep ? ref _asleep : ref _awake, Math.Sign(bytes) - Math.Sign(bucket.Room));
         bucket.Room = bytes;
     }
 }

@@ -137,21 +137,28 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// <summary>Records that a purge has ended the state which the unanswered changes belong to.</summary>
     public void DisownChanges() => _changes.ForEach(change => change.IsPurged = true);
 
-    /// <summary>Waits for the current write, and reads the record; null if there is none.</summary>
-    /// <param name="limit">The present limit of the key, to restore the record's bucket, too; null for the record alone.</param>
-    public async Task<(BucketRecord? Record, Bucket? Bucket)> ReadAsync(LimiterSpec? limit)
+    /// <summary>Waits for the current write, and reads the record; null if there is none. <see cref="RestoreAsync"/> must follow before any write.</summary>
+    public Task<BucketRecord?> ReadAsync()
     {
-        await IdleAsync();
-        var record = await Record.ReadAsync();
+        return IsBusy ? AfterWriteAsync() : Record.ReadAsync();
+
+        async Task<BucketRecord?> AfterWriteAsync()
+        {
+            await IdleAsync();
+            return await Record.ReadAsync();
+        }
+    }
+
+    /// <summary>Continues with a record that was read, and restores its bucket; null if it holds none.</summary>
+    /// <param name="record">The record, or null.</param>
+    /// <param name="limit">The present limit of the key; null to restore no bucket.</param>
+    public ValueTask<Bucket?> RestoreAsync(BucketRecord? record, LimiterSpec? limit)
+    {
         _last = _inherited = (record?.Sequence ?? 0, record?.WrittenAt ?? 0);
         _pages = null;
-        if (limit is null || record?.Limit is not { } wire || (record.WholeState ?? record.State) is not { } state)
-        {
-            return (record, null);
-        }
-
-        _pages = record is { Pages: null, DroppedPages: null } ? null : new(Silo, Grain);
-        return (record, _pages is null ? Restore(wire, limit, state) : await _pages.ReadAsync(record, paged => Restore(wire, limit, state, paged)));
+        return limit is null || record?.Limit is not { } wire || (record.WholeState ?? record.State) is not { } state ? default
+            : record is { Pages: null, DroppedPages: null } ? new(Restore(wire, limit, state))
+            : ReadPagesAsync(record, limit, state);
     }
 
     /// <summary>Deletes the record and its pages. The bucket must have left memory.</summary>
@@ -159,7 +166,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     public async Task EraseAsync()
     {
         DisownChanges();
-        await ReadAsync(KeyLimit.None);
+        await RestoreAsync(await ReadAsync(), KeyLimit.None);
         if ((await ClearAsync() ?? await WaitForDeletionsAsync()) is { } error)
         {
             throw new FailureException(error);
@@ -269,6 +276,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     private static LimitWire WireOf(LimiterSpec limit) => Wires.GetValue(limit, LimitWire.From);
 
     private static InvalidOperationException NoBucket() => new("the grain no longer has the bucket");
+
+    private async ValueTask<Bucket?> ReadPagesAsync(BucketRecord record, LimiterSpec limit, byte[] state) =>
+        await (_pages = new(Silo, Grain)).ReadAsync(record, paged => Restore(record.Limit!, limit, state, paged));
 
     private async Task WriteRecordAsync(long ahead)
     {

@@ -34,6 +34,18 @@ public sealed class LongTailTests : SleepingBucketTests
     }
 
     [Fact]
+    public async Task GrainCall_KeyThatUtf8Changes_FindsTheSameState()
+    {
+        await using var cluster = await StartAsync();
+
+        foreach (var key in (string[])["a\uD800", "\U0001F600", "ä/b"])
+        {
+            var decision = await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync([("user", key)], 3);
+            Assert.Equal(6, (await cluster.Bucket("slow", decision.Rules[0].Key).AcquireAsync()).Remaining);
+        }
+    }
+
+    [Fact]
     public async Task Acquire_BusyQuota_GetsItsGrainAndWritesAhead()
     {
         await using var cluster = await StartWithQuotaAsync();

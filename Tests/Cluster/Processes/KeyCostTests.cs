@@ -1,0 +1,20 @@
+using System.Globalization;
+
+namespace Throttle.Tests.Cluster.Processes;
+
+/// <summary>Counts bytes in a process of its own, where no other test allocates.</summary>
+public sealed class KeyCostTests
+{
+    [Theory]
+    [InlineData("first-request", 10_000, 25_000)]
+    [InlineData("first-request-long-tail", 10_000, 14_000)]
+    [InlineData("sleeping-row", 40_000, 250)]
+    [InlineData("sleeping-row-long-tail", 40_000, 250)]
+    public async Task RareKey_OnAServerWithData_CostsNoMoreBytesThanItsBudget(string what, int keys, int budget)
+    {
+        await using var run = TestProcess.Start("dotnet", FaultTests.Benchmarks, "memory-of", what, $"{keys}");
+
+        Assert.True(await run.WaitForExitAsync() == 0, run.Error);
+        Assert.InRange(double.Parse(run.Output.TrimEnd().Split('\n')[^1], CultureInfo.InvariantCulture), budget / 2, budget);
+    }
+}
