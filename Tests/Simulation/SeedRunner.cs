@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Throttle.Core.Rules;
 using Throttle.Testing.Book;
+using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
 
 namespace Throttle.Tests.Simulation;
@@ -16,6 +17,8 @@ internal sealed class SeedRunner(TextWriter output)
 
     /// <inheritdoc cref="Story.IsByMessage"/>
     public bool IsByMessage { get; init; }
+
+    public SiloMode Mode { get; init; }
 
     /// <summary>Whether the seeds are sequences of the account book instead of stories.</summary>
     public bool IsBook { get; init; }
@@ -72,7 +75,7 @@ internal sealed class SeedRunner(TextWriter output)
 
     private Outcome RunSeed(ulong seed)
     {
-        var story = StoryWriter.Write(seed) with { IsByMessage = IsByMessage };
+        var story = StoryWriter.Write(seed, Mode) with { IsByMessage = IsByMessage };
         story = Only is { Length: > 0 } only ? story.Only(only) : story;
         using var trace = Trace?.CreateText();
         var outcome = Stories.Run.Of(story, trace is null ? null : trace.WriteLine);
@@ -91,11 +94,11 @@ internal sealed class SeedRunner(TextWriter output)
         var numbers = Only is { Length: > 0 } only ? only : [.. Enumerable.Range(0, whole.Length)];
         var sequence = whole.Only(numbers);
         using var trace = Trace?.CreateText();
-        var outcome = SimulatedBookHost.Run(seed, sequence, IsByMessage, trace is null ? null : trace.WriteLine);
+        var outcome = SimulatedBookHost.Run(seed, sequence, IsByMessage, Mode, trace is null ? null : trace.WriteLine);
         Report(seed, outcome);
         if (outcome.Violations.Length > 0 && IsShrinking)
         {
-            string[] ViolationsOf(int[] steps) => SimulatedBookHost.Run(seed, sequence.Only(steps), IsByMessage).Violations;
+            string[] ViolationsOf(int[] steps) => SimulatedBookHost.Run(seed, sequence.Only(steps), IsByMessage, Mode).Violations;
             var kept = new Shrinker(steps => ViolationsOf(steps).Length > 0).Shrink(sequence.Length);
             output.WriteLine("  The shortest sequence that disagrees with the book:");
             Array.ForEach([.. sequence.Only(kept).Lines, .. ViolationsOf(kept)], line => output.WriteLine($"    {line}"));
@@ -126,7 +129,8 @@ internal sealed class SeedRunner(TextWriter output)
 
     private void ShowCommand(ulong seed, IEnumerable<int> steps) => output.WriteLine(
         "  Run it again: dotnet run -c Checked --project Benchmarks/Simulation -- "
-        + $"{(IsBook ? "--book " : "")}--seeds {seed} {(IsByMessage ? "--by-message " : "")}--only {string.Join(' ', steps)}");
+        + $"{(IsBook ? "--book " : "")}--seeds {seed} {(IsByMessage ? "--by-message " : "")}"
+        + $"{(Mode == SiloMode.Awake ? "" : $"--mode {Mode} ")}--only {string.Join(' ', steps)}");
 
     private readonly record struct Totals(long Seeds, long Steps, long Faults, long Violations)
     {

@@ -30,6 +30,8 @@ public sealed class SeedTests(SimulatedSeeds seeds) : IClassFixture<SimulatedSee
         var kinds = typeof(Step).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Step)) && !type.IsAbstract).Select(type => type.Name).ToArray();
 
         Assert.NotEmpty(kinds);
-        Assert.All(kinds, kind => Assert.Matches($@"\b{kind} [1-9]", seeds.Summary));
+
+        // Only the stories of SleepTests begin with one silo, and that test looks for their joins.
+        Assert.All(kinds.Except([nameof(StartSilo)], StringComparer.Ordinal), kind => Assert.Matches($@"\b{kind} [1-9]", seeds.Summary));
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Throttle.Tests.Simulation.Mutants;
+using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
 
 namespace Throttle.Tests.Simulation;
@@ -38,16 +39,18 @@ public static class SimulationCommand
         var steps = new Option<double>("--steps") { Description = "Stop after so many events, such as 1e9.", HelpName = "N", DefaultValueFactory = _ => 10_000_000 };
         var only = new Option<int[]>("--only") { Description = "Use only these steps of the story, as a report names them.", HelpName = "N", AllowMultipleArgumentsPerToken = true };
         var byMessage = new Option<bool>("--by-message") { Description = "Let buckets answer by messages only, without the faster ways." };
+        var mode = new Option<SiloMode>("--mode") { Description = "Let idle buckets stay awake, sleep as rows, or also answer from their rows." };
         var book = new Option<bool>("--book") { Description = "Run sequences of the account book instead of stories." };
         var trace = new Option<FileInfo?>("--trace") { Description = "Write every event to a file.", HelpName = "FILE" };
         var enough = new Option<int>("--enough") { Description = "Stop after so many seeds that break a promise.", HelpName = "N", DefaultValueFactory = _ => int.MaxValue };
         var silent = new Option<bool>("--no-progress") { Description = "Do not show the progress." };
         var quiet = new Option<bool>("--no-shrink") { Description = "Do not look for a shorter story when a promise is broken." };
-        var root = new RootCommand("Run Throttle's cluster on simulated machines, which fail, and check every promise.") { seeds, steps, only, byMessage, book, trace, quiet, silent, enough };
+        var root = new RootCommand("Run Throttle's cluster on simulated machines, which fail, and check every promise.") { seeds, steps, only, byMessage, mode, book, trace, quiet, silent, enough };
         root.SetAction(parsed => new SeedRunner(Console.Out)
         {
             Only = parsed.GetValue(only),
             IsByMessage = parsed.GetValue(byMessage),
+            Mode = parsed.GetValue(mode),
             IsBook = parsed.GetValue(book),
             Trace = parsed.GetValue(trace),
             IsShrinking = !parsed.GetValue(quiet),

@@ -1,3 +1,5 @@
+using Throttle.Tests.Simulation.Runtime;
+
 namespace Throttle.Tests.Simulation.Mutants;
 
 /// <summary>A fault that is put into a copy of the sources, to see whether the simulation finds it.</summary>
@@ -10,6 +12,12 @@ internal sealed record Mutant(string Name, string File, string Text, string Repl
 {
     /// <summary>Whether the account book must find the fault, instead of the stories.</summary>
     public bool IsForBook => Name.StartsWith("book: ", StringComparison.Ordinal);
+
+    /// <summary>The mode in which the faulty code runs.</summary>
+    public SiloMode Mode => Name.Contains("rows: ", StringComparison.Ordinal) ? SiloMode.LongTail : SiloMode.Awake;
+
+    /// <summary>The seeds that the tests run in that mode.</summary>
+    public string TestedSeeds => Mode != SiloMode.Awake ? SleepTests.Seeds : IsForBook ? BookTests.Seeds : string.Join(',', SimulatedSeeds.All);
 
     /// <summary>Reads a table with one mutant a line. Fields are separated by tabs, and \n stands for a new line.</summary>
     public static Mutant[] Read(string file) =>

@@ -38,7 +38,7 @@ internal sealed partial class MutantRunner(TextWriter output)
             foreach (var mutant in Mutant.Read(Path.Combine(root, Project, "Mutants", "mutants.tsv")).Where(m => name is null || m.Name.Contains(name, StringComparison.Ordinal)))
             {
                 var original = mutant.Apply(copy);
-                var found = FindFault(copy, mutant, seeds ?? Seeds.Parse(mutant.IsForBook ? BookTests.Seeds : string.Join(',', SimulatedSeeds.All)));
+                var found = FindFault(copy, mutant, seeds ?? Seeds.Parse(mutant.TestedSeeds));
                 File.WriteAllText(Path.Combine(copy, mutant.File), original);
                 survivors += found.Length == 0 ? 1 : 0;
                 output.WriteLine($"| {mutant.Name} | {mutant.Description} | {(found.Length == 0 ? "none" : string.Join(", ", found))} |");
@@ -87,7 +87,10 @@ internal sealed partial class MutantRunner(TextWriter output)
         File.Copy(Path.Combine(copy, folder, "bin", Configuration, "net10.0", assembly), Path.Combine(binaries, assembly), overwrite: true);
         var (_, report) = Run(SimulationCommand.Start(
             Path.Combine(binaries, "Throttle.Tests.Simulation.dll"),
-            ["--seeds", seeds.ToString(), "--steps", "1e9", "--no-shrink", "--no-progress", "--enough", $"{Enough}", $"--book={mutant.IsForBook}"]));
+            [
+                "--seeds", seeds.ToString(), "--steps", "1e9", "--no-shrink", "--no-progress", "--enough", $"{Enough}",
+                $"--book={mutant.IsForBook}", $"--mode={mutant.Mode}",
+            ]));
         File.WriteAllBytes(Path.Combine(binaries, assembly), original);
         return [.. BrokenSeed().Matches(report).Select(match => match.Groups[1].Value)];
     }

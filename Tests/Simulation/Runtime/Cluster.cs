@@ -40,6 +40,8 @@ internal sealed class Cluster
     /// <inheritdoc cref="Stories.Story.IsByMessage"/>
     public bool IsByMessage { get; init; }
 
+    public SiloMode Mode { get; init; }
+
     /// <summary>How far the clocks of the machines are off at most, in ticks.</summary>
     public long MostClockOffset { get; init; }
 

@@ -69,6 +69,12 @@ internal static class SiloServices
         options.MaxQueuedBytes = silo.Cluster.MaxQueuedBytes ?? int.MaxValue;
         options.IsStoreSwept = true;
         options.AskDirectly = !silo.Cluster.IsByMessage;
+        if (silo.Cluster.Mode != SiloMode.Awake)
+        {
+            var fate = silo.Cluster.Timeline.Fate;
+            (options.FewActivations, options.LongTail) = (0, silo.Cluster.Mode == SiloMode.LongTail);
+            options.IdleTime = TimeSpan.FromMilliseconds(fate.Happens("idle at once", 500) ? 5 : fate.Between("idle time", 5, 2_000));
+        }
     }
 
     private static void Configure(ThrottleClientOptions options, Node node)

@@ -23,6 +23,7 @@ internal sealed class Run
             MostClockOffset = story.MostClockOffset,
             Regions = story.Regions,
             IsByMessage = story.IsByMessage,
+            Mode = story.Mode,
             MaxQueuedBytes = story.MaxQueuedBytes,
         };
         Array.ForEach(story.CallLimits, limit => Cluster.Limits.Add(RuleChoice.InCalls, limit));
@@ -170,8 +171,9 @@ internal sealed class Run
     private IEnumerable<string> JudgeStops()
     {
         var faults = _story.Steps.OfType<Fault>().ToList();
-        var stays = faults.TrueForAll(fault => fault is StopSilo) ? Story.Silos.Except(faults.OfType<StopSilo>().Select(stop => stop.Silo)) : [];
-        return stays.Where(silo => Find(silo)!.Get<ClusterLosses>().LatestLoss > 0).Select(silo => $"{silo} counts a loss, although silos have only stopped");
+        var stays = faults.TrueForAll(fault => fault is StopSilo) ? _story.FirstSilos.Except(faults.OfType<StopSilo>().Select(stop => stop.Silo)) : [];
+        return (faults.Count == 0 ? Story.Silos : stays).Where(silo => Find(silo)?.Get<ClusterLosses>().LatestLoss > 0)
+            .Select(silo => $"{silo} counts a loss, although silos have only joined or stopped");
     }
 
     private void Do(Step step)
@@ -190,7 +192,7 @@ internal sealed class Run
 
     private void Begin()
     {
-        Array.ForEach(Story.Silos, Start);
+        Array.ForEach(_story.FirstSilos, Start);
         Array.ForEach(_story.Regions, StartRegion);
         foreach (var name in Story.Programs)
         {

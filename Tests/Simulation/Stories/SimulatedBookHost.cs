@@ -6,7 +6,7 @@ using Throttle.Tests.Simulation.Runtime;
 
 namespace Throttle.Tests.Simulation.Stories;
 
-/// <summary>Runs a sequence of the account book on two or three simulated silos and a client.</summary>
+/// <summary>Runs a sequence of the account book on one to three simulated silos and a client.</summary>
 internal sealed class SimulatedBookHost : IBookHost
 {
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
@@ -34,10 +34,10 @@ internal sealed class SimulatedBookHost : IBookHost
     private Timeline Timeline => _cluster.Timeline;
 
     /// <summary>Runs a sequence to its end, or to the first disagreement.</summary>
-    public static Outcome Run(ulong seed, BookSequence sequence, bool isByMessage, Action<string>? trace = null)
+    public static Outcome Run(ulong seed, BookSequence sequence, bool isByMessage, SiloMode mode, Action<string>? trace = null)
     {
         var timeline = new Timeline(seed) { Trace = trace, MostSteps = MostEvents };
-        var host = new SimulatedBookHost(new(timeline, RuleSet.Empty) { IsByMessage = isByMessage });
+        var host = new SimulatedBookHost(new(timeline, RuleSet.Empty) { IsByMessage = isByMessage, Mode = mode });
         timeline.Add(0, "the cluster starts", () => _ = timeline.WatchAsync(host.RunAsync(sequence)));
         timeline.Run(long.MaxValue);
         var violation = timeline.Error is { } error ? $"The simulation failed: {error}" : host._violation;
@@ -76,6 +76,10 @@ internal sealed class SimulatedBookHost : IBookHost
     {
         _faults++;
         var silo = _silos[server % _silos.Length];
+
+        // The only silo hands its buckets to its successor, which therefore joins first.
+        var successor = _silos.Length == 1 && !isCrash ? _cluster.Start(Story.Silos.First(name => name != silo.Name)) : null;
+        await UntilAsync(() => successor is null || (successor.IsReady && IsReady()));
         Timeline.Note($"book: {silo} {(isCrash ? "crashes" : "stops")}");
         if (isCrash)
         {
@@ -87,7 +91,7 @@ internal sealed class SimulatedBookHost : IBookHost
         }
 
         await UntilAsync(() => _cluster.Members.GetSiloStatus(silo.Address) == SiloStatus.Dead);
-        _silos[server % _silos.Length] = _cluster.Start(silo.Name);
+        _silos[server % _silos.Length] = successor ?? _cluster.Start(silo.Name);
         await UntilAsync(() => IsReady() && HaveSameRules());
         await PauseAsync(Second);
         return isCrash;
@@ -176,7 +180,7 @@ internal sealed class SimulatedBookHost : IBookHost
 
     private async Task RunAsync(BookSequence sequence)
     {
-        await StartAllAsync(Timeline.Fate.Happens("a third silo", 250) ? 3 : 2);
+        await StartAllAsync((_cluster.Mode == SiloMode.Awake ? 2 : 1) + (Timeline.Fate.Happens("a third silo", 250) ? 1 : 0));
         _violation = await sequence.RunAsync(this, kind =>
         {
             Timeline.Note($"book: {kind} is done");

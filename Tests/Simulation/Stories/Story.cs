@@ -1,5 +1,6 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Tests.Simulation.Runtime;
 
 namespace Throttle.Tests.Simulation.Stories;
 
@@ -21,7 +22,7 @@ internal sealed record Story(ulong Seed, RuleSet Rules, string[] Regions, Limite
     /// <summary>The end of the run.</summary>
     public const long End = 150 * Second;
 
-    /// <summary>The silos at the beginning.</summary>
+    /// <summary>The names of the silos.</summary>
     public static readonly string[] Silos = ["silo-1", "silo-2", "silo-3"];
 
     /// <summary>The programs beside the cluster.</summary>
@@ -32,6 +33,11 @@ internal sealed record Story(ulong Seed, RuleSet Rules, string[] Regions, Limite
 
     /// <summary>Whether buckets answer by messages only: nobody asks them directly, and nobody takes permits ahead.</summary>
     public bool IsByMessage { get; init; }
+
+    public SiloMode Mode { get; init; }
+
+    /// <summary>The silos that start first. Steps may start the others.</summary>
+    public string[] FirstSilos { get; init; } = Silos;
 
     /// <summary>The memory for queued work in each silo; null for plenty.</summary>
     public long? MaxQueuedBytes { get; init; }

@@ -9,7 +9,7 @@ internal sealed class StoryWriter
 {
     private const long Second = TimeSpan.TicksPerSecond;
     private const long LastRequest = Story.FaultsEnd + (20 * Second);
-    private static readonly string[] Callers = [.. Story.Silos, .. Story.Programs, .. Story.Programs];
+    private static readonly string[] AllCallers = [.. Story.Silos, .. Story.Programs, .. Story.Programs];
 
     private readonly Fate _fate;
     private readonly RuleSet _rules;
@@ -17,9 +17,14 @@ internal sealed class StoryWriter
     private readonly LimiterSpec[] _callLimits;
     private readonly long _keys;
     private readonly List<Step> _steps = [];
+    private readonly string[] _firstSilos;
+    private readonly string[] _callers;
 
-    private StoryWriter(ulong seed)
+    private StoryWriter(ulong seed, SiloMode mode)
     {
+        // The scenes with a second owner or overlapping stops need all silos.
+        var startsAlone = mode != SiloMode.Awake && seed % 10 is not (0 or 5 or 7);
+        (_firstSilos, _callers) = startsAlone ? (Story.Silos[..1], [.. AllCallers, .. Enumerable.Repeat(Story.Silos[0], 5)]) : (Story.Silos, AllCallers);
         _fate = new(seed);
         _regions = _fate.Between("regions", 0, 9) switch
         {
@@ -32,7 +37,7 @@ internal sealed class StoryWriter
         _keys = _fate.Between("keys", 1, 3);
     }
 
-    private string Caller => Callers[_fate.Between("caller", 0, Callers.Length - 1)];
+    private string Caller => _callers[_fate.Between("caller", 0, _callers.Length - 1)];
 
     private string Key => $"user-{_fate.Between("key", 1, _keys)}";
 
@@ -49,13 +54,13 @@ internal sealed class StoryWriter
     private int Few => _fate.Happens("none", 300) ? 0 : (int)_fate.Between("few", 1, 400);
 
     /// <summary>Writes a story. The same seed always has the same story.</summary>
-    public static Story Write(ulong seed)
+    public static Story Write(ulong seed, SiloMode mode = SiloMode.Awake)
     {
-        var writer = new StoryWriter(seed);
+        var writer = new StoryWriter(seed, mode);
         var (requests, fate) = ((int)writer._fate.Between("requests", 500, 1500), writer._fate);
 
-        // Any other fault would excuse a loss in overlapping stops, so half of those stories have none.
-        var isCalm = seed % 20 == 7 || (writer._regions.Length > 0 && fate.Happens("only regions fail", 500));
+        // Any other fault would excuse a loss in overlapping stops, so half of those stories have none. Nor have some with joins.
+        var isCalm = seed % 20 == 7 || (writer._regions.Length > 0 && fate.Happens("only regions fail", 500)) || (mode != SiloMode.Awake && seed % 10 == 1);
         writer.Add(isCalm ? 0 : (int)fate.Between("faults", 1, 6), _ => writer.Fault());
         writer.Add(requests, _ => writer.Request());
         writer.Add(requests / 40, _ => writer.Batch());
@@ -66,6 +71,7 @@ internal sealed class StoryWriter
         writer.Add(writer._regions.Length == 0 ? 0 : requests / 3, _ => writer.SharedRequest());
         writer.Add(writer._regions.Length == 0 ? 0 : (int)fate.Between("region faults", 0, 2), _ => writer.RegionFault());
         writer.AddScene(seed);
+        writer.AddJoins();
         var hasBacklog = seed % 3 == 2;
         writer._steps.AddRange(hasBacklog ? Backlog.Write(fate, writer._rules.Rules.First(rule => rule.Id == RuleChoice.Aging), () => writer.Caller) : []);
         return new(
@@ -77,6 +83,8 @@ internal sealed class StoryWriter
             fate.Happens("wrong clocks", 300) ? 5 * Second : 0,
             [.. writer._steps.OrderBy(step => step.At)])
         {
+            Mode = mode,
+            FirstSilos = writer._firstSilos,
             MaxQueuedBytes = hasBacklog && fate.Happens("little memory", 400) ? fate.Between("memory", 100_000, 300_000) : null,
         };
     }
@@ -101,6 +109,10 @@ internal sealed class StoryWriter
         5 => new SecondOwner(_fate).DuringACut(),
         _ => [],
     });
+
+    /// <summary>The second silo joins early enough to fail and leave the first one alone again. The third joins later.</summary>
+    private void AddJoins() => _steps.AddRange(Story.Silos[_firstSilos.Length..].Select(
+        (silo, i) => new StartSilo(_fate.Between("joins at", 8 * Second, 40 * Second) + (i * 30 * Second), silo)));
 
     private Ask Request()
     {

@@ -1,0 +1,23 @@
+using Throttle.Tests.Simulation.Runtime;
+using Throttle.Tests.Simulation.Stories;
+
+namespace Throttle.Tests.Simulation;
+
+/// <summary>The stories and the account book on silos whose buckets sleep.</summary>
+public sealed class SleepTests
+{
+    internal const string Seeds = "1-30";
+
+    [Theory]
+    [InlineData(nameof(SiloMode.Sleeping), false)]
+    [InlineData(nameof(SiloMode.Sleeping), true)]
+    [InlineData(nameof(SiloMode.LongTail), false)]
+    [InlineData(nameof(SiloMode.LongTail), true)]
+    public async Task Cluster_WhoseBucketsSleep_KeepsEveryPromise(string mode, bool isBook)
+    {
+        var output = await SimulatedSeeds.RunAsync("--mode", mode, $"--book={isBook}", "--seeds", Seeds, "--no-progress", "--enough", "1");
+
+        Assert.True(output.Contains(", 0 violations", StringComparison.Ordinal), output);
+        Assert.Matches(isBook ? "Crash [1-9]" : $"{nameof(StartSilo)} [1-9]", output);
+    }
+}
