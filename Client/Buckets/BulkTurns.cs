@@ -8,15 +8,19 @@ namespace Throttle.Client.Buckets;
 /// restart, most would be late, and so would the single requests among them. Safe for concurrent use.
 /// </summary>
 /// <param name="send">Answers a batch.</param>
+/// <param name="time">Measures the waits.</param>
 /// <param name="mostUnderWay">A batch waits while this many cold buckets of other batches are under way.</param>
 /// <param name="mostWaiting">Beyond this many waiting buckets, the oldest batch is sent, and load shedding decides.</param>
-internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, int mostUnderWay, int mostWaiting = 250_000)
+internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider time, int mostUnderWay, int mostWaiting = 250_000)
 {
     /// <summary>A batch with no more cold buckets than this never waits.</summary>
     public const int Few = 32;
 
+    /// <summary>After this time, a batch goes with the end of any other, so that a slow store delays nobody for minutes.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
-    private readonly Queue<(TaskCompletionSource Turn, int Buckets)> _line = [];
+    private readonly Queue<(TaskCompletionSource Turn, int Buckets, long Since)> _line = [];
     private int _underWay;
     private int _waiting;
 
@@ -46,7 +50,7 @@ internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, int mostUnder
         lock (_gate)
         {
             var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _line.Enqueue((turn, buckets));
+            _line.Enqueue((turn, buckets, time.GetTimestamp()));
             _waiting += buckets;
             LetGo(all: false);
             return turn.Task;
@@ -65,8 +69,9 @@ internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, int mostUnder
 
     private void LetGo(bool all)
     {
-        while ((all || _underWay < mostUnderWay || _waiting > mostWaiting) && _line.TryDequeue(out var next))
+        while (_line.TryPeek(out var next) && (all || _underWay < mostUnderWay || _waiting > mostWaiting || time.GetElapsedTime(next.Since) >= LongestWait))
         {
+            _line.Dequeue();
             (_underWay, _waiting) = (_underWay + next.Buckets, _waiting - next.Buckets);
             next.Turn.SetResult();
         }

@@ -44,7 +44,7 @@ internal sealed class Dispatcher(
 
     /// <summary>Answers calls of one kind. The list has the first call to each bucket.</summary>
     public Task AskAsync(List<RemoteCall> firsts) =>
-        (_turns ?? LazyInitializer.EnsureInitialized(ref _turns, () => new(AskSilosAsync, 250 * Environment.ProcessorCount))).SendAsync(firsts);
+        (_turns ?? LazyInitializer.EnsureInitialized(ref _turns, () => new(AskSilosAsync, calls.Time, 250 * Environment.ProcessorCount))).SendAsync(firsts);
 
     private Task AskSilosAsync(List<RemoteCall> firsts) =>
         Task.WhenAll(firsts.GroupBy(static ask => ask.Bucket.Owner).Select(group => AskSiloAsync(group.Key, [.. group]).AsTask()));

@@ -4,15 +4,17 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Tests.Cluster.Client;
 
 public sealed class BulkTurnsTests
 {
     private readonly Channel<(int Count, TaskCompletionSource Done)> _sent = Channel.CreateUnbounded<(int, TaskCompletionSource)>();
+    private readonly VirtualTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly BulkTurns _turns;
 
-    public BulkTurnsTests() => _turns = new(SendAsync, mostUnderWay: 100, mostWaiting: 300);
+    public BulkTurnsTests() => _turns = new(SendAsync, _time, mostUnderWay: 100, mostWaiting: 300);
 
     [Fact]
     public async Task Send_LargeColdBatches_GoOneAfterTheOther()
@@ -43,13 +45,16 @@ public sealed class BulkTurnsTests
         Assert.Equal(sent, _sent.Reader.Count);
     }
 
-    [Fact]
-    public async Task Send_ABatchGetsNoAnswer_LetsAllOthersGo()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Send_ABatchGetsNoAnswerOrTheLineIsSlow_LetsAllOthersGo(bool isSlow)
     {
         List<RemoteCall>[] batches = [BatchOf(100), BatchOf(101), BatchOf(102)];
         Array.ForEach(batches, batch => _ = _turns.SendAsync(batch));
 
-        batches[0][0].Answer = Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.NoAnswer));
+        batches[0][0].Answer = isSlow ? null : Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.NoAnswer));
+        _time.Advance(isSlow ? BulkTurns.LongestWait : TimeSpan.Zero);
         (await _sent.Reader.ReadAsync()).Done.SetResult();
 
         Assert.Equal(101 + 102, (await _sent.Reader.ReadAsync()).Count + (await _sent.Reader.ReadAsync()).Count);
