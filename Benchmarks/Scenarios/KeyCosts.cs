@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using Throttle.Benchmarks.Programs;
 using Throttle.Grains;
 using Throttle.Grains.Buckets;
+using Throttle.Grains.Upkeep;
 using Throttle.Server;
 using Throttle.Silo;
 using Throttle.Testing;
@@ -67,6 +68,9 @@ internal static class KeyCosts
             ["Buckets:LongTail"] = $"{isLongTail}",
         });
         await using var server = await builder.StartAsync();
+
+        // The sweep of the store allocates by the time that passes, not by the requests.
+        await server.Services.GetServices<ILifecycleParticipant<ISiloLifecycle>>().OfType<RecordSweep>().Single().StopAsync(CancellationToken.None);
 
         // The server behaves as if it had many activations already.
         server.Services.GetRequiredService<IOptions<BucketGrainOptions>>().Value.FewActivations = 0;

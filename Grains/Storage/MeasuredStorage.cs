@@ -22,8 +22,12 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : 
     /// <summary>Raises <see cref="WritingBack"/>, and waits for all grains.</summary>
     public Task WriteBackAsync() => Task.WhenAll((WritingBack?.GetInvocationList() ?? []).Cast<Func<Task>>().Select(writeBack => writeBack()));
 
-    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        TraceAsync("read", stateName, grainId, grainState, static (storage, record, id, state) => storage.ReadStateAsync(record, id, state));
+    /// <summary>Raises <see cref="Damaged"/>. The reader does so, because a read then needs no async frame here.</summary>
+    public void ReportDamaged(RecordName name) => Damaged?.Invoke(name);
+
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => ThrottleTraces.AreOn
+        ? TraceAsync("read", stateName, grainId, grainState, static (storage, record, id, state) => storage.ReadStateAsync(record, id, state))
+        : inner.ReadStateAsync(stateName, grainId, grainState);
 
     public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         TraceAsync("write", stateName, grainId, grainState, static (storage, record, id, state) => storage.WriteStateAsync(record, id, state), writes);
@@ -42,11 +46,6 @@ internal sealed class MeasuredStorage(IGrainStorage inner, LatencyLog writes) : 
             // The operation starts in the grain's turn, because it reads the state. The rest touches no grain, and so needs no turn.
             await operation(inner, record, grainId, state).ConfigureAwait(false);
             isSuccess = true;
-        }
-        catch (DamagedRecordException e)
-        {
-            Damaged?.Invoke(e.Name);
-            throw;
         }
         finally
         {

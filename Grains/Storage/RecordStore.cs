@@ -41,6 +41,7 @@ internal sealed class RecordStore<TRecord>(
         }
         catch (DamagedRecordException e)
         {
+            (storage as MeasuredStorage)?.ReportDamaged(e.Name);
             Unlearn();
             Learn(e.Tag, hasRecord: true);
             throw;
@@ -85,8 +86,9 @@ internal sealed class RecordStore<TRecord>(
         {
             await storage.ReadStateAsync(stateName, grainId, state, CancellationToken.None);
         }
-        catch (DamagedRecordException)
+        catch (DamagedRecordException e)
         {
+            (storage as MeasuredStorage)?.ReportDamaged(e.Name);
             return false;
         }
 
