@@ -1,4 +1,6 @@
 using Throttle.Core.Rules;
+using Throttle.Grains.Buckets;
+using Throttle.Grains.Ownership;
 using Throttle.Tests.Cluster.Harness;
 using Throttle.Tests.Cluster.Inline;
 using Throttle.Tests.Cluster.Lifetime;
@@ -25,12 +27,43 @@ public sealed class SleepingEngineTests(SleepingEngineTests.SleepySilo shared) :
 
         public async Task<EngineHarness> UseAsync(Rule[] rules)
         {
+            await ForgetAllAsync();
             await _cluster.UseAsync(rules);
             return new ClusterHarness(_cluster, _cluster.ThrottleOf(_cluster.Silos[0]), ThrottleCluster.RulesOf(_cluster.Silos[0]));
         }
 
-        public Task<InlineHarness> UseInlineAsync() => ExternalInlineLimitsTests.StartAsync(_cluster, _cluster.Silos[0].ServiceProvider);
+        public async Task<InlineHarness> UseInlineAsync()
+        {
+            await ForgetAllAsync();
+            return await ExternalInlineLimitsTests.StartAsync(_cluster, _cluster.Silos[0].ServiceProvider);
+        }
 
         protected virtual void Configure(Grains.BucketGrainOptions options) => CrowdedCluster.SleepAtOnce(options);
+
+        /// <summary>The rows and records of an earlier test have no activation whose end would remove them.</summary>
+        private async Task ForgetAllAsync()
+        {
+            var silo = _cluster.Silos[0];
+            await _cluster.AdvanceAsync(TimeSpan.FromDays(100));
+            await Eventually.IsTrueAsync(
+                async () =>
+                {
+                    await _cluster.EndBucketsAsync();
+                    foreach (var (table, (key, row)) in silo.Owned().Tables.SelectMany(table => table.Entries.Select(entry => (table, entry))))
+                    {
+                        lock (row)
+                        {
+                            if (row.IsAsleep && table.TryReplace(key, row, null) && row is SleepingBucket)
+                            {
+                                silo.Sole().Release();
+                            }
+                        }
+                    }
+
+                    return silo.Owned().Tables.All(table => table.Entries.IsEmpty) && (silo.Sole().Claims, silo.Owned().Count) == (0, 0);
+                },
+                "no entry, claim or room is left");
+            _cluster.Storage.Delete(BucketPlacement.Buckets);
+        }
     }
 }

@@ -69,6 +69,9 @@ public sealed class TestStorage : IGrainStorage
     /// <summary>Forgets everything, as a store without a disk does that is started again.</summary>
     public void Lose() => _records.Clear();
 
+    /// <summary>Deletes the records of one type of grain.</summary>
+    public void Delete(GrainType type) => _records.Keys.Where(name => name.Grain.Type.Equals(type)).ToList().ForEach(name => _records.TryRemove(name, out _));
+
     /// <summary>Returns a storage with the present records. A cluster that starts on it is this one after a crash.</summary>
     public TestStorage Copy()
     {

@@ -12,7 +12,6 @@ using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains;
-using Throttle.Grains.Buckets;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 
@@ -116,7 +115,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
         await EveryoneHasOverridesAsync(Rules);
     }
 
-    /// <summary>Ends every bucket's activation, as if it were collected, and drops the rows of full buckets.</summary>
+    /// <summary>Ends every bucket's activation, as if it were collected.</summary>
     public async Task EndBucketsAsync()
     {
         foreach (var type in Wire.WireTypes.Grains.Select(Types.GetGrainType).Where(t => t.ToString() != "throttle-rules"))
@@ -124,8 +123,6 @@ public sealed class ThrottleCluster : IAsyncDisposable
             var buckets = await Client.GetGrain<IManagementGrain>(0).GetActiveGrains(type);
             await EndsAsync(Task.WhenAll(buckets.Select(Host.DeactivateAsync)), $"the grains of the type {type} to end");
         }
-
-        await Task.WhenAll(Silos.Select(silo => silo.ServiceProvider.GetRequiredService<RowSweep>().SweepAsync()));
     }
 
     /// <summary>Returns once every silo works with these rules.</summary>
