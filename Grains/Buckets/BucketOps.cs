@@ -56,7 +56,10 @@ internal static class BucketOps
             }
 
             var result = new PackWriter();
-            var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, new(owner.Context.Ids.IsFull, owner.Key.Plan), out var undo);
+
+            // The first id keeps a bucket in memory from sleeping.
+            var hasNoRoomForId = owner.Context.Ids.IsFull || (owner.Durable is { Storage: null, Bucket.Ids: null } && owner.Context.Owned.Room.IsOverdrawn);
+            var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, new(hasNoRoomForId, owner.Key.Plan), out var undo);
             transaction.Record(PendingChange.Of(effect, returned, undo));
             return new(result, owner.Key.Version);
         }

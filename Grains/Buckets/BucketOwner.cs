@@ -180,7 +180,7 @@ internal sealed class BucketOwner
     public void LeaveForRoom()
     {
         using var turn = Enter();
-        if (CanLeave(turn.Now))
+        if (OpenCalls == 0 && CanLeave(turn.Now))
         {
             Leave(isIdle: true);
         }

@@ -40,5 +40,9 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
     public LimiterDecision WithEndOfBlock(in LimiterDecision decision) =>
         bucketless is null ? decision : RuleAnswers.WithEndOfBlock(bucketless, decision, owner.Context.Silo.Clock);
 
-    public BucketReply Reply(in LimiterDecision decision) => new(WithEndOfBlock(decision), owner.Key.Version, owner.Context.Silo.Owner);
+    public BucketReply Reply(in LimiterDecision decision)
+    {
+        owner.Direct.NoteCost(decision);
+        return new(WithEndOfBlock(decision), owner.Key.Version, owner.Context.Silo.Owner);
+    }
 }

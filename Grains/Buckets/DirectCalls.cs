@@ -19,6 +19,7 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     private BucketStorage? _storage;
     private long _until;
     private long _remaining;
+    private long _cost = 1;
     private bool _isUsed;
 
     public IActivation Activation => owner.Activation;
@@ -26,6 +27,9 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     public override bool IsAsleep => false;
 
     public override long LastRemaining => _remaining;
+
+    /// <summary>Whether the bucket has refused its last request, or has too few permits for another one like it.</summary>
+    public bool IsSpent => _remaining < _cost;
 
     /// <summary>The instant of the last call, or a later one if the owner cannot leave before. Any thread may read it.</summary>
     public long BusyUntil { get; set; }
@@ -39,6 +43,9 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     /// <param name="remaining">The permits that are left.</param>
     public void Allow(object? terms, long until, long remaining) =>
         (_terms, _bucket, _storage, _until, _remaining, NeedsTurn) = (terms, owner.Durable.Bucket, owner.Durable.Storage, until, remaining, false);
+
+    /// <summary>Notes the cost of a request. The caller holds the lock.</summary>
+    public void NoteCost(in LimiterDecision decision) => _cost = decision.IsAllowed ? Math.Max(1, decision.Grant.Permits) : long.MaxValue;
 
     public override bool TryAcquire(object terms, long permits, long now, out LimiterDecision decision)
     {
@@ -62,6 +69,7 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     public override bool TryPeekLocked(object terms, long permits, long now, out LimiterDecision decision)
     {
         decision = default;
+        _cost = permits > 0 ? permits : _cost;
         return Allows(terms, now) && _bucket!.TryPeek(permits, now, mustBeDurable: _storage is not null, out decision);
     }
 

@@ -22,7 +22,8 @@ internal static class IdlePolicy
             return durable.Arrived is null;
         }
 
-        if (durable.Storage?.IsExact(bucket, now) == false)
+        // Another region may repeat a charge that the bucket must recognize, even when it is full again.
+        if (durable.Storage?.IsExact(bucket, now) == false || owner.Key.Rule is { AcrossRegions: true })
         {
             return false;
         }
@@ -32,8 +33,8 @@ internal static class IdlePolicy
             return true;
         }
 
-        // Neither reservations nor the counts for other regions are stored.
-        if (bucket.HasWaiting || owner.Key.Rule is { AcrossRegions: true })
+        // Reservations are neither stored nor packed.
+        if (bucket.HasWaiting)
         {
             return false;
         }
@@ -45,7 +46,7 @@ internal static class IdlePolicy
         }
 
         // A spent bucket refuses without a read, also while storage fails.
-        return bucket.Peek(0, now).Remaining > 0 || (!owner.Tenancy.IsBrief && owner.Context.Idle.IsOvercrowded);
+        return !owner.Direct.IsSpent || (!owner.Tenancy.IsBrief && owner.Context.Idle.IsOvercrowded);
     }
 
     /// <summary>Starts the work that lets the owner leave at the next check, or postpones that check.</summary>

@@ -161,7 +161,15 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
             return;
         }
 
-        await (row.Bucket is SleepingBucket ? ActivateAsync(row.GrainKey) : LoadAsync(row.GrainKey)).ConfigureAwait(false);
+        if (row.Bucket is SleepingBucket)
+        {
+            await ActivateAsync(row.GrainKey).ConfigureAwait(false);
+        }
+        else if (!await TryLoadAsync(row.GrainKey).ConfigureAwait(false))
+        {
+            return;
+        }
+
         lock (row.Bucket)
         {
             // If the row is still here, another silo has the grain. That silo has read the record, or has counted the bucket as lost.
@@ -172,9 +180,13 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
         }
     }
 
-    private Task LoadAsync(string grainKey) => BucketGrainKey.IsInline(grainKey)
-        ? _references.Create(grainKey).AskAsync(InlineCalls.Look, CancellationToken.None).AsTask()
-        : _references.Create(grainKey).RunAsync(Load, silo.Rules.Current.Version, cancellationToken: CancellationToken.None).AsTask();
+    private async Task<bool> TryLoadAsync(string grainKey)
+    {
+        var grain = _references.Create(grainKey);
+        return BucketGrainKey.IsInline(grainKey)
+            ? (await grain.AskAsync(InlineCalls.Look, CancellationToken.None).ConfigureAwait(false)).Error is null
+            : (await grain.RunAsync(Load, silo.Rules.Current.Version, cancellationToken: CancellationToken.None).ConfigureAwait(false)).Error is null;
+    }
 
     private readonly record struct Row(BucketTable Table, string Key, OwnedBucket Bucket)
     {

@@ -15,6 +15,7 @@ internal sealed class Tenancy(BucketOwner owner)
     // Null if the grain's key names no bucket. Each call then says so.
     private BucketTable? _table;
     private LinkedListNode<BucketOwner>? _watched;
+    private StoredRow? _taken;
     private bool _hasClaim;
 
     /// <summary>Whether the owner leaves after its first call, because the key is rare.</summary>
@@ -90,7 +91,9 @@ internal sealed class Tenancy(BucketOwner owner)
             Context.Idle.Remove(_watched);
         }
 
-        var row = isIdle && owner.Work is null ? CreateRow(owner.Now) : null;
+        var row = _taken is not null && owner.Durable.Storage is { HasRead: false } ? _taken.Retried(owner.Now)
+            : isIdle && owner.Work is null ? CreateRow(owner.Now)
+            : null;
         if (row is null)
         {
             _table?.TryReplace(Key, owner.Direct, null);
@@ -159,6 +162,7 @@ internal sealed class Tenancy(BucketOwner owner)
         {
             // The record counts even if the key's limit is now kept in memory.
             owner.Durable.MoveToStorage();
+            _taken = (StoredRow)previous;
         }
 
         return true;
@@ -193,11 +197,11 @@ internal sealed class Tenancy(BucketOwner owner)
         return new SleepingBucket(Context.Share(new(Context, set, owner.Key.IsInline ? null : rule, caller, bucket.Spec, facts)), bucket, now);
     }
 
-    /// <summary>Beyond the first keys of a rule, most stored buckets need no row. The rules tell their next owner to read the record.</summary>
+    /// <summary>Beyond the first keys of a rule, most stored buckets need no row. Their next owner reads the record if the rule is persisted.</summary>
     private StoredRow? CreateStoredRow(Bucket bucket, long now)
     {
         var level = bucket.Peek(0, now);
-        if (level.Remaining > 0 && Context.IsStoreSwept && !owner.Key.IsInline && _table!.Asleep >= Context.Silo.Options.FewActivations)
+        if (!owner.Direct.IsSpent && Context.IsStoreSwept && !owner.Key.IsInline && _table!.Asleep >= Context.Silo.Options.FewActivations)
         {
             return null;
         }

@@ -44,6 +44,9 @@ internal sealed partial class BucketRoom
     /// <summary>The number of buckets.</summary>
     public long Count => _shares.Sum(share => share.Value.Count);
 
+    /// <summary>Whether so many rows have woken, which needs no free room, that no further one should have to stay awake.</summary>
+    public bool IsOverdrawn => _areRowsLight && _budget.Count - _budget.Max > _budget.Max / 4;
+
     /// <summary>The number of buckets that fit, at the present proportion of rows.</summary>
     private long Max => _areRowsLight && _budget.Count is > 0 and var used ? Math.Max(_max, (long)((Int128)_budget.Max * Count / used)) : _max;
 

@@ -17,5 +17,8 @@ internal sealed class StoredRow(long remaining, long endsAt, bool needsGrain) : 
 
     public bool NeedsGrain => needsGrain;
 
+    /// <summary>Returns the row to keep after a read that has failed.</summary>
+    public StoredRow Retried(long now) => new(remaining, Math.Max(endsAt, now + TimeSpan.TicksPerMinute), needsGrain);
+
     public override bool TryEnd(long now, bool isUrgent) => isUrgent || (now >= endsAt && !needsGrain);
 }

@@ -47,6 +47,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// <summary>Whether the bucket has changed since the last write of its exact state.</summary>
     public bool IsDirty { get; private set; }
 
+    /// <summary>Whether a read has shown what storage holds.</summary>
+    public bool HasRead => _inherited.Sequence >= 0;
+
     /// <summary>Whether the last write has failed.</summary>
     public bool IsFailing { get; private set; }
 

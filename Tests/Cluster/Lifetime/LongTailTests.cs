@@ -93,15 +93,17 @@ public sealed class LongTailTests : SleepingBucketTests
         Assert.Equal((FailureReason.Storage, 9_989), (failed.Error?.Reason, await cluster.TakeAsync("1")));
     }
 
-    [Fact]
-    public async Task Acquire_QuotaSpentByOneCall_RefusesWhileStorageFails()
+    [Theory]
+    [InlineData(10_000, 1)]
+    [InlineData(9_997, 500)]
+    public async Task Acquire_QuotaSpentByOneCall_RefusesWhileStorageFails(long first, long next)
     {
         await using var cluster = await StartWithQuotaAsync();
-        await cluster.TakeAsync("1", 10_000);
+        await cluster.TakeAsync("1", first);
 
         cluster.Storage.Break((_, _) => StorageFault.FailsBefore);
 
-        Assert.Equal(-1, await cluster.TakeAsync("1"));
+        Assert.Equal(-1, await cluster.TakeAsync("1", next));
     }
 
     [Fact]

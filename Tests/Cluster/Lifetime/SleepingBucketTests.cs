@@ -86,6 +86,42 @@ public class SleepingBucketTests
     }
 
     [Fact]
+    public async Task Acquire_ManyRowsReturnWithIds_KeepsNoMoreActivationsThanFit()
+    {
+        await using var cluster = await StartAsync(options => (options.MaxBuckets, options.AreRowsLight) = (100, true));
+        await FallAsleepAsync(cluster, 400);
+        var remembered = 0;
+
+        for (var key = 0; key < 400; key++)
+        {
+            var request = new ThrottleRequest(new Attributes("user", $"{key}")) { Id = new($"order-{key}") };
+            remembered += (await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync(request)).IsAllowed ? 1 : 0;
+        }
+
+        Assert.InRange(remembered, 50, 125);
+        Assert.Equal(6, await cluster.TakeAsync("399"));
+    }
+
+    [Fact]
+    public async Task Sweep_ReadOfAStoredBucketFails_KeepsItsRowUntilTheRecordIsDeleted()
+    {
+        await using var cluster = await StartAsync(options => options.IsStoreSwept = false);
+        await cluster.UseAsync(Slow with { Durability = Durability.Persisted });
+        await cluster.TakeAsync("1");
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+        await cluster.SweepUntilAsync();
+        cluster.Storage.Break((_, _) => StorageFault.FailsBefore);
+
+        Assert.Equal(FailureReason.Storage, (await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync([("user", "1")])).Error?.Reason);
+        await cluster.SweepUntilAsync();
+
+        Assert.Equal(["slow/1"], cluster.Silos[0].Owned().GrainKeys);
+        cluster.Storage.Break(null);
+        await cluster.AdvanceAsync(TimeSpan.FromHours(1));
+        await cluster.AdvanceUntilAsync(() => !cluster.Storage.Holds(cluster.Bucket("slow", "1").GetGrainId()), "the record is deleted");
+    }
+
+    [Fact]
     public async Task Join_SleepingBuckets_AreHandedOverWithoutALoss()
     {
         await using var cluster = await StartAsync();
