@@ -44,6 +44,15 @@ public class SleepingBucketTests
     }
 
     [Fact]
+    public async Task Acquire_NewKeyAfterALoss_StartsWithTheRefillSinceThen()
+    {
+        await using var cluster = await StartAsync();
+        cluster.Silos[0].ServiceProvider.GetRequiredService<ClusterLosses>().Learn(TimeSpan.FromHours(2));
+
+        Assert.Equal((1, 0, -1), (await cluster.TakeAsync("1"), await cluster.TakeAsync("1"), await cluster.TakeAsync("1")));
+    }
+
+    [Fact]
     public async Task ListAndErase_SleepingBuckets_IncludeThem()
     {
         await using var cluster = await StartAsync();

@@ -14,7 +14,7 @@ internal sealed record Mutant(string Name, string File, string Text, string Repl
     public bool IsForBook => Name.StartsWith("book: ", StringComparison.Ordinal);
 
     /// <summary>The mode in which the faulty code runs.</summary>
-    public SiloMode Mode => Name.Contains("rows: ", StringComparison.Ordinal) ? SiloMode.LongTail : SiloMode.Awake;
+    public SiloMode Mode => Name.StartsWith("rows: ", StringComparison.Ordinal) ? SiloMode.LongTail : SiloMode.Awake;
 
     /// <summary>The seeds that the tests run in that mode.</summary>
     public string TestedSeeds => Mode != SiloMode.Awake ? SleepTests.Seeds : IsForBook ? BookTests.Seeds : string.Join(',', SimulatedSeeds.All);

@@ -21,6 +21,9 @@ internal sealed class Disk
         set => (_slowPerMille, WasSlow) = (value, WasSlow || value > 0);
     }
 
+    /// <summary>The grains whose writes have met a record with another version.</summary>
+    public List<GrainId> Conflicts { get; } = [];
+
     /// <summary>Whether reads never fail.</summary>
     public bool SparesReads { get; set; }
 

@@ -40,11 +40,12 @@ internal sealed class NodeStorage(Silo silo) : IGrainStorage
         });
     }
 
-    private void Check((string, GrainId) place, string? known)
+    private void Check((string, GrainId Grain) place, string? known)
     {
         var stored = Disk.Records.TryGetValue(place, out var record) ? record.Etag : null;
         if (!string.Equals(stored, known, StringComparison.Ordinal))
         {
+            Disk.Conflicts.Add(place.Grain);
             throw new InconsistentStateException("The record has another version.", stored, known);
         }
     }

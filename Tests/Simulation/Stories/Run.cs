@@ -165,7 +165,12 @@ internal sealed class Run
 
     private string[] Judge() => Cluster.Timeline.Error is { } error
         ? [$"The simulation failed: {error}"]
-        : [.. Observer.Judge(), .. Ledger.Judge(), .. Slots.Judge(), .. Work.Values.SelectMany(work => work.Judge()), .. JudgeStops()];
+        : [.. Observer.Judge(), .. Ledger.Judge(), .. Slots.Judge(), .. Work.Values.SelectMany(work => work.Judge()), .. JudgeStops(), .. JudgeOwners()];
+
+    /// <summary>Storage keeps a second owner from granting too much, so only its conflicts show that there was one.</summary>
+    private IEnumerable<string> JudgeOwners() => _story.Steps.Any(step => step is Fault and not (CrashRegion or CutOffRegion))
+        ? []
+        : Cluster.Disk.Conflicts.Distinct().Select(grain => $"{grain} had two owners, although nothing has failed");
 
     /// <summary>A loss empties the new buckets of all clients. Stops must not cause one while a silo stays.</summary>
     private IEnumerable<string> JudgeStops()

@@ -72,6 +72,7 @@ internal sealed class StoryWriter
         writer.Add(writer._regions.Length == 0 ? 0 : (int)fate.Between("region faults", 0, 2), _ => writer.RegionFault());
         writer.AddScene(seed);
         writer.AddJoins();
+        writer.AddRivals(mode == SiloMode.Awake ? 0 : 12);
         var hasBacklog = seed % 3 == 2;
         writer._steps.AddRange(hasBacklog ? Backlog.Write(fate, writer._rules.Rules.First(rule => rule.Id == RuleChoice.Aging), () => writer.Caller) : []);
         return new(
@@ -113,6 +114,16 @@ internal sealed class StoryWriter
     /// <summary>The second silo joins early enough to fail and leave the first one alone again. The third joins later.</summary>
     private void AddJoins() => _steps.AddRange(Story.Silos[_firstSilos.Length..].Select(
         (silo, i) => new StartSilo(_fate.Between("joins at", 8 * Second, 40 * Second) + (i * 30 * Second), silo)));
+
+    /// <summary>The first silo and a client ask for a new key at once. The client's call starts the grain while the other call waits for storage.</summary>
+    private void AddRivals(int keys)
+    {
+        for (var i = 0; i < keys; i++)
+        {
+            var ask = new Ask(_fate.Between("rivals at", 3 * Second, 8 * Second), Story.Silos[0], _rules.Rules[i % RuleChoice.Varied].Id, $"new-{i}", 1, 0);
+            _steps.AddRange(ask, ask with { Caller = Story.Programs[0] });
+        }
+    }
 
     private Ask Request()
     {
