@@ -22,9 +22,18 @@ internal static partial class BucketLoader
         var (limit, isPersisted) = (rule?.Limit ?? KeyLimit.None, rule?.IsPersisted() != false);
         if (durable.Bucket is null)
         {
-            Begin(owner, Unpack(owner, limit, isPersisted) ?? (isPersisted || durable.Storage is not null
-                ? await RestoreAsync(owner, limit, await durable.MoveToStorage().ReadAsync())
-                : await CreateInMemoryAsync(owner, limit)));
+            if (Unpack(owner, limit, isPersisted) is { } arrived)
+            {
+                Begin(owner, arrived);
+            }
+            else if (isPersisted || durable.Storage is not null)
+            {
+                await RestoreAsync(owner, limit, await durable.MoveToStorage().ReadAsync());
+            }
+            else
+            {
+                await CreateInMemoryAsync(owner, limit);
+            }
         }
 
         if (durable.MustRead)
@@ -62,7 +71,13 @@ internal static partial class BucketLoader
         {
             var arrived = owner.Durable.Arrived!;
             var limit = arrived.Limit.ToSpec();
-            Begin(owner, Unpack(owner, limit, arrived.IsPersisted) ?? await RestoreAsync(owner, limit, await owner.Durable.MoveToStorage().ReadAsync()));
+            if (Unpack(owner, limit, arrived.IsPersisted) is { } unpacked)
+            {
+                Begin(owner, unpacked);
+                return;
+            }
+
+            await RestoreAsync(owner, limit, await owner.Durable.MoveToStorage().ReadAsync());
         }
     }
 
@@ -149,25 +164,25 @@ internal static partial class BucketLoader
         return null;
     }
 
-    private static void Begin(BucketOwner owner, Bucket bucket)
+    private static void Begin(BucketOwner owner, Bucket bucket, string? plan = null)
     {
         using var turn = owner.Enter();
         owner.Durable.Bucket = bucket;
-        owner.Key.RecallCaller(bucket, turn.Now);
+        owner.Key.RecallCaller(bucket, plan, turn.Now);
         owner.Durable.Adapt(turn.Now);
     }
 
     /// <summary>Continues with the bucket of a record that was read, or creates one if there is none.</summary>
-    private static async ValueTask<Bucket> RestoreAsync(BucketOwner owner, LimiterSpec limit, BucketRecord? record)
+    private static async ValueTask RestoreAsync(BucketOwner owner, LimiterSpec limit, BucketRecord? record)
     {
         var durable = owner.Durable;
         var stored = await durable.OpenStorage().RestoreAsync(record, limit);
         (durable.IsRestored, durable.Heard) = (stored is not null, RegionShare.FromWire(record?.Heard));
         durable.BucketVersion = record?.RulesVersion ?? owner.Key.Version;
-        return stored is null ? Bucket.Create(limit, owner.Now) : SinceWritten(owner, stored, record!.WrittenAt);
+        Begin(owner, stored is null ? Bucket.Create(limit, owner.Now) : SinceWritten(owner, stored, record!.WrittenAt), record?.Plan);
     }
 
-    private static async ValueTask<Bucket> CreateInMemoryAsync(BucketOwner owner, LimiterSpec limit)
+    private static async ValueTask CreateInMemoryAsync(BucketOwner owner, LimiterSpec limit)
     {
         var durable = owner.Durable;
         await owner.Context.Losses.CatchUpAsync(owner.Activation.RegisteredAt);
@@ -175,7 +190,15 @@ internal static partial class BucketLoader
         // A record is exact, so permits that are only presumed to be used must not count in it.
         durable.Home = owner.Key.MayHaveRecord(owner.Now) ? BucketHome.MustRead : InMemory(owner);
         (durable.UsedUnread, durable.BucketVersion) = (0, owner.Key.Version);
-        return CreateAfterLosses(owner, limit, owner.Now);
+        var bucket = CreateAfterLosses(owner, limit, owner.Now);
+        if (durable is { MustRead: true, IsPresumed: false })
+        {
+            // The previous owner may have left just before the edit. A merge would keep only its quotas, not its plan or the use of a short limit.
+            await RestoreAsync(owner, limit, await durable.MoveToStorage().ReadAsync());
+            return;
+        }
+
+        Begin(owner, bucket);
     }
 
     /// <returns>The bucket that has come from another silo; null if there is none, or if it is unreadable and storage has it, too.</returns>

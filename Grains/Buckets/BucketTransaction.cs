@@ -42,6 +42,12 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
 
     public BucketReply Reply(in LimiterDecision decision)
     {
+        // A refusal makes the member of a group active. The record must show that before the owner leaves.
+        if (!decision.IsAllowed && bucket.Spec is FairShareSpec)
+        {
+            owner.Durable.Storage?.Touch(now);
+        }
+
         owner.Direct.NoteCost(decision);
         return new(WithEndOfBlock(decision), owner.Key.Version, owner.Context.Silo.Owner);
     }

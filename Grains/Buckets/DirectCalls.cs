@@ -26,6 +26,8 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
 
     public override bool IsAsleep => false;
 
+    public override string? Caller => owner.Key.Followed.Caller;
+
     public override long LastRemaining => _remaining;
 
     /// <summary>Whether the bucket has refused its last request, or has too few permits for another one like it.</summary>
@@ -70,7 +72,10 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     {
         decision = default;
         _cost = permits > 0 ? permits : _cost;
-        return Allows(terms, now) && _bucket!.TryPeek(permits, now, mustBeDurable: _storage is not null, out decision);
+
+        // Even a refusal changes what a group stores.
+        return Allows(terms, now) && (_storage is null || permits == 0 || _bucket!.Spec is not FairShareSpec)
+            && _bucket!.TryPeek(permits, now, mustBeDurable: _storage is not null, out decision);
     }
 
     public override LimiterDecision TakeLocked(long permits, long now)

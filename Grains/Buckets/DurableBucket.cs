@@ -63,6 +63,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     bool IStoredBucket.IsInCluster => owner.Context.Owned.IsOpen;
 
+    string? IStoredBucket.Plan => Key.PlanName;
+
     bool IStoredBucket.IsBrief => owner.Tenancy.IsBrief;
 
     private KeyRule Key => owner.Key;
@@ -135,7 +137,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             return;
         }
 
-        var (version, marks) = (BucketVersion, Key.Marks);
+        var (version, marks, before) = (BucketVersion, Key.Marks, bucket.Spec);
         CheckForRecord(now);
         if (marks.PurgedAt > version)
         {
@@ -151,6 +153,11 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             Bucket.ReportStored(null);
             Storage?.Touch(now);
         }
+        else if (Bucket.Spec != before && (Key.Plans is null || Key.PlanName is not null))
+        {
+            // The next owner would convert the old record at a later instant. A conversion to a plan that is only guessed is not worth keeping.
+            Storage?.Touch(now);
+        }
 
         // A silo whose rules lag must not date the state back, or the same purge would hit it twice.
         BucketVersion = Math.Max(version, Key.Version);
@@ -164,11 +171,16 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     /// <summary>Gives the bucket the limit of the key's override or else the caller's plan, and the caller's billing cycle.</summary>
     public void FollowCaller(string? caller, long now)
     {
-        var before = Key.Rule;
+        var (before, plan) = (Key.Rule, Key.PlanName);
         Key.FollowCaller(caller, now);
         if (Bucket is not { } bucket)
         {
             return;
+        }
+
+        if (plan is not null && plan != Key.PlanName)
+        {
+            Storage?.Touch(now);
         }
 
         if (Key.Rule is { } rule && !ReferenceEquals(rule, before) && !ReferenceEquals(bucket.Spec, rule.Limit))

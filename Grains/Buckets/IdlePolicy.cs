@@ -1,3 +1,5 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Grains.Buckets;
@@ -28,11 +30,11 @@ internal static class IdlePolicy
             return false;
         }
 
-        if (bucket.IsFresh(now))
-        {
-            return true;
-        }
+        return bucket.IsFresh(now) || MayLeaveUsed(owner, bucket, now);
+    }
 
+    private static bool MayLeaveUsed(BucketOwner owner, Bucket bucket, long now)
+    {
         // Reservations are neither stored nor packed.
         if (bucket.HasWaiting)
         {
@@ -40,9 +42,15 @@ internal static class IdlePolicy
         }
 
         // Ids would make a row large.
-        if (durable.Storage is null)
+        if (owner.Durable.Storage is null)
         {
             return bucket.Ledger is null && owner.Tenancy.TryClaim();
+        }
+
+        // The record is only kept for a resting limit. The next owner might not read it, and would forget the use of the present one.
+        if (owner.Key.Rule?.IsPersisted() == false && !bucket.IsUnused(now))
+        {
+            return false;
         }
 
         // A spent bucket refuses without a read, also while storage fails.

@@ -47,6 +47,12 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
     /// <inheritdoc cref="OpContext.Plan"/>
     public LimiterSpec? Plan => Rule?.Override is null ? null : _set!.RuleFor(_set.IndexOf(Rule.Id), Name.Key, _caller).Limit;
 
+    /// <summary>The plans of the rule, even under an override; null if it has none.</summary>
+    public Plans? Plans => Rule?.Override is null ? Rule?.Plans : _set!.Rules[_set.IndexOf(Rule.Id)].Plans;
+
+    /// <summary>The plan of the last caller; empty for the default, and null if no caller has named one.</summary>
+    public string? PlanName => Plans is { } plans && CallerText.PlanOf(_caller) is { } named ? NameIn(plans, named) : null;
+
     /// <summary>Whether the key may have a record that an earlier limit has left. A rule that says <c>durability: memory</c> never looks for one.</summary>
     public bool MayHaveRecord(long now) => rules.LeftRecords is { IsEmpty: false } left && Name is var (id, key) && left.MayHaveRecord(id, key, now)
         && _set?.IndexOfBuckets(id) is >= 0 and var index && _set.Rules[index] is { Durability: Durability.Auto, Limit: not QueueSpec };
@@ -76,12 +82,18 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
         }
     }
 
-    /// <summary>Recognizes the last caller of a restored bucket by its limit.</summary>
-    public void RecallCaller(Bucket bucket, long now)
+    /// <summary>Recognizes the last caller of a restored bucket: by the plan in its record, or else by its limit.</summary>
+    public void RecallCaller(Bucket bucket, string? plan, long now)
     {
-        if (Rule is { Plans: not null } && bucket.Spec != Rule.Limit && KeyLimit.PlanOf(_set!.Rules[_set.IndexOf(Rule.Id)], bucket) is { } last)
+        if (Plans is null)
         {
-            (_caller, Rule) = (last, Find(last, now));
+            return;
+        }
+
+        plan ??= Rule!.Plans is not null && bucket.Spec != Rule.Limit ? KeyLimit.PlanOf(_set!.Rules[_set.IndexOf(Rule.Id)], bucket) : null;
+        if (plan is not null && plan != PlanName)
+        {
+            (_caller, Rule) = (plan, Find(plan, now));
         }
     }
 
@@ -134,6 +146,8 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
             _ => $"There is no rule '{id}' in version {Version} of the rules.",
         });
     }
+
+    private static string NameIn(Plans plans, string named) => plans.All.Any(plan => plan.Value == named) ? named : "";
 
     private Rule? Find(string? caller, long now)
     {

@@ -27,6 +27,8 @@ internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) 
 
     public override bool IsAsleep => true;
 
+    public override string? Caller => Terms.Caller;
+
     public override long LastRemaining
     {
         get

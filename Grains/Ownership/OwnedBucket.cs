@@ -15,6 +15,9 @@ internal abstract class OwnedBucket
     /// <summary>The permits that were left after the last call; 0 before the first one. Any thread may read it, so it can be out of date.</summary>
     public abstract long LastRemaining { get; }
 
+    /// <summary>The value that chose the limit of the last caller that the owner has seen, such as its plan. Any thread may read it.</summary>
+    public virtual string? Caller => null;
+
     /// <summary>Takes permits directly, if the grain currently allows callers with these terms to do so. Safe for concurrent use.</summary>
     /// <param name="terms">The caller's <see cref="Core.Rules.Rule"/>, or the <see cref="LimiterSpec"/> of the call.</param>
     /// <param name="permits">0 or more.</param>

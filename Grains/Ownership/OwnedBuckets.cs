@@ -140,9 +140,13 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
             return null;
         }
 
-        return _rules.TryGetValue(call.Rule.BucketsId, out var table) && table.Entries.TryGetValue(call.Key, out var bucket)
-            ? bucket
-            : LongTail?.TryCreateRow(table ?? TableOf(call.Rule.BucketsId), call);
+        if (!_rules.TryGetValue(call.Rule.BucketsId, out var table) || !table.Entries.TryGetValue(call.Key, out var bucket))
+        {
+            return LongTail?.TryCreateRow(table ?? TableOf(call.Rule.BucketsId), call);
+        }
+
+        // Under an override, all plans have the same rule. The owner must still learn the plan that applies afterwards.
+        return call is { Caller: not null, Override: not null } && call.Caller != bucket.Caller ? null : bucket;
     }
 
     private static string Enqueue(PriorityQueue<string, string> queue, string key)

@@ -50,4 +50,8 @@ public sealed class BucketRecord : IKeyedRecord
     /// <summary>The key of the grain, if the storage provider might not keep it as it is; otherwise null.</summary>
     [Id(10)]
     public string? GrainKey { get; set; }
+
+    /// <summary>The plan of the last caller; empty for the default, and null if it is unknown. After an edit, <see cref="Limit"/> no longer tells it.</summary>
+    [Id(11)]
+    public string? Plan { get; set; }
 }

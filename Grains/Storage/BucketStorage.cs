@@ -301,6 +301,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
             Limit = WireOf(spec),
             State = saved.Bytes,
             Heard = owner.Heard,
+            Plan = owner.Plan,
             RulesVersion = version,
             WrittenAt = _last.At,
             Pages = _pages?.Live,

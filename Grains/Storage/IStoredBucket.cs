@@ -12,6 +12,9 @@ internal interface IStoredBucket
     /// <summary>The version of the rules that last applied to the bucket.</summary>
     long BucketVersion { get; }
 
+    /// <inheritdoc cref="BucketRecord.Plan"/>
+    string? Plan { get; }
+
     /// <summary>The counts of other regions that the bucket includes; null for none.</summary>
     HeardCountWire[]? Heard { get; }
 

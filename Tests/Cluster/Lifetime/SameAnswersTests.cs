@@ -34,7 +34,7 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
     [MemberData(nameof(Cases))]
     public async Task Steps_WhereverTheBucketIs_GetTheSameAnswers(string algorithm, Durability durability)
     {
-        for (var seed = 0; seed < 6; seed++)
+        for (var seed = 0; seed < 8; seed++)
         {
             var logs = await Task.WhenAll(silos.All.Select(cluster => RunAsync(cluster, Algorithms[algorithm], durability, seed)));
             for (var step = 0; step < logs[0].Count; step++)
@@ -52,20 +52,26 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
         var (random, log, user, taken) = (new Random(seed), new List<string>(), $"{Guid.NewGuid()}", new Stack<Decision>());
         var (throttle, rules, isShared) = (cluster.ThrottleOf(cluster.Silos[0]), ThrottleCluster.RulesOf(cluster.Silos[0]), sized(1).Limit is FairShareSpec);
         var maxWait = sized(1).Limit is ConcurrencySpec ? TimeSpan.Zero : TimeSpan.FromSeconds(9);
+        var isInUse = false;
         await cluster.UseAsync(RuleOf(6));
         for (var step = 0; step < 80; step++)
         {
-            var (size, plan, cost) = (random.Next(4, 14), random.Next(5) == 0 ? "pro" : "free", sized(1).Limit is SpacingSpec ? 1 : random.Next(1, 4));
+            var (size, plan, cost) = (random.Next(4, 14), random.Next(3) == 0 ? "pro" : "free", sized(1).Limit is SpacingSpec ? 1 : random.Next(1, 4));
             var request = new ThrottleRequest([("user", user), ("plan", plan)], cost);
-            log.Add(random.Next(24) switch
+            var kind = random.Next(20);
+            cluster.Sweep();
+
+            // A full bucket may be forgotten at any time, with its plan and its earlier limit. So only one that is in use is edited or inspected.
+            (var wasInUse, isInUse) = (isInUse, false);
+            log.Add(kind switch
             {
-                < 6 => await DoAsync($"{size} s pass", cluster.AdvanceAsync(TimeSpan.FromSeconds(size))),
-                6 when seed >= 2 => await DoAsync($"edit to {size}", rules.ReplaceAsync([RuleOf(size)]).AsTask()),
-                7 when seed >= 4 && !isShared => await DoAsync($"override {size}", rules.SetOverrideAsync(new("r", user, sized(size).Limit, Note())).AsTask()),
-                8 when seed >= 4 => await DoAsync("no override", rules.RemoveOverrideAsync("r", user).AsTask()),
-                9 or 10 when taken.TryPop(out var earlier) => $"return: {await throttle.ReturnAsync(earlier)}",
-                11 => $"inspect: {Show((await throttle.InspectAsync("r", user))!.Value)}",
-                12 => $"reserve {cost} as {plan}: {Keep(await throttle.ReserveAsync(request with { MaxWait = maxWait }))}",
+                < 4 => await DoAsync($"{size} s pass", cluster.AdvanceAsync(TimeSpan.FromSeconds(size))),
+                4 or 5 when wasInUse => await ShowAfterAsync($"edit to {size}", rules.ReplaceAsync([RuleOf(size)]).AsTask()),
+                6 when wasInUse && !isShared =>
+                    await ShowAfterAsync($"override {size}", rules.SetOverrideAsync(new("r", user, sized(size).Limit, new("test", "test"))).AsTask()),
+                7 or 8 when wasInUse => await ShowAfterAsync("no override", rules.RemoveOverrideAsync("r", user).AsTask()),
+                9 or 10 when wasInUse && taken.TryPop(out var earlier) => $"return: {await throttle.ReturnAsync(earlier)}",
+                11 => $"reserve {cost} as {plan}: {Keep(await throttle.ReserveAsync(request with { MaxWait = maxWait }))}",
                 _ => $"take {cost} as {plan}: {Keep(await throttle.AcquireAsync(request))}",
             });
         }
@@ -79,14 +85,15 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
             Plans = seed % 2 == 0 || isShared ? null : new("plan", [new("pro", sized(size + 2).Limit)]),
         };
 
+        async Task<string> ShowAfterAsync(string what, Task doing) => $"{await DoAsync(what, doing)}: {Show((await throttle.InspectAsync("r", user))!.Value)}";
+
         string Keep(Decision decision)
         {
             taken.Push(decision);
+            isInUse = decision.Rules[0].Limiter.ResetAfterTicks > 0;
             return Show(decision.Rules[0]);
         }
     }
-
-    private static EditNote Note() => new("test", "test");
 
     private static string Show(RuleDecision answer) => $"{answer.Limiter}, full after {answer.Limiter.ResetAfterTicks} {answer.Error}";
 
