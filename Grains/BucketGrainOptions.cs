@@ -10,7 +10,7 @@ public sealed class BucketGrainOptions
     /// <summary>The largest allowed <see cref="MaxQueuedCalls"/>.</summary>
     public const int MostQueuedCalls = 10_000_000;
 
-    /// <summary>Somewhat more than the memory of a persisted bucket, which is 3.6 kB by the benchmark <c>memory</c>. Others take 2.5 kB.</summary>
+    /// <summary>Somewhat more than the memory of a persisted bucket, which is 3.7 kB by the benchmark <c>memory</c>. Others take 2.7 kB.</summary>
     internal const int BytesPerBucket = 5_000;
 
     /// <summary>The shortest allowed <see cref="FlushInterval"/>.</summary>

@@ -30,6 +30,9 @@ public sealed class BucketOptions
     public TimeSpan AnswerTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Whether a rare key takes permits without an activation of its grain.</summary>
-    [Option("--long-tail", "true|false", "Answer rare keys without activating their grains, while this is the only silo. Without --data, it implies --cluster.")]
+    [Option(
+        "--long-tail",
+        "true|false",
+        "Answer rare keys without activating their grains, while this is the only silo. Without --data, it implies --cluster.")]
     public bool LongTail { get; set; }
 }

@@ -60,11 +60,13 @@ internal sealed class TrafficServers : IDisposable
     {
         var (server, rules) = (RunningServer.OnFreePorts() with { GatewayPort = FreePorts.Take() }, Path.Combine(NewFolder(), "rules.yaml"));
         await File.WriteAllTextAsync(rules, Rules);
-        string[] store = redis is null ? ["--data", Path.Combine(_folder.FullName, "data")] : ["--redis", $"127.0.0.1:{redis.RedisPort}", "--silo-port", $"{FreePorts.Take()}", "--advertised-address", "127.0.0.1"];
-        string[] options = [.. store, .. Options, .. server.Arguments(rules)];
+        string[] store = redis is null
+            ? ["--data", Path.Combine(_folder.FullName, "data")]
+            : ["--redis", $"127.0.0.1:{redis.RedisPort}", "--silo-port", $"{FreePorts.Take()}", "--advertised-address", "127.0.0.1"];
+        string[] options = ["--gateway-port", $"{server.GatewayPort}", .. store, .. Options, .. server.Arguments(rules)];
         _processes.Add(await ServerProcess.StartAsync(
             server.RedisPort,
-            ["env", .. variables, "dotnet", Path.Combine(AppContext.BaseDirectory, "throttle.dll"), "serve", "--gateway-port", $"{server.GatewayPort}", .. options]));
+            ["env", .. variables, "dotnet", Path.Combine(AppContext.BaseDirectory, "throttle.dll"), "serve", .. options]));
         return server with { Processes = [_processes[^1].Id] };
     }
 

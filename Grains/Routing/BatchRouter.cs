@@ -26,7 +26,8 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Silo
         var call = asks[0].Call;
         return asks[0].Inline is { } inline
             ? longTail.TryAskEachAsync(BucketGrainKey.OwnerOfInline(inline.Space), call.Key, Array.ConvertAll(asks, static ask => ask.Inline!.Value.Wire))
-            : longTail.TryAcquireEachAsync(call.Rule.BucketsId, call.Key, Array.ConvertAll(asks, static ask => ask.Call.Permits), call.Set.Version, call.Caller);
+            : longTail.TryAcquireEachAsync(
+                call.Rule.BucketsId, call.Key, Array.ConvertAll(asks, static ask => ask.Call.Permits), call.Set.Version, call.Caller);
     }
 
     public async ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience)
