@@ -26,7 +26,7 @@ internal static partial class BucketLoader
             {
                 Begin(owner, arrived);
             }
-            else if (isPersisted || durable.Storage is not null)
+            else if (isPersisted)
             {
                 await RestoreAsync(owner, limit, await durable.MoveToStorage().ReadAsync());
             }
@@ -187,17 +187,17 @@ internal static partial class BucketLoader
         var durable = owner.Durable;
         await owner.Context.Losses.CatchUpAsync(owner.Activation.RegisteredAt);
 
-        // A record is exact, so permits that are only presumed to be used must not count in it.
-        durable.Home = owner.Key.MayHaveRecord(owner.Now) ? BucketHome.MustRead : InMemory(owner);
+        var (bucket, mayHaveRecord) = (CreateAfterLosses(owner, limit, owner.Now), owner.Key.MayHaveRecord(owner.Now));
         (durable.UsedUnread, durable.BucketVersion) = (0, owner.Key.Version);
-        var bucket = CreateAfterLosses(owner, limit, owner.Now);
-        if (durable is { MustRead: true, IsPresumed: false })
+        if (!durable.IsPresumed && (mayHaveRecord || durable.Storage is not null))
         {
             // The previous owner may have left just before the edit. A merge would keep only its quotas, not its plan or the use of a short limit.
             await RestoreAsync(owner, limit, await durable.MoveToStorage().ReadAsync());
             return;
         }
 
+        // A record is exact, so permits that are only presumed to be used must not count in it.
+        durable.Home = mayHaveRecord ? BucketHome.MustRead : InMemory(owner);
         Begin(owner, bucket);
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core.Audit;
 using Throttle.Core.Rules;
+using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Tests.Cluster.Harness;
 
@@ -114,6 +115,23 @@ public sealed class IdleBucketTests
 
         Assert.All(cluster.Silos, silo => Assert.Empty(silo.Owned().GrainKeys));
         Assert.Equal(999, await cluster.TakeAsync("1"));
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 49)]
+    public async Task Acquire_RowFromBeforeTheRuleMovedToMemory_HidesNoLoss(bool isSiloLost, long remaining)
+    {
+        await using var cluster = await CrowdedCluster.StartAsync(1, [Burst]);
+        var (table, row) = (cluster.Silos[0].Owned().TableOf("burst"), new StoredRow(0, long.MaxValue, needsGrain: false));
+        Assert.True(table.Share.TryAdd(row, BucketRoom.OfActivation) && table.TryReplace("1", null, row));
+
+        if (isSiloLost)
+        {
+            cluster.Silos[0].ServiceProvider.GetRequiredService<ClusterLosses>().Learn(TimeSpan.FromSeconds(2));
+        }
+
+        Assert.Equal(remaining, await cluster.TakeAsync("1"));
     }
 
     [Fact]
