@@ -30,9 +30,6 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
 
     public override long LastRemaining => _remaining;
 
-    /// <summary>Whether the bucket has refused its last request, or has too few permits for another one like it.</summary>
-    public bool IsSpent => _remaining < _cost;
-
     /// <summary>The instant of the last call, or a later one if the owner cannot leave before. Any thread may read it.</summary>
     public long BusyUntil { get; set; }
 
@@ -48,6 +45,9 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
 
     /// <summary>Notes the cost of a request. The caller holds the lock.</summary>
     public void NoteCost(in LimiterDecision decision) => _cost = decision.IsAllowed ? Math.Max(1, decision.Grant.Permits) : long.MaxValue;
+
+    /// <summary>Whether a bucket at this level has refused its last request, or has too few permits for another one like it.</summary>
+    public bool IsSpent(in LimiterDecision level) => level.Remaining < _cost;
 
     public override bool TryAcquire(object terms, long permits, long now, out LimiterDecision decision)
     {
@@ -87,7 +87,7 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
         }
 
         var mustStayLonger = Ticks.Add(now, Math.Min(decision.ResetAfterTicks, _storage is null ? KeepAlive.Longest : KeepAlive.OfStored)) > _until
-            || (_storage is not null && decision.Remaining == 0);
+            || (_storage is not null && IsSpent(decision));
         if (!NeedsTurn && (mustStayLonger || _storage is { IsDirty: false }))
         {
             NeedsTurn = true;
@@ -103,7 +103,7 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     {
         // A spent bucket stays if it can, because it refuses without a read, also while calls are shed.
         (var wasUsed, _isUsed) = (_isUsed, false);
-        var mayEnd = _terms is null ? owner.Durable.Arrived is not null : isUrgent || (!wasUsed && _bucket!.Peek(0, now).Remaining > 0);
+        var mayEnd = _terms is null ? owner.Durable.Arrived is not null : isUrgent || (!wasUsed && !IsSpent(_bucket!.Peek(0, now)));
         if (!mayEnd || !owner.CanLeave(now))
         {
             return false;

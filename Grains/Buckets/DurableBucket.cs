@@ -123,7 +123,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
         if (mayLeaveRecord || ticks == Ticks.Never)
         {
-            ticks = Math.Min(ticks, mayLeaveRecord && level.Remaining > 0 ? KeepAlive.OfStored : KeepAlive.OfStoredAndSpent);
+            ticks = Math.Min(ticks, mayLeaveRecord && !owner.Direct.IsSpent(level) ? KeepAlive.OfStored : KeepAlive.OfStoredAndSpent);
         }
 
         return storage.IsFailing ? Math.Max(ticks, owner.Context.Silo.Options.FlushInterval.Ticks) : ticks;

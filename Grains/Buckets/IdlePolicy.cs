@@ -54,7 +54,7 @@ internal static class IdlePolicy
         }
 
         // A spent bucket refuses without a read, also while storage fails.
-        return !owner.Direct.IsSpent || (!owner.Tenancy.IsBrief && owner.Context.Idle.IsOvercrowded);
+        return !owner.Direct.IsSpent(bucket.Peek(0, now)) || (!owner.Tenancy.IsBrief && owner.Context.Idle.IsOvercrowded);
     }
 
     /// <summary>Starts the work that lets the owner leave at the next check, or postpones that check.</summary>

@@ -201,7 +201,7 @@ internal sealed class Tenancy(BucketOwner owner)
     private StoredRow? CreateStoredRow(Bucket bucket, long now)
     {
         var level = bucket.Peek(0, now);
-        if (!owner.Direct.IsSpent && Context.IsStoreSwept && !owner.Key.IsInline && _table!.Asleep >= Context.Silo.Options.FewActivations)
+        if (!owner.Direct.IsSpent(level) && Context.IsStoreSwept && !owner.Key.IsInline && _table!.Asleep >= Context.Silo.Options.FewActivations)
         {
             return null;
         }

@@ -123,6 +123,35 @@ public sealed class CollectionTests : IAsyncLifetime
         Assert.Equal(6, (await cluster.Throttle.InspectAsync("long", "1"))!.Value.Limiter.Remaining);
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(6)]
+    public async Task Collect_QuotaWithTooFewPermitsForItsRequests_Stays(long cost)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = [Rules[1] with { Durability = Durability.Persisted }],
+            Start = TimeProvider.System.GetUtcNow() - TimeSpan.FromMinutes(20),
+            Buckets = options => options.IsStoreSwept = true,
+        });
+        await cluster.TakeAsync("spent", cost);
+        await cluster.TakeAsync("other");
+
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                await cluster.Client.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
+                return await cluster.SiloOfAsync("long", "other") is null;
+            },
+            "the other bucket is collected");
+
+        var (table, now) = (cluster.Silos[0].Owned().TableOf("long"), cluster.Silos[0].Owned().Clock.Now);
+        Assert.Equal(0, table.Drop("spent", Assert.Single(table.Buckets).Value, now, isUrgent: false));
+        cluster.Storage.Break((_, _) => StorageFault.FailsBefore);
+        Assert.Equal(-1, await cluster.TakeAsync("spent", cost));
+    }
+
     private Task CollectAsync() => Cluster.Client.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
 
     private bool Lives(string rule) => Cluster.Host.TryGetGrainContext(Cluster.Bucket(rule, "1").GetGrainId(), out _);
