@@ -28,7 +28,8 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
     private readonly Dictionary<BucketTable, IEnumerator<KeyValuePair<string, OwnedBucket>>> _hands = [];
     private readonly TokenBucketReferences _references = new(silo.Grains);
 
-    private bool IsCrowded => sole.Claims > silo.Options.FewActivations;
+    // If full rows could stay again as soon as there are few, most new ones would live long enough for the collector to copy them twice.
+    private long _crowdedUntil;
 
     public void Participate(ISiloLifecycle lifecycle)
     {
@@ -44,6 +45,11 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
         var due = new List<Row>();
         lock (_gate)
         {
+            if (sole.Claims > silo.Options.FewActivations)
+            {
+                _crowdedUntil = silo.Clock.Now + SleepingBucket.CollectionAge;
+            }
+
             foreach (var table in owned.Tables.Where(table => table.Asleep > 0 || _hands.ContainsKey(table)))
             {
                 Sweep(table, due);
@@ -71,7 +77,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
     {
         while (true)
         {
-            await Task.Delay(IsCrowded ? CrowdedPause : Pause, silo.RealTime, silo.Draining).ConfigureAwait(false);
+            await Task.Delay(silo.Clock.Now < _crowdedUntil ? CrowdedPause : Pause, silo.RealTime, silo.Draining).ConfigureAwait(false);
             await run().ConfigureAwait(false);
         }
     }
@@ -125,8 +131,13 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
     {
         lock (row.Bucket)
         {
+            if (row.Bucket is SleepingBucket busy && now - busy.RepeatedAt < silo.Options.IdleTime.Ticks)
+            {
+                return false;
+            }
+
             // While there are few, a full bucket stays as long as its activation would, and so keeps the plan of its last caller.
-            var mayEnd = row.Bucket is not SleepingBucket { FullAt: var fullAt } || IsCrowded || now - fullAt >= SleepingBucket.CollectionAge;
+            var mayEnd = row.Bucket is not SleepingBucket { FullAt: var fullAt } || now < _crowdedUntil || now - fullAt >= SleepingBucket.CollectionAge;
             if (mayEnd && row.Table.Drop(row.Key, row.Bucket, now, isUrgent: false) > 0)
             {
                 return true;

@@ -19,11 +19,15 @@ internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) 
 
     // The bucket, or the bytes of its state, which are smaller.
     private object _state = bucket;
+    private bool _hasAnswered;
 
     public SleepTerms Terms { get; } = terms;
 
     /// <summary>The instant at which the bucket is full again.</summary>
     public long FullAt { get; private set; } = Ticks.Add(now, bucket.FreshAfter(now));
+
+    /// <summary>The instant of the last call that the row has answered, apart from its first; 0 for none.</summary>
+    public long RepeatedAt { get; private set; }
 
     public override bool IsAsleep => true;
 
@@ -78,13 +82,14 @@ internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) 
     public override bool TryPeekLocked(object terms, long permits, long now, out LimiterDecision decision)
     {
         decision = default;
+        RepeatedAt = _hasAnswered ? now : 0;
         return Answers(terms) && Unpack().TryPeek(permits, now, mustBeDurable: false, out decision);
     }
 
     public override LimiterDecision TakeLocked(long permits, long now)
     {
         var decision = Unpack().Acquire(permits, now);
-        FullAt = Ticks.Add(now, decision.ResetAfterTicks);
+        (FullAt, RepeatedAt, _hasAnswered) = (Ticks.Add(now, decision.ResetAfterTicks), _hasAnswered ? now : 0, true);
         return decision;
     }
 

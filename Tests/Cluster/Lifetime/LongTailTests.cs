@@ -4,6 +4,7 @@ using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Grains;
+using Throttle.Grains.Buckets;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;
@@ -43,6 +44,23 @@ public sealed class LongTailTests : SleepingBucketTests
             var decision = await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync([("user", key)], 3);
             Assert.Equal(6, (await cluster.Bucket("slow", decision.Rules[0].Key).AcquireAsync()).Remaining);
         }
+    }
+
+    [Fact]
+    public async Task Sweep_FullRowOfABusyKey_StaysAsLongAsItsActivationWould()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.UseAsync(LimitBy.TokenBucket("fast", 10, "10/s", "user"));
+        var sweep = cluster.Silos[0].ServiceProvider.GetRequiredService<RowSweep>();
+        Assert.Equal((9, 9, 8), (await cluster.TakeAsync("rare"), await cluster.TakeAsync("busy"), await cluster.TakeAsync("busy")));
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime / 2);
+
+        await sweep.SweepAsync();
+        Assert.Equal(["fast/busy"], cluster.Silos[0].Owned().GrainKeys);
+
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime / 2);
+        await sweep.SweepAsync();
+        Assert.Empty(cluster.Silos[0].Owned().GrainKeys);
     }
 
     [Fact]

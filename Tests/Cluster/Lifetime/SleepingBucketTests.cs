@@ -5,6 +5,7 @@ using Throttle.Core.Failures;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains;
+using Throttle.Grains.Buckets;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Tests.Cluster.Harness;
@@ -41,6 +42,23 @@ public class SleepingBucketTests
         await Eventually.IsTrueAsync(() => cluster.Silos[0].Owned().Count == 1, "one row is left");
         Assert.Equal(1, cluster.Silos[0].Sole().Claims);
         Assert.Equal(8, await cluster.TakeAsync("longer"));
+    }
+
+    [Fact]
+    public async Task Sweep_SoonAfterThereWereManyRows_DropsEveryFullOne()
+    {
+        await using var cluster = await StartAsync(options => options.FewActivations = 20);
+        await cluster.UseAsync(LimitBy.TokenBucket("fast", 10, "1/s", "user"));
+        var sweep = cluster.Silos[0].ServiceProvider.GetRequiredService<RowSweep>();
+        for (var key = 0; key < 100; key++)
+        {
+            await cluster.TakeAsync($"{key}");
+        }
+
+        await sweep.SweepAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        await Eventually.IsTrueAsync(() => cluster.Silos[0].Sole().Claims == 0, "no row is left");
     }
 
     [Fact]
