@@ -62,11 +62,7 @@ public static class ThrottleClientServices
             .Configure<IOptions<ThrottleClientOptions>>((rules, client) => rules.PollInterval = client.Value.RulesPollInterval);
         services.TryAddSingleton(TimeProvider.System);
         AddConnection(services);
-        services.AddSingleton<OwnerCircuits>();
-        services.AddSingleton<GrainCalls>();
-        services.AddSingleton<BatchCalls>();
-        services.AddSingleton<OpCalls>();
-        services.AddSingleton<Dispatcher>();
+        AddCalls(services);
         services.AddSingleton<Prefetcher>();
         services.AddHostedService(provider => provider.GetRequiredService<Prefetcher>());
         services.AddSingleton<ClusterThrottle>();
@@ -82,6 +78,16 @@ public static class ThrottleClientServices
         services.TryAddSingleton<IAnswerStore, ClusterAnswers>();
         services.TryAddSingleton<IWorkQueues, ClusterWorkQueues>();
         return services;
+    }
+
+    private static void AddCalls(IServiceCollection services)
+    {
+        TokenBucketReferences.AddCopiers(services);
+        services.AddSingleton<OwnerCircuits>();
+        services.AddSingleton<GrainCalls>();
+        services.AddSingleton<BatchCalls>();
+        services.AddSingleton<OpCalls>();
+        services.AddSingleton<Dispatcher>();
     }
 
     private static void AddConnection(IServiceCollection services)

@@ -1,3 +1,6 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.Serialization.Codecs;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client.Buckets;
@@ -6,6 +9,14 @@ namespace Throttle.Client.Buckets;
 internal sealed class TokenBucketReferences(IGrainFactory factory)
 {
     private volatile GrainReference? _model;
+
+    /// <summary>Each new reference needs a copier for each array in its methods. Unless these are services, Orleans creates them by reflection.</summary>
+    public static void AddCopiers(IServiceCollection services)
+    {
+        services.TryAddSingleton<ArrayCopier<long>>();
+        services.TryAddSingleton<ArrayCopier<ChargeWire>>();
+        services.TryAddSingleton<ArrayCopier<InlineCallWire>>();
+    }
 
     public ITokenBucketGrain Create(string grainKey)
     {

@@ -12,6 +12,7 @@ internal static class OwnershipServices
 {
     public static void AddOwnership(this IServiceCollection services)
     {
+        TokenBucketReferences.AddCopiers(services);
         services.TryAddSingleton<BucketRoom>();
         services.TryAddSingleton<OwnedBuckets>();
         services.TryAddSingleton<IOwnedBuckets>(provider => provider.GetRequiredService<OwnedBuckets>());

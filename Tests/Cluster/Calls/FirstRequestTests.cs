@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Client.Buckets;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Tests.Cluster.Harness;
@@ -35,6 +36,24 @@ public sealed class FirstRequestTests
         Assert.All(decisions, decision => Assert.Equal((1999, null), (decision.Remaining, decision.Error)));
         Assert.Equal([Keys, Keys, 0], operations);
         Assert.InRange(clock.Timers - before, 1, Keys / 4);
+    }
+
+    [Fact]
+    public async Task CreateReference_InASiloOrAClient_AllocatesOnlyTheProxyAndItsKey()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1 });
+        foreach (var factory in (IGrainFactory[])[cluster.Client, cluster.Silos[0].ServiceProvider.GetRequiredService<IGrainFactory>()])
+        {
+            var (references, least) = (new TokenBucketReferences(factory), long.MaxValue);
+            for (var i = 0; i < 10; i++)
+            {
+                var before = GC.GetAllocatedBytesForCurrentThread();
+                references.Create("burst/1");
+                least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
+            }
+
+            Assert.InRange(least, 1, 128);
+        }
     }
 
     private sealed class CountingClock : TimeProvider
