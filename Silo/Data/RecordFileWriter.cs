@@ -9,6 +9,11 @@ internal sealed class RecordFileWriter : IDisposable
 {
     private const int MostInTransaction = 1_000;
 
+    // All changes wait while the log is copied into the database. Small transactions show that there is time for frequent, short copies.
+    // At full load, SQLite starts a long one by the size of the log, which is less work in total.
+    private const int SmallTransaction = 16;
+    private const int SmallTransactionsOfCheckpoint = 128;
+
     private readonly Lock _connectionGate;
     private readonly SqliteCommand _begin;
     private readonly SqliteCommand _commit;
@@ -77,11 +82,16 @@ internal sealed class RecordFileWriter : IDisposable
 
     private void WriteAll()
     {
-        for (var changes = new List<Change>(); Take(changes); changes.Clear())
+        for (var (changes, count) = (new List<Change>(), 0L); Take(changes); changes.Clear())
         {
             lock (_connectionGate)
             {
                 Write(changes);
+                if (changes.Count <= SmallTransaction && ++count % SmallTransactionsOfCheckpoint == 0)
+                {
+                    // This waits for no reader. If it fails, the changes stay in the log.
+                    _ = SQLitePCL.raw.sqlite3_wal_checkpoint(_begin.Connection!.Handle, "main");
+                }
             }
         }
     }

@@ -29,6 +29,19 @@ public sealed class RecordFileTests : IDisposable
     }
 
     [Fact]
+    public async Task Write_ManySmallTransactions_KeepsTheLogShort()
+    {
+        using var file = RecordFile.Open(FilePath);
+
+        for (var i = 0; i < 600; i++)
+        {
+            await file.WriteAsync(Name($"{i}"), null, [1]);
+        }
+
+        Assert.InRange(new FileInfo($"{FilePath}-wal").Length / 4096, 1, 400);
+    }
+
+    [Fact]
     public async Task Snapshot_WhileTheFileChanges_SeesTheOldRecords()
     {
         using var file = RecordFile.Open(FilePath);
