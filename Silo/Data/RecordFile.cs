@@ -169,12 +169,15 @@ internal sealed class RecordFile : IRecords, IDisposable
     /// <returns>Whether the table had to be created.</returns>
     private static bool Check(SqliteConnection connection, string path, bool mayCreate)
     {
-        // The quick check would miss a damaged key in the index, which hides its record.
-        if (Ask(connection, "PRAGMA integrity_check(1)") is not "ok" and var fault)
+        // The full check is slow, so it only confirms and names a fault. A server may write meanwhile, so all checks share one transaction.
+        Ask(connection, "BEGIN");
+        var isWhole = Ask(connection, "PRAGMA quick_check(1)") is "ok" && RecordIndex.MatchesTable(connection);
+        if (!isWhole && Ask(connection, "PRAGMA integrity_check(1)") is not "ok" and var fault)
         {
             throw new InvalidDataException($"{fault}".Replace("*** in database main ***", "", StringComparison.Ordinal).ReplaceLineEndings(" ").Trim());
         }
 
+        Ask(connection, "COMMIT");
         var format = (long)Ask(connection, "PRAGMA user_version")!;
         if (format > Format)
         {

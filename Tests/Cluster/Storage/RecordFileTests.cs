@@ -141,6 +141,33 @@ public sealed class RecordFileTests : IDisposable
     }
 
     [Fact]
+    public async Task Open_OneBitChanged_RefusesWhatTheFullCheckOfSqliteRefuses()
+    {
+        using (var file = RecordFile.Open(FilePath))
+        {
+            await Task.WhenAll(Enumerable.Range(0, 400).Select(i => file.WriteAsync(Name($"{i * 7919 % 1000}"), null, [1])));
+        }
+
+        var (whole, random, hidden) = (await File.ReadAllBytesAsync(FilePath), new Random(1), 0);
+        for (var i = 0; i < 400; i++)
+        {
+            // Some changes hit the ends of pages, where inner pages have their few keys.
+            byte[] bytes = [.. whole];
+            bytes[(random.Next(2, (bytes.Length / 4096) + 1) * 4096) - 1 - random.Next(i % 2 == 0 ? 4096 : 40)] ^= (byte)(1 << random.Next(8));
+            await File.WriteAllBytesAsync(FilePath, bytes);
+            if (!Passes("integrity_check"))
+            {
+                hidden += Passes("quick_check") ? 1 : 0;
+                Assert.Throws<InvalidDataException>(() => RecordFile.Open(FilePath));
+            }
+        }
+
+        Assert.InRange(hidden, 100, 400);
+
+        bool Passes(string check) => Record.Exception(() => Assert.Equal("ok", Run($"PRAGMA {check}(1)"))) is null;
+    }
+
+    [Fact]
     public void Open_WrittenByANewerVersion_IsRefused()
     {
         RecordFile.Open(FilePath).Dispose();
@@ -152,12 +179,12 @@ public sealed class RecordFileTests : IDisposable
 
     private static async Task<string> TextAsync(RecordFile file, string key) => string.Concat((await file.ReadAsync(Name(key)))!.Value);
 
-    private void Run(string sql)
+    private object? Run(string sql)
     {
         using var connection = new SqliteConnection($"Data Source={FilePath};Pooling=False");
         connection.Open();
         using var command = connection.CreateCommand();
         command.CommandText = sql;
-        command.ExecuteNonQuery();
+        return command.ExecuteScalar();
     }
 }
