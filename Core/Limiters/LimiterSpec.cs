@@ -67,6 +67,9 @@ public abstract record LimiterSpec
     /// </summary>
     internal virtual IReadOnlyList<Rate> SteadyRates => [];
 
+    /// <summary>Whether a refused request changes the state, as it makes the member of a group active.</summary>
+    internal virtual bool RemembersRefusals => false;
+
     /// <summary>Creates the limiter and passes it to <paramref name="visitor"/>, which learns the type of its state.</summary>
     /// <param name="visitor">Receives the limiter.</param>
     /// <param name="newLeaseId">

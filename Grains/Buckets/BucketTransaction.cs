@@ -42,8 +42,8 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
 
     public BucketReply Reply(in LimiterDecision decision)
     {
-        // A refusal makes the member of a group active. The record must show that before the owner leaves.
-        if (!decision.IsAllowed && bucket.Spec is FairShareSpec)
+        // The record must show the refusal before the owner leaves.
+        if (!decision.IsAllowed && bucket.Spec.RemembersRefusals)
         {
             owner.Durable.Storage?.Touch(now);
         }

@@ -72,9 +72,7 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     {
         decision = default;
         _cost = permits > 0 ? permits : _cost;
-
-        // Even a refusal changes what a group stores.
-        return Allows(terms, now) && (_storage is null || permits == 0 || _bucket!.Spec is not FairShareSpec)
+        return Allows(terms, now) && (_storage is null || permits == 0 || !_bucket!.Spec.RemembersRefusals)
             && _bucket!.TryPeek(permits, now, mustBeDurable: _storage is not null, out decision);
     }
 

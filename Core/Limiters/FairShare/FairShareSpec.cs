@@ -62,6 +62,8 @@ public sealed record FairShareSpec(Rate Rate, long Burst, string By) : LimiterSp
     /// <inheritdoc/>
     public override Quota Quota => Quota.OfFill(Burst, Rate);
 
+    internal override bool RemembersRefusals => true;
+
     /// <summary>
     /// The member for which the limiter answers; null for a caller that is not limited to a share. It is not one of the numbers, so it does not
     /// matter whether two specs are equal.
