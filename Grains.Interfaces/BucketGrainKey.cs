@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text;
 
 namespace Throttle.Grains.Interfaces;
 
@@ -43,4 +44,9 @@ public static class BucketGrainKey
             : throw new ArgumentException(
                 $"The grain key '{grainKey}' names no bucket; use the rule's id, a slash and the client's key, such as per-client/42.", nameof(grainKey));
     }
+
+    /// <summary>The same for the key in UTF-8; null if it has no slash.</summary>
+    internal static (string RuleId, string Key)? TryParse(ReadOnlySpan<byte> grainKey) => grainKey.IndexOf((byte)'/') is > 0 and var slash
+        ? (Encoding.UTF8.GetString(grainKey[..slash]), Encoding.UTF8.GetString(grainKey[(slash + 1)..]))
+        : null;
 }

@@ -55,7 +55,7 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount, ILocalSilo
     private KnownBucket Add(in Name name, string owner)
     {
         var bucket = new KnownBucket(_references, owner, name.Key);
-        return silo?.IsRare(owner, name.Key) == true ? bucket : _recent.Add(name, bucket);
+        return silo?.IsInactiveEverywhere(owner, name.Key) == true ? bucket : _recent.Add(name, bucket);
     }
 
     private IBucketGrain Create(in BucketCall call) => call.Rule.Limit is QueueSpec

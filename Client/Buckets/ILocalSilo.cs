@@ -9,7 +9,7 @@ internal interface ILocalSilo
     bool Is(int owner);
 
     /// <summary>Whether this silo is the only one, and has no activation of a bucket.</summary>
-    bool IsRare(string owner, string key);
+    bool IsInactiveEverywhere(string owner, string key);
 
     /// <summary>Answers plain calls to one bucket without its grain; null if the grain must be asked.</summary>
     Task<BucketReply[]>? TryAskWithoutGrainAsync(RemoteCall[] asks);

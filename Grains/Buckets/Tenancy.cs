@@ -1,7 +1,7 @@
-using System.Text;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;
@@ -108,15 +108,14 @@ internal sealed class Tenancy(BucketOwner owner)
 
     private bool TryFindTable()
     {
-        var grainKey = owner.Activation.Id.Key.AsSpan();
-        if (grainKey.IndexOf((byte)'/') is not (> 0 and var slash))
+        if (BucketGrainKey.TryParse(owner.Activation.Id.Key.AsSpan()) is not var (ruleId, key))
         {
             return false;
         }
 
         // All owners of a rule share the text of its id.
-        _table = Context.Owned.TableOf(Encoding.UTF8.GetString(grainKey[..slash]), isQueue: owner.Work is not null);
-        owner.Key.Name = (_table.Owner, Encoding.UTF8.GetString(grainKey[(slash + 1)..]));
+        _table = Context.Owned.TableOf(ruleId, isQueue: owner.Work is not null);
+        owner.Key.Name = (_table.Owner, key);
         return true;
     }
 

@@ -14,7 +14,7 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Silo
 
     public bool Is(int owner) => owner == _owner || IsOnlySilo;
 
-    public bool IsRare(string owner, string key) => IsOnlySilo && !owned.IsAwake(owner, key);
+    public bool IsInactiveEverywhere(string owner, string key) => IsOnlySilo && !owned.IsAwake(owner, key);
 
     public Task<BucketReply[]>? TryAskWithoutGrainAsync(RemoteCall[] asks)
     {
