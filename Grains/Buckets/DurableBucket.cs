@@ -171,14 +171,14 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     /// <summary>Gives the bucket the limit of the key's override or else the caller's plan, and the caller's billing cycle.</summary>
     public void FollowCaller(string? caller, long now)
     {
-        var (before, plan) = (Key.Rule, Key.PlanName);
+        var (_, before, lastCaller) = Key.Followed;
         Key.FollowCaller(caller, now);
         if (Bucket is not { } bucket)
         {
             return;
         }
 
-        if (plan is not null && plan != Key.PlanName)
+        if (lastCaller != Key.Followed.Caller && Key.PlanNameOf(lastCaller) is { } plan && plan != Key.PlanName)
         {
             Storage?.Touch(now);
         }

@@ -51,7 +51,10 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
     public Plans? Plans => Rule?.Override is null ? Rule?.Plans : _set!.Rules[_set.IndexOf(Rule.Id)].Plans;
 
     /// <summary>The plan of the last caller; empty for the default, and null if no caller has named one.</summary>
-    public string? PlanName => Plans is { } plans && CallerText.PlanOf(_caller) is { } named ? NameIn(plans, named) : null;
+    public string? PlanName => PlanNameOf(_caller);
+
+    /// <summary>The same for another caller.</summary>
+    public string? PlanNameOf(string? caller) => Plans is { } plans && CallerText.PlanOf(caller) is { } named ? NameIn(plans, named) : null;
 
     /// <summary>Whether the key may have a record that an earlier limit has left. A rule that says <c>durability: memory</c> never looks for one.</summary>
     public bool MayHaveRecord(long now) => rules.LeftRecords is { IsEmpty: false } left && Name is var (id, key) && left.MayHaveRecord(id, key, now)
