@@ -61,7 +61,7 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
 
         table.Vacate(row);
         Context.Sole.Release();
-        return table.Entries.GetValueOrDefault(call.Key);
+        return table.Entries.Find(call.Key);
     }
 
     public Task<BucketReply[]>? TryAcquireEachAsync(string ruleId, string key, long[] permits, long rulesVersion, string? caller) => TryAnswerAsync(

@@ -38,7 +38,7 @@ internal sealed class Tenancy(BucketOwner owner)
         OwnedBucket? previous;
         do
         {
-            previous = _table!.Entries.GetValueOrDefault(Key);
+            previous = _table!.Entries.Find(Key);
             if (previous is DirectCalls { Activation: GrainlessCall call } && call.TryHandOver(owner.Activation) is { } adopted)
             {
                 adopted.Tenancy.ReleaseClaim();
@@ -60,7 +60,7 @@ internal sealed class Tenancy(BucketOwner owner)
     /// <summary>Takes the key for a <see cref="GrainlessCall"/>, unless it has an owner, or another silo could get it.</summary>
     public bool TryBeginWithoutGrain()
     {
-        IsBrief = TryFindTable() && TryClaim() && _table!.Entries.GetValueOrDefault(Key) is (null or { IsAsleep: true }) and var row && TryTakeFrom(row);
+        IsBrief = TryFindTable() && TryClaim() && _table!.Entries.Find(Key) is (null or { IsAsleep: true }) and var row && TryTakeFrom(row);
         if (!IsBrief)
         {
             ReleaseClaim();

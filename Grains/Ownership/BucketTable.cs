@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Throttle.Core.Inline;
 using Throttle.Grains.Interfaces;
 
@@ -29,7 +28,7 @@ internal sealed class BucketTable(string owner, BucketRoom room)
     /// <summary>The number of rows in the table's share.</summary>
     public long Asleep => _share?.Asleep ?? 0;
 
-    public ConcurrentDictionary<string, OwnedBucket> Entries { get; } = new(StringComparer.Ordinal);
+    public BucketEntries Entries { get; } = new();
 
     /// <summary>The entries that have a bucket in memory. A bucket that wakes or falls asleep meanwhile is not missed.</summary>
     public IEnumerable<KeyValuePair<string, OwnedBucket>> Buckets
@@ -38,7 +37,7 @@ internal sealed class BucketTable(string owner, BucketRoom room)
         {
             foreach (var (key, first) in Entries)
             {
-                for (OwnedBucket? bucket = first, previous = null; bucket is not null && bucket != previous; bucket = Entries.GetValueOrDefault(key))
+                for (OwnedBucket? bucket = first, previous = null; bucket is not null && bucket != previous; bucket = Entries.Find(key))
                 {
                     if ((previous = bucket).Room > 0)
                     {
@@ -61,7 +60,7 @@ internal sealed class BucketTable(string owner, BucketRoom room)
             return Entries.TryAdd(key, next!);
         }
 
-        var isReplaced = next is null ? Entries.TryRemove(KeyValuePair.Create(key, previous)) : Entries.TryUpdate(key, next, previous);
+        var isReplaced = next is null ? Entries.TryRemove(key, previous) : Entries.TryUpdate(key, next, previous);
         Vacate(previous);
         return isReplaced;
     }

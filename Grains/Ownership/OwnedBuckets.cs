@@ -53,7 +53,7 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
     public ILongTail? LongTail { get; set; }
 
     /// <summary>Whether a key has an owner on this silo, not just a row.</summary>
-    public bool IsAwake(string owner, string key) => TableOf(owner).Entries.GetValueOrDefault(key) is { IsAsleep: false };
+    public bool IsAwake(string owner, string key) => TableOf(owner).Entries.Find(key) is { IsAsleep: false };
 
     /// <summary>Returns the table for the first part of a grain's key.</summary>
     public BucketTable TableOf(string owner, bool isQueue = false)
@@ -89,7 +89,7 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
         if (call is { Action: InlineAction.Take, Limit: { } limit }
             && call is { Space: not null, Key: not null }
             && _spaces.TryGetValue(call.Space, out var table)
-            && table.Entries.TryGetValue(call.Key, out var bucket)
+            && table.Entries.Find(call.Key) is { } bucket
             && clock.Now is var now
             && IsOpenAt(now))
         {
@@ -102,7 +102,7 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
 
     /// <summary>Returns the <see cref="OwnedBucket.LastRemaining"/> of a bucket; null if it is not in the memory of this silo.</summary>
     public long? LastRemainingOf(string owner, string key) =>
-        (TableOf(owner).Entries.GetValueOrDefault(key) ?? _queues.GetValueOrDefault(owner)?.Entries.GetValueOrDefault(key)) is { Room: > 0 } bucket
+        (TableOf(owner).Entries.Find(key) ?? _queues.GetValueOrDefault(owner)?.Entries.Find(key)) is { Room: > 0 } bucket
             ? bucket.LastRemaining
             : null;
 
@@ -114,7 +114,7 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
     {
         var first = new PriorityQueue<string, string>(Comparer<string>.Create((a, b) => string.CompareOrdinal(b, a)));
         var (counting, queues) = (_rules.GetValueOrDefault(ruleId), _queues.GetValueOrDefault(ruleId)?.Buckets ?? []);
-        foreach (var (key, _) in queues.Where(queue => counting?.Entries.GetValueOrDefault(queue.Key) is not { Room: > 0 }).Concat(counting?.Buckets ?? []))
+        foreach (var (key, _) in queues.Where(queue => counting?.Entries.Find(queue.Key) is not { Room: > 0 }).Concat(counting?.Buckets ?? []))
         {
             if (after is null || string.CompareOrdinal(key, after) > 0)
             {
@@ -140,7 +140,7 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
             return null;
         }
 
-        if (!_rules.TryGetValue(call.Rule.BucketsId, out var table) || !table.Entries.TryGetValue(call.Key, out var bucket))
+        if (!_rules.TryGetValue(call.Rule.BucketsId, out var table) || table.Entries.Find(call.Key) is not { } bucket)
         {
             return LongTail?.TryCreateRow(table ?? TableOf(call.Rule.BucketsId), call);
         }

@@ -60,7 +60,7 @@ public sealed class SleepingEngineTests(SleepingEngineTests.SleepySilo shared) :
                         }
                     }
 
-                    return silo.Owned().Tables.All(table => table.Entries.IsEmpty) && (silo.Sole().Claims, silo.Owned().Count) == (0, 0);
+                    return silo.Owned().Tables.All(table => !table.Entries.Any()) && (silo.Sole().Claims, silo.Owned().Count) == (0, 0);
                 },
                 "no entry, claim or room is left");
             _cluster.Storage.Delete(BucketPlacement.Buckets);
