@@ -68,7 +68,7 @@ internal static class IdlePolicy
             return;
         }
 
-        if (durable.Arrived is not null && owner.State == OwnerState.Unloaded)
+        if (durable.Arrived is not null && owner.State == OwnerState.Unloaded && owner.Context.Silo.Rules.Ready.IsCompleted)
         {
             owner.Activation.Post(() => LoadAsync(owner).Ignore());
         }

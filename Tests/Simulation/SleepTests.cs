@@ -20,4 +20,13 @@ public sealed class SleepTests
         Assert.True(output.Contains(", 0 violations", StringComparison.Ordinal), output);
         Assert.Matches(isBook ? "Crash [1-9]" : $"{nameof(StartSilo)} [1-9]", output);
     }
+
+    [Theory]
+    [InlineData(nameof(SiloMode.Sleeping), "810017")]
+    public async Task Story_ThatHasFoundAFault_KeepsEveryPromise(string mode, string seeds)
+    {
+        var output = await SimulatedSeeds.RunAsync("--mode", mode, "--seeds", seeds, "--no-progress", "--no-shrink");
+
+        Assert.True(output.Contains(", 0 violations", StringComparison.Ordinal), output);
+    }
 }
