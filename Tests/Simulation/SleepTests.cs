@@ -22,7 +22,8 @@ public sealed class SleepTests
     }
 
     [Theory]
-    [InlineData(nameof(SiloMode.Sleeping), "810017")]
+    [InlineData(nameof(SiloMode.Sleeping), "810017,810149")]
+    [InlineData(nameof(SiloMode.LongTail), "820019")]
     public async Task Story_ThatHasFoundAFault_KeepsEveryPromise(string mode, string seeds)
     {
         var output = await SimulatedSeeds.RunAsync("--mode", mode, "--seeds", seeds, "--no-progress", "--no-shrink");

@@ -68,7 +68,9 @@ internal sealed class Bound
     private Int128 MostIn(long begin, long end)
     {
         // If the numbers change, a bucket may first grant what the old ones allow, and then as fast as the new ones.
-        var numbers = _limits.Where(limit => limit.From <= end && limit.To >= begin - LongestUse).Select(limit => limit.Numbers).Aggregate((a, b) => a.Or(b, Math.Max));
+        // While no silo runs, only other regions grant, and they keep the first rules.
+        var numbers = _limits.Where(limit => limit.From <= end && limit.To >= begin - LongestUse).Select(limit => limit.Numbers)
+            .DefaultIfEmpty(Numbers.Of(_rule.Limit)).Aggregate((a, b) => a.Or(b, Math.Max));
         var most = numbers.MostIn(Tolerance.Of(_cluster, begin, end));
         foreach (var split in _cluster.Splits.Where(split => split.IsUnnoticed && !_rule.IsPersisted()))
         {

@@ -66,6 +66,9 @@ internal sealed class Cluster
     /// <summary>The buckets that a crash has ended: those of the silo, and those that a stopping silo has handed to it afterwards.</summary>
     public List<(string GrainKey, long At)> CrashedBuckets { get; } = [];
 
+    /// <summary>The silos that were stopped while no other one was active, so that nobody could take their memory over.</summary>
+    public List<Silo> LastToStop { get; } = [];
+
     /// <summary>The limits that rules have had.</summary>
     public LimitHistory Limits { get; }
 
