@@ -33,6 +33,9 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
     public IEnumerable<DateTimeOffset> Deadlines => Sales.SelectMany(sale => new[] { sale.ExpiresAt, sale.ForgottenAt })
         .OfType<DateTimeOffset>().Concat(_overrideEnds).Concat([Today, Today.AddDays(1)]);
 
+    /// <summary>The end of the last pause that an API has asked for.</summary>
+    public DateTimeOffset PausedUntil { get; set; }
+
     private DateTimeOffset Today => new(Now.UtcDateTime.Date);
 
     /// <summary>Whether an override with this limit applies under a rule. Otherwise it rests.</summary>

@@ -25,6 +25,7 @@ internal sealed record CallApi(Customer Customer) : BookStep
         if (answer.StatusCode == HttpStatusCode.ServiceUnavailable)
         {
             Array.ForEach(lines, line => line.Take(1));
+            run.Book.PausedUntil = run.Host.Now + Pause;
         }
         else
         {

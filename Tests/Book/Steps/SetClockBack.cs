@@ -10,7 +10,8 @@ internal sealed record SetClockBack : BookStep
     public override async Task<bool> RunAsync(BookRun run)
     {
         var now = run.Book.Now;
-        if (run.Book.Deadlines.Any(deadline => deadline <= now && deadline > now - Time - AccountBook.LongestStep) || !await run.Host.SetClockBackAsync(Time))
+        if (run.Book.Deadlines.Append(run.Book.PausedUntil).Any(deadline => deadline <= now && deadline > now - Time - AccountBook.LongestStep)
+            || !await run.Host.SetClockBackAsync(Time))
         {
             return false;
         }
