@@ -16,6 +16,9 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned, SoleHost
     // The next owner to check comes first.
     private readonly LinkedList<BucketOwner> _owners = [];
 
+    /// <summary>Whether nearly as many are activated as may stay while they are idle.</summary>
+    public bool IsCrowded => Excess >= -silo.Options.FewActivations / 10;
+
     /// <summary>Whether there are so many activations that even spent quotas must leave.</summary>
     public bool IsOvercrowded => Excess > silo.Options.FewActivations;
 
@@ -37,7 +40,7 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned, SoleHost
     /// Whether a new activation should end after its first call. It then dies young, which costs the collector far less. Beside other silos, its
     /// end and a second start would each cost a message to the grain directory.
     /// </summary>
-    public bool ExpectsOneCall(GrainId grain) => Excess >= -silo.Options.FewActivations / 10 && sole.IsAlone && IsRare(grain);
+    public bool ExpectsOneCall(GrainId grain) => IsCrowded && sole.IsAlone && IsRare(grain);
 
     /// <summary>Watches an owner until <see cref="Remove"/>.</summary>
     public LinkedListNode<BucketOwner> Add(BucketOwner owner)

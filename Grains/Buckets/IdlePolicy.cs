@@ -30,8 +30,15 @@ internal static class IdlePolicy
             return false;
         }
 
-        return bucket.IsFresh(now) || MayLeaveUsed(owner, bucket, now);
+        return bucket.IsFresh(now) ? MayLeaveFull(owner) : MayLeaveUsed(owner, bucket, now);
     }
+
+    /// <summary>Unlike a new bucket, a full one knows its plan, and the limit to carry over from. It has no record that could keep these.</summary>
+    private static bool MayLeaveFull(BucketOwner owner) => owner.Direct.HasPlan
+        ? (owner.Durable.Storage is null && owner.Tenancy.TryClaim()) || MustMakeRoom(owner)
+        : !owner.Tenancy.IsBrief || owner.Context.Idle.IsCrowded;
+
+    private static bool MustMakeRoom(BucketOwner owner) => !owner.Tenancy.IsBrief && owner.Context.Idle.IsOvercrowded;
 
     private static bool MayLeaveUsed(BucketOwner owner, Bucket bucket, long now)
     {
@@ -54,7 +61,7 @@ internal static class IdlePolicy
         }
 
         // A spent bucket refuses without a read, also while storage fails.
-        return !owner.Direct.IsSpent(bucket.Peek(0, now)) || (!owner.Tenancy.IsBrief && owner.Context.Idle.IsOvercrowded);
+        return !owner.Direct.IsSpent(bucket.Peek(0, now)) || MustMakeRoom(owner);
     }
 
     /// <summary>Starts the work that lets the owner leave at the next check, or postpones that check.</summary>

@@ -136,8 +136,9 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
                 return false;
             }
 
-            // While there are few, a full bucket stays as long as its activation would, and so keeps the plan of its last caller.
-            var mayEnd = row.Bucket is not SleepingBucket { FullAt: var fullAt } || now < _crowdedUntil || now - fullAt >= SleepingBucket.CollectionAge;
+            // If it has a plan, or if there are few, a full bucket stays as long as its activation would.
+            var mayEnd = row.Bucket is not SleepingBucket { FullAt: var fullAt } || now - fullAt >= SleepingBucket.CollectionAge
+                || (now < _crowdedUntil && !row.Bucket.HasPlan);
             if (mayEnd && row.Table.Drop(row.Key, row.Bucket, now, isUrgent: false) > 0)
             {
                 return true;

@@ -180,7 +180,7 @@ internal sealed class Tenancy(BucketOwner owner)
     /// <summary>Looks at the bucket again, because a call filter can delay a call until the owner has decided to leave.</summary>
     private OwnedBucket? CreateRow(long now)
     {
-        if (owner.Durable is not { Bucket: { } bucket } durable || bucket.IsFresh(now))
+        if (owner.Durable is not { Bucket: { } bucket } durable || (bucket.IsFresh(now) && !(_hasClaim && owner.Direct.HasPlan)))
         {
             return null;
         }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 
 namespace Throttle.Grains.Ownership;
 
@@ -18,8 +19,11 @@ internal abstract class OwnedBucket
     /// <summary>The value that chose the limit of the last caller that the owner has seen, such as its plan. Any thread may read it.</summary>
     public virtual string? Caller => null;
 
+    /// <summary>Whether that caller has named a plan, which a new bucket would not know.</summary>
+    public bool HasPlan => CallerText.PlanOf(Caller) is { Length: > 0 };
+
     /// <summary>Takes permits directly, if the grain currently allows callers with these terms to do so. Safe for concurrent use.</summary>
-    /// <param name="terms">The caller's <see cref="Core.Rules.Rule"/>, or the <see cref="LimiterSpec"/> of the call.</param>
+    /// <param name="terms">The caller's <see cref="Rule"/>, or the <see cref="LimiterSpec"/> of the call.</param>
     /// <param name="permits">0 or more.</param>
     /// <param name="now">The current instant in ticks, by the silo's clock.</param>
     /// <param name="decision">The answer, if the method returns true.</param>

@@ -1,6 +1,8 @@
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Grains.Buckets;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;
@@ -44,6 +46,49 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
                     Assert.Fail(string.Join('\n', [$"seed {seed}, after", .. logs[0][..step].TakeLast(7), "these differ:", .. logs.Select(log => log[step])]));
                 }
             }
+        }
+    }
+
+    [Theory]
+    [InlineData(Durability.Memory, 0)]
+    [InlineData(Durability.Memory, 99)]
+    [InlineData(Durability.Persisted, 0)]
+    [InlineData(Durability.Persisted, 99)]
+    public async Task Acquire_ByNameAfterAPlanWasNamedOnAFullBucket_HasThatPlan(Durability durability, long cost)
+    {
+        var rule = LimitBy.TokenBucket("r", 30, "1/h", "user") with { Durability = durability };
+        foreach (var isOn in (bool[])[false, true])
+        {
+            await using var cluster = await CrowdedCluster.StartAsync(1, [], options => (options.FewActivations, options.LongTail) = (10, isOn));
+            await cluster.UseAsync(rule with { Plans = new("plan", [new("pro", LimitBy.FixedWindow("r", 60, "1d", "user").Limit)]) });
+            for (var key = 0; key < 40; key++)
+            {
+                await cluster.TakeAsync($"{key}");
+            }
+
+            await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync([("user", "z"), ("plan", "pro")], cost);
+            await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+            cluster.Sweep();
+            await cluster.Silos[0].ServiceProvider.GetRequiredService<RowSweep>().SweepAsync();
+
+            Assert.Equal(59, (await cluster.Bucket("r", "z").AcquireAsync()).Remaining);
+        }
+    }
+
+    [Theory]
+    [InlineData(Durability.Memory)]
+    [InlineData(Durability.Persisted)]
+    public async Task Acquire_FullBucketAmongFewAfterItsLimitWasRaised_CarriesOver(Durability durability)
+    {
+        foreach (var cluster in (ThrottleCluster[])[silos.All[0], silos.All[2]])
+        {
+            var (rule, user) = (LimitBy.TokenBucket("r", 30, "1/h", "user") with { Durability = durability }, $"{Guid.NewGuid()}");
+            await cluster.UseAsync(rule);
+            await cluster.TakeAsync(user, 99);
+
+            await ThrottleCluster.RulesOf(cluster.Silos[0]).ReplaceAsync([rule with { Limit = LimitBy.TokenBucket("r", 60, "1/h", "user").Limit }]);
+
+            Assert.Equal(29, await cluster.TakeAsync(user));
         }
     }
 
