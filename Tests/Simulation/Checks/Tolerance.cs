@@ -26,7 +26,7 @@ internal static class Tolerance
         // Buckets that leave the silo in the meantime gain the time for which its clock has stood still.
         var stopped = cluster.Freezes.Where(freeze => freeze.Until <= end && freeze.Until + LongestDelay >= begin).Sum(freeze => freeze.For);
 
-        // After a stop of all silos, the first one takes the time from its machine.
+        // A silo that starts without reaching another one takes the time from its machine.
         var ahead = cluster.ColdStarts.Where(start => start.At >= begin && start.At <= end).Sum(start => Math.Max(0, start.Ahead));
         return length + (length / MostSlew) + MostDifference + stopped + ahead;
     }

@@ -81,7 +81,7 @@ internal sealed class Cluster
     /// <summary>The instants at which machines went on whose clocks had stood still, and for how long.</summary>
     public List<(long Until, long For)> Freezes { get; } = [];
 
-    /// <summary>The instants at which a silo started while no other one ran, and how far its clock may be ahead of the cluster's earlier time.</summary>
+    /// <summary>The instants at which a silo started while no other one could answer, and how far its clock may be ahead of the cluster's earlier time.</summary>
     public List<(long At, long Ahead)> ColdStarts { get; } = [];
 
     /// <summary>The activation of each grain.</summary>
@@ -113,7 +113,7 @@ internal sealed class Cluster
     public Silo Start(string name)
     {
         var silo = new Silo(this, name, _silos.Count + 1);
-        if (_silos.Count > 0 && !Alive.Any())
+        if (_silos.Count > 0 && Alive.All(other => other.PausedUntil > Timeline.Now || Network.IsCutOff(other)))
         {
             ColdStarts.Add((Timeline.Now, silo.Clock.OffsetTicks - _silos.Values.Min(earlier => earlier.Clock.OffsetTicks)));
         }
