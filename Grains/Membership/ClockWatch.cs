@@ -50,6 +50,7 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
     private readonly CancellationTokenSource _stopping = new();
     private Task _watching = Task.CompletedTask;
     private long _differenceTicks;
+    private bool _hasClusterTime;
 
     public ClockWatch(
         SiloAgents agents,
@@ -74,7 +75,7 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
 
     public void Participate(ISiloLifecycle observer)
     {
-        observer.Subscribe(nameof(ClockWatch), JoinStage, JoinAsync, _ => Task.CompletedTask);
+        observer.Subscribe(nameof(ClockWatch), JoinStage, token => JoinAsync(MostTriesWithoutAnswer, token), _ => Task.CompletedTask);
         observer.Subscribe(nameof(ClockWatch), ServiceLifecycleStage.Active, Start, StopAsync);
     }
 
@@ -82,6 +83,12 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
 
     /// <summary>Returns the time on this silo.</summary>
     public SiloTime Read() => new(_clock.Now, _time.GetUtcNow().UtcTicks);
+
+    /// <summary>
+    /// Takes the time of the others, unless the silo has it already. Call it during the join, when a silo has proved to be alive. With its own time,
+    /// this silo could move the whole cluster ahead, which refills every bucket.
+    /// </summary>
+    public Task EnsureClusterTimeAsync(CancellationToken cancellationToken) => _hasClusterTime ? Task.CompletedTask : JoinAsync(MostTries, cancellationToken);
 
     /// <summary>Compares the silo's time with that of the others, and approaches it.</summary>
     public async Task CompareAsync(CancellationToken cancellationToken)
@@ -116,11 +123,12 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
         return sorted[(sorted.Length - 1) / 2];
     }
 
-    private async Task JoinAsync(CancellationToken cancellationToken)
+    private async Task JoinAsync(int triesWithoutAnswer, CancellationToken cancellationToken)
     {
         // Ask again while messages are lost or slow, because a wrong time would soon be corrected by a jump.
         var others = new List<Other>();
-        for (var tries = 0; tries < (others.Count > 0 ? MostTries : MostTriesWithoutAnswer) && !others.Exists(other => other.UncertainTicks <= MostUncertainTicks); tries++)
+        for (var tries = 0; tries < (others.Count > 0 ? MostTries : triesWithoutAnswer)
+            && !others.Exists(other => other.UncertainTicks <= MostUncertainTicks); tries++)
         {
             others.AddRange(await AskAsync(cancellationToken).ConfigureAwait(false));
         }
@@ -139,6 +147,7 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
         }
 
         _clock.Set(_clock.Now + others.MinBy(other => other.UncertainTicks)!.AheadTicks);
+        _hasClusterTime = true;
     }
 
     private Task Start(CancellationToken cancellationToken)

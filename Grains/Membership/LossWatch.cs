@@ -18,6 +18,7 @@ internal sealed partial class LossWatch(
     FirstHost first,
     SoleHost sole,
     JoinInquiry inquiry,
+    ClockWatch clock,
     IClusterMembershipService membership,
     IMembershipTable table,
     ILocalSiloDetails self,
@@ -54,11 +55,13 @@ internal sealed partial class LossWatch(
         losses.Observe(membership.CurrentSnapshot);
         _following = FollowAsync();
 
-        foreach (var report in await inquiry.AskAsync(cancellationToken).ConfigureAwait(false))
+        var reports = await inquiry.AskAsync(cancellationToken).ConfigureAwait(false);
+        if (Array.Exists(reports, report => report is not null))
         {
-            Learn(report);
+            await clock.EnsureClusterTimeAsync(cancellationToken).ConfigureAwait(false);
         }
 
+        Array.ForEach(reports, Learn);
         await LearnFromTableAsync().ConfigureAwait(false);
         if (buckets.Value.LastEnd is { } end)
         {
