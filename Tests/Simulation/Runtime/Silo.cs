@@ -163,7 +163,9 @@ internal sealed class Silo : Node, IGrainContextAccessor
             $"moves {activation.GrainId.Key}",
             () =>
             {
-                var isAccepted = target.TryActivate(activation.GrainId, values, activation.ActivationId) is not null;
+                // Orleans keeps an activation that exists already, and discards the state that arrives.
+                var isAccepted = (Cluster.Grains.Find(activation.GrainId) == target && target.Has(activation.GrainId))
+                    || target.TryActivate(activation.GrainId, values, activation.ActivationId) is not null;
                 Cluster.Network.Send(target, this, $"has received {activation.GrainId.Key}", () => answer.TrySetResult(isAccepted), () => { });
             },
             () =>
