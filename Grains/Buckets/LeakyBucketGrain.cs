@@ -27,6 +27,9 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
     // New work that storage may not have yet, with the last call that stores it.
     private readonly Dictionary<string, Task<Failure?>> _unstored = new(StringComparer.Ordinal);
 
+    // Whether an item has expired since the last delivery began.
+    private bool _hasExpiry;
+
     public LeakyBucketGrain(BucketContext context)
         : base(context, isQueue: true) => (_work, _slots) = (Owner.Work!, new(Owner));
 
@@ -183,6 +186,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
 
         var item = queue.Next(_slots, turn.Now);
         var hasChanged = _work.Changed();
+        _hasExpiry |= hasChanged;
         if (item is not null)
         {
             _work.Delivering = DeliverAsync(Owner.Key.Rule!, queue, item);
@@ -200,7 +204,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
         RequestContext.Clear();
 
         // Slots that replace others must be stored before they are used.
-        var result = await Owner.Durable.EnsureStoredAsync() is null ? await ProcessAsync(rule, item) : null;
+        var result = await StoreExpiryAsync() && await Owner.Durable.EnsureStoredAsync() is null ? await ProcessAsync(rule, item) : null;
         if (!ReferenceEquals(queue, _work.Queue))
         {
             return;
@@ -215,6 +219,15 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
         {
             _work.BackOff();
         }
+    }
+
+    /// <summary>Without this write, the next owner could deliver an expired item after a later one, if the max-age has grown by then.</summary>
+    private async ValueTask<bool> StoreExpiryAsync()
+    {
+        (var isNeeded, _hasExpiry) = (_hasExpiry, false);
+        var isStored = !isNeeded || await _work.SaveAsync() is null;
+        _hasExpiry |= !isStored;
+        return isStored;
     }
 
     /// <summary>Runs the processor on the thread pool, without the ambient values of any caller. Blocking code there delays no call of the grain.</summary>
