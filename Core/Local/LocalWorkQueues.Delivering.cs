@@ -54,12 +54,18 @@ public sealed partial class LocalWorkQueues
     {
         lock (queue.Lock)
         {
-            if (_stopping.IsCancellationRequested || queue.IsGone || UsableRule(queue.Name.RuleId) is not { } rule)
+            if (_stopping.IsCancellationRequested || queue.IsGone || RuleOf(queue.Name.RuleId) is not { } rule)
             {
                 return null;
             }
 
+            // The bucket follows the numbers of a rule that is off, too.
             queue.Work.Change((QueueSpec)rule.Limit);
+            if (rule.Mode == RuleMode.Off)
+            {
+                return null;
+            }
+
             var item = queue.Work.Next(queue, _clock.Now);
             Count(queue);
             Arm(queue);
@@ -67,10 +73,10 @@ public sealed partial class LocalWorkQueues
         }
     }
 
-    private Rule? UsableRule(string ruleId)
+    private Rule? RuleOf(string ruleId)
     {
         var set = _throttle.Rules.Current;
-        return set.IndexOfBuckets(ruleId) is >= 0 and var index && set.Rules[index] is { Limit: QueueSpec, Mode: not RuleMode.Off } rule ? rule : null;
+        return set.IndexOfBuckets(ruleId) is >= 0 and var index && set.Rules[index] is { Limit: QueueSpec } rule ? rule : null;
     }
 
     private void Arm(LocalQueue queue)

@@ -128,12 +128,13 @@ public sealed partial class WorkQueue
     /// <summary>Replaces the slots if they were granted under another drain, or if the bucket has forgotten them, as after a reset.</summary>
     private void FollowBucket(IWorkSlots slots, long now)
     {
-        if (_slots.IntervalTicks == _spec.IntervalTicks && (_slots.Count == 0 || _slots.Last <= Ticks.Add(now, slots.Peek(now).ResetAfterTicks)))
+        (var isOtherDrain, _hasDrainChanged) = (_hasDrainChanged || _slots.IntervalTicks != _spec.IntervalTicks, false);
+        if (!isOtherDrain && (_slots.Count == 0 || _slots.Last <= Ticks.Add(now, slots.Peek(now).ResetAfterTicks)))
         {
             return;
         }
 
-        if (_slots.IntervalTicks != _spec.IntervalTicks && _slots.Count > 0)
+        if (isOtherDrain && _slots.Count > 0)
         {
             slots.Release([.. _slots.All], now);
         }

@@ -35,6 +35,9 @@ public sealed partial class WorkQueue
     private WorkCounts _counts;
     private bool _isDelivering;
 
+    // The bucket follows each drain, so the slots no longer fit it even if a second edit has restored theirs.
+    private bool _hasDrainChanged;
+
     /// <summary>Creates an empty queue.</summary>
     public WorkQueue(QueueSpec spec)
     {
@@ -111,6 +114,7 @@ public sealed partial class WorkQueue
     public void Change(QueueSpec spec)
     {
         ArgumentNullException.ThrowIfNull(spec);
+        _hasDrainChanged |= spec.IntervalTicks != _spec.IntervalTicks;
         _spec = spec;
     }
 

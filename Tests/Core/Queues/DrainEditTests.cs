@@ -69,6 +69,22 @@ public sealed class DrainEditTests
         Assert.Equal(Start + (3 * Second), waiter.DueAt);
     }
 
+    [Theory]
+    [InlineData("5/s")]
+    [InlineData("1/s")]
+    public void Edit_AndBackWhileTheRuleIsOff_KeepsOneSchedule(string between)
+    {
+        Fill("3/s", 12);
+        Edit(between, OnChange.CarryOver, isRestored: false);
+        _now += 7 * Second / 10;
+        Edit("3/s", OnChange.CarryOver, isRestored: false);
+
+        var counts = Enumerable.Range(0, 12).Select(_ => CountDeliveries((Second / 3) - 1)).ToArray();
+
+        Assert.All(counts, count => Assert.InRange(count, 0, 1));
+        Assert.InRange(counts.Sum(), 11, 12);
+    }
+
     [Fact]
     public void Reset_OfTheBucket_DoesNotStartASecondSchedule()
     {

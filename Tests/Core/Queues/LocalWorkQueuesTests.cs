@@ -35,6 +35,26 @@ public sealed class LocalWorkQueuesTests : IDisposable
     }
 
     [Fact]
+    public async Task Enqueue_AfterAnotherDrainWhileTheRuleWasOff_GetsTheSlotBehindTheBacklog()
+    {
+        var rule = LimitBy.Queue("mail", 30, "1/s", "user");
+        await _rules.ReplaceAsync([rule]);
+        for (var i = 0; i < 10; i++)
+        {
+            await EnqueueAsync("42", $"{i}");
+        }
+
+        await GotAsync(1);
+        await _rules.ReplaceAsync([LimitBy.Queue("mail", 30, "3/s", "user") with { Mode = RuleMode.Off }]);
+        _time.Advance(0.6 * Second);
+        await _rules.ReplaceAsync([rule]);
+
+        var (first, second) = (await EnqueueAsync("42", "a"), await EnqueueAsync("42", "b"));
+
+        Assert.Equal(Second.Ticks, second.Receipt.DueAt - first.Receipt.DueAt);
+    }
+
+    [Fact]
     public async Task Work_OfARenamedAndPurgedRule_IsStillDeliveredInOrder()
     {
         await EnqueueAsync("42", "1");
