@@ -93,6 +93,15 @@ public sealed partial class WorkQueue
         }
     }
 
+    /// <summary>Drops the slots that have come while the current attempt was held back. Beside its late start, they would exceed the rate.</summary>
+    internal void DropDueSlots(long now)
+    {
+        while (_slots.Count > 0 && _slots.First < now)
+        {
+            _slots.RemoveFirst();
+        }
+    }
+
     private static string? Cut(string? reason) => reason is null ? null : ShownText.Cut(reason, 500);
 
     private WorkItem StartAttempt()

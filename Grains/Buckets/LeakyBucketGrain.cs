@@ -204,7 +204,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
         RequestContext.Clear();
 
         // Slots that replace others must be stored before they are used.
-        var result = await StoreExpiryAsync() && await Owner.Durable.EnsureStoredAsync() is null ? await ProcessAsync(rule, item) : null;
+        var result = (!_hasExpiry || await StoreExpiryAsync(queue)) && await Owner.Durable.EnsureStoredAsync() is null ? await ProcessAsync(rule, item) : null;
         if (!ReferenceEquals(queue, _work.Queue))
         {
             return;
@@ -222,11 +222,12 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
     }
 
     /// <summary>Without this write, the next owner could deliver an expired item after a later one, if the max-age has grown by then.</summary>
-    private async ValueTask<bool> StoreExpiryAsync()
+    private async ValueTask<bool> StoreExpiryAsync(WorkQueue queue)
     {
-        (var isNeeded, _hasExpiry) = (_hasExpiry, false);
-        var isStored = !isNeeded || await _work.SaveAsync() is null;
+        _hasExpiry = false;
+        var isStored = await _work.SaveAsync() is null;
         _hasExpiry |= !isStored;
+        queue.DropDueSlots(Now);
         return isStored;
     }
 
