@@ -16,9 +16,19 @@ internal sealed record StopSilo(long At, string Silo, long For) : Fault(At, For)
             Array.ForEach(silo.Activated, run.Cluster.LoseInCrash);
         }
 
-        _ = run.Cluster.Timeline.WatchAsync(silo.StopAsync());
+        _ = run.Cluster.Timeline.WatchAsync(StopAsync());
         run.After(For, $"a new silo starts as {Silo}", () => run.Start(Silo));
         return true;
+
+        // A silo whose stop outlasts its pause gets no successor, unless it was the last one.
+        async Task StopAsync()
+        {
+            await silo.StopAsync();
+            if (run.Cluster.Timeline.Now > At + For && !run.Cluster.Alive.Any())
+            {
+                run.After(0, $"a new silo starts as {Silo}", () => run.Start(Silo));
+            }
+        }
     }
 
     public override string ToString() => $"{Silo} is stopped, and starts again after {Run.Seconds(For)}";
