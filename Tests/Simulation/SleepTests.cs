@@ -22,7 +22,7 @@ public sealed class SleepTests
     }
 
     [Theory]
-    [InlineData(nameof(SiloMode.Sleeping), "810017,810149,830073,830933,831093,851192,851617")]
+    [InlineData(nameof(SiloMode.Sleeping), "810017,810149,830073,830933,831093,851192,851617,851664,851990")]
     [InlineData(nameof(SiloMode.LongTail), "820019,820304,840920,841319")]
     public async Task Story_ThatHasFoundAFault_KeepsEveryPromise(string mode, string seeds)
     {

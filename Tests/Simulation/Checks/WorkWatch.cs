@@ -98,6 +98,7 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
                from late in begun
                where early.Work.Key == late.Work.Key && early.AnsweredAt < late.SentAt && early.Delivery!.From > late.Delivery!.From
                    && (rule.IsPersisted() || !IsSplit(early.Delivery.Silo, early.Delivery.From))
+                   && (rule.IsPersisted() || !MayBeLostAndAddedAgain(early.SentAt, early.AnsweredAt, early.Delivery.From))
                select $"The work {late.Work.Number} of '{late.Work.Key}' is delivered at {Run.Seconds(late.Delivery!.From)}, before the earlier work {early.Work.Number}";
     }
 
@@ -130,7 +131,8 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
             + cluster.Splits.Sum(split => TurnsIn(Math.Max(from, split.From), Math.Min(to, split.Silo.EndedAt ?? to), interval));
     }
 
-    private static long TurnsIn(long from, long to, long interval) => from > to ? 0 : 1 + ((to - from) / interval);
+    /// <summary>The second owner has the bound of any owner, because it, too, may use a slot late.</summary>
+    private static long TurnsIn(long from, long to, long interval) => from > to ? 0 : 2 + ((to - from) / interval);
 
     private IEnumerable<string> Together(string key, Attempt[] deliveries) =>
         from first in deliveries
@@ -139,6 +141,10 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
             && !IsSplit(first.Silo, second.From)
             && !IsSplit(second.Silo, second.From)
         select $"The work {first.Id} and the work {second.Id} of '{key}' are delivered together at {Run.Seconds(second.From)}";
+
+    /// <summary>Work that was sent twice can be lost with a silo's memory, and join the next queue by its late first message.</summary>
+    private bool MayBeLostAndAddedAgain(long sentAt, long answeredAt, long deliveredAt) =>
+        answeredAt - sentAt >= TimeSpan.TicksPerSecond && cluster.Splits.Exists(split => answeredAt <= split.From && split.From <= deliveredAt);
 
     private bool IsSplit(Silo silo, long at) => cluster.Splits.Exists(split => split.Silo == silo && split.From <= at);
 
