@@ -76,6 +76,19 @@ public sealed class LongTailTests : SleepingBucketTests
         Assert.InRange(cluster.Storage.WritesOf(cluster.Bucket("hourly", "1").GetGrainId()), 2, 10);
     }
 
+    [Fact]
+    public async Task Acquire_ManyBusyQuotasInTurn_EachGetsItsGrain()
+    {
+        await using var cluster = await StartWithQuotaAsync();
+
+        for (var call = 0; call < 400; call++)
+        {
+            await cluster.TakeAsync($"{call % 200}");
+        }
+
+        Assert.Equal(200, (await cluster.ActiveAsync()).Length);
+    }
+
     [Theory]
     [InlineData(StorageOperation.Read)]
     [InlineData(StorageOperation.Write)]
