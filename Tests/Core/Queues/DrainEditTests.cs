@@ -86,6 +86,22 @@ public sealed class DrainEditTests
     }
 
     [Fact]
+    public void Edit_AfterTheSlotsHaveLapsed_KeepsThePermitsOfWaitingCallers()
+    {
+        Fill("1/s", 20);
+        _now += 60 * Second;
+        for (var i = 0; i < 5; i++)
+        {
+            _slots.Bucket.Wait(1, _now, Ticks.PerDay);
+        }
+
+        Edit("1/2s", OnChange.CarryOver, isRestored: false);
+
+        Assert.Equal(0, CountDeliveries((10 * Second) - 1));
+        Assert.Equal(1, CountDeliveries(1));
+    }
+
+    [Fact]
     public void Reset_OfTheBucket_DoesNotStartASecondSchedule()
     {
         Fill("1/s", 100);
