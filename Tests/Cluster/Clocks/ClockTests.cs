@@ -138,6 +138,24 @@ public sealed class ClockTests
     }
 
     [Fact]
+    public async Task Join_FirstQuestionsForTheTimeAreLost_TakesTheClustersTimeAllTheSame()
+    {
+        var lost = 0;
+        var filter = new CallFilter(call =>
+            call.MethodName == nameof(ISiloAgent.GetTimeAsync) && Interlocked.Increment(ref lost) <= 3 ? throw new TimeoutException() : call.Invoke());
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            ClockOffset = name => TimeSpan.FromSeconds(name == "Silo_0" ? 0 : 20),
+            Services = filter.AddTo,
+        });
+
+        var second = await cluster.Host.StartAdditionalSiloAsync();
+
+        Assert.Equal(cluster.Time.GetUtcNow().UtcTicks, NowOf(second));
+    }
+
+    [Fact]
     public async Task Join_ClockIsFarOff_IsRefusedWithTheReason()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new()

@@ -96,11 +96,4 @@ public sealed class WorkWakingTests
         await cluster.AdvanceUntilAsync(() => worker.Of("1").Contains("b"), "everything is delivered without anybody asking");
         Assert.Equal(["a", "b"], worker.Of("1").Distinct());
     }
-
-    private sealed class CallFilter(Func<IOutgoingGrainCallContext, Task> invoke) : IOutgoingGrainCallFilter
-    {
-        public void AddTo(IServiceCollection services) => services.AddSingleton<IOutgoingGrainCallFilter>(this);
-
-        public Task Invoke(IOutgoingGrainCallContext context) => invoke(context);
-    }
 }
