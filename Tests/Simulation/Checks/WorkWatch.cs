@@ -1,6 +1,7 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
 
@@ -98,7 +99,7 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
                from late in begun
                where early.Work.Key == late.Work.Key && early.AnsweredAt < late.SentAt && early.Delivery!.From > late.Delivery!.From
                    && (rule.IsPersisted() || !IsSplit(early.Delivery.Silo, early.Delivery.From))
-                   && (rule.IsPersisted() || !MayBeLostAndAddedAgain(early.SentAt, early.AnsweredAt, early.Delivery.From))
+                   && (rule.IsPersisted() || !MayBeLostAndAddedAgain(early.Work.Key, early.SentAt, early.AnsweredAt, early.Delivery.From))
                select $"The work {late.Work.Number} of '{late.Work.Key}' is delivered at {Run.Seconds(late.Delivery!.From)}, before the earlier work {early.Work.Number}";
     }
 
@@ -142,9 +143,10 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
             && !IsSplit(second.Silo, second.From)
         select $"The work {first.Id} and the work {second.Id} of '{key}' are delivered together at {Run.Seconds(second.From)}";
 
-    /// <summary>Work that was sent twice can be lost with a silo's memory, and join the next queue by its late first message.</summary>
-    private bool MayBeLostAndAddedAgain(long sentAt, long answeredAt, long deliveredAt) =>
-        answeredAt - sentAt >= TimeSpan.TicksPerSecond && cluster.Splits.Exists(split => answeredAt <= split.From && split.From <= deliveredAt);
+    /// <summary>Work that was sent twice can be lost with the memory of its queue's silo, and join the next queue by its late first message.</summary>
+    private bool MayBeLostAndAddedAgain(string key, long sentAt, long answeredAt, long deliveredAt) =>
+        answeredAt - sentAt >= TimeSpan.TicksPerSecond && cluster.Splits.Exists(split => answeredAt <= split.From && split.From <= deliveredAt
+            && split.Silo.Received.Contains(BucketGrainKey.Of(rule.Id, key)));
 
     private bool IsSplit(Silo silo, long at) => cluster.Splits.Exists(split => split.Silo == silo && split.From <= at);
 

@@ -81,8 +81,8 @@ internal sealed class Cluster
     /// <summary>The instants at which machines went on whose clocks had stood still, and for how long.</summary>
     public List<(long Until, long For)> Freezes { get; } = [];
 
-    /// <summary>The instants at which a silo started while no other one could answer, and how far its clock may be ahead of the cluster's earlier time.</summary>
-    public List<(long At, long Ahead)> ColdStarts { get; } = [];
+    /// <summary>The silos that no other one answered at their start, and how far their clocks may be ahead of the cluster's earlier time.</summary>
+    public List<(Silo Silo, long At, long Ahead)> ColdStarts { get; } = [];
 
     /// <summary>The activation of each grain.</summary>
     public GrainDirectory Grains { get; } = new();
@@ -115,7 +115,7 @@ internal sealed class Cluster
         var silo = new Silo(this, name, _silos.Count + 1);
         if (_silos.Count > 0 && Alive.All(other => other.PausedUntil > Timeline.Now || Network.IsCutOff(other)))
         {
-            ColdStarts.Add((Timeline.Now, silo.Clock.OffsetTicks - _silos.Values.Min(earlier => earlier.Clock.OffsetTicks)));
+            ColdStarts.Add((silo, Timeline.Now, silo.Clock.OffsetTicks - _silos.Values.Min(earlier => earlier.Clock.OffsetTicks)));
         }
 
         _silos.Add(silo.Address, silo);
@@ -123,6 +123,15 @@ internal sealed class Cluster
         SetStatus(silo, SiloStatus.Joining);
         silo.After(0, "starts", () => _ = Timeline.WatchAsync(silo.StartAsync()));
         return silo;
+    }
+
+    /// <summary>Notes that a silo's answer has arrived. A caller that still joins can then take the cluster's time.</summary>
+    public void HearAnswer(Silo from, Node caller)
+    {
+        if (caller is Silo silo && silo != from && Members.GetSiloStatus(silo.Address) == SiloStatus.Joining)
+        {
+            ColdStarts.RemoveAll(start => start.Silo == silo);
+        }
     }
 
     /// <summary>Ends the process of a silo. The others find out after a while.</summary>

@@ -40,7 +40,13 @@ internal sealed class Router(Cluster cluster)
     public void Answer(Silo silo, GrainCall call, Response response)
     {
         var bytes = Wire.Write(response);
-        cluster.Network.Send(silo, call.Caller, $"answer of {call}", () => call.Caller.Calls.End(call, Wire.Read<Response>(bytes)), () => { });
+        cluster.Network.Send(silo, call.Caller, $"answer of {call}", Arrive, () => { });
+
+        void Arrive()
+        {
+            cluster.HearAnswer(silo, call.Caller);
+            call.Caller.Calls.End(call, Wire.Read<Response>(bytes));
+        }
     }
 
     /// <summary>Sends a call from a silo to the one that has the grain, or that would get it.</summary>

@@ -39,6 +39,9 @@ internal sealed class Silo : Node, IGrainContextAccessor
     /// <summary>The grains that have an activation here.</summary>
     public GrainId[] Activated => [.. _activations.Keys];
 
+    /// <summary>The keys of the grains that were ever activated here, or were sent here by a move.</summary>
+    public HashSet<string> Received { get; } = new(StringComparer.Ordinal);
+
     private SiloLifecycle Lifecycle { get; }
 
     /// <summary>Whether the silo has started, and does not stop yet.</summary>
@@ -141,6 +144,7 @@ internal sealed class Silo : Node, IGrainContextAccessor
         }
 
         _activations[grain] = activation;
+        Received.Add($"{grain.Key}");
         _ = Cluster.Timeline.WatchAsync(activation.StartAsync(moved));
         return activation;
     }
@@ -154,6 +158,7 @@ internal sealed class Silo : Node, IGrainContextAccessor
             return false;
         }
 
+        target.Received.Add($"{activation.GrainId.Key}");
         var values = new MovedValues();
         (activation.GrainInstance as IGrainMigrationParticipant)?.OnDehydrate(values);
         var answer = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
