@@ -82,7 +82,7 @@ internal sealed class SeedRunner(TextWriter output)
         Report(seed, outcome);
         if (outcome.Violations.Length > 0 && IsShrinking)
         {
-            Shrink(story);
+            Shrink(story, outcome);
         }
 
         return outcome;
@@ -98,10 +98,10 @@ internal sealed class SeedRunner(TextWriter output)
         Report(seed, outcome);
         if (outcome.Violations.Length > 0 && IsShrinking)
         {
-            string[] ViolationsOf(int[] steps) => SimulatedBookHost.Run(seed, sequence.Only(steps), IsByMessage, Mode).Violations;
-            var kept = new Shrinker(steps => ViolationsOf(steps).Length > 0).Shrink(sequence.Length);
+            Outcome OutcomeOf(int[] steps) => SimulatedBookHost.Run(seed, sequence.Only(steps), IsByMessage, Mode);
+            var kept = new Shrinker(steps => OutcomeOf(steps).IsBrokenLike(outcome)).Shrink(sequence.Length);
             output.WriteLine("  The shortest sequence that disagrees with the book:");
-            Array.ForEach([.. sequence.Only(kept).Lines, .. ViolationsOf(kept)], line => output.WriteLine($"    {line}"));
+            Array.ForEach([.. sequence.Only(kept).Lines, .. OutcomeOf(kept).Violations], line => output.WriteLine($"    {line}"));
             ShowCommand(seed, kept.Select(place => numbers[place]));
         }
 
@@ -114,9 +114,9 @@ internal sealed class SeedRunner(TextWriter output)
         Array.ForEach(outcome.Violations, violation => output.WriteLine($"  {violation}"));
     }
 
-    private void Shrink(Story story)
+    private void Shrink(Story story, Outcome outcome)
     {
-        var kept = new Shrinker(steps => Stories.Run.Of(story.Only(steps)).Violations.Length > 0).Shrink(story.Steps.Length);
+        var kept = new Shrinker(steps => Stories.Run.Of(story.Only(steps)).IsBrokenLike(outcome)).Shrink(story.Steps.Length);
         var shortest = story.Only(kept);
         output.WriteLine($"  The shortest story that breaks a promise has {kept.Length} steps. The rules are:");
         Array.ForEach([.. story.Rules.Rules], rule => output.WriteLine($"    {rule.Id}: {rule.Limit}, {(rule.IsPersisted() ? "persisted" : "in memory")}"));

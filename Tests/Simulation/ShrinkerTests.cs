@@ -15,4 +15,15 @@ public sealed class ShrinkerTests
         Assert.Equal(needed, kept);
         Assert.Equal(needed, story.Only(kept).Numbers);
     }
+
+    [Theory]
+    [InlineData("A key has two owners", true)]
+    [InlineData($"{Outcome.Failed} the rule is off", false)]
+    [InlineData(null, false)]
+    public void ShorterRun_OfABrokenPromise_CountsOnlyIfItBreaksOne(string? violation, bool counts)
+    {
+        var whole = new Outcome(1, 0, new Dictionary<string, long>(), 0, ["Work is out of order"]);
+
+        Assert.Equal(counts, (whole with { Violations = violation is null ? [] : [violation] }).IsBrokenLike(whole));
+    }
 }

@@ -164,7 +164,7 @@ internal sealed class Run
     }
 
     private string[] Judge() => Cluster.Timeline.Error is { } error
-        ? [$"The simulation failed: {error}"]
+        ? [$"{Outcome.Failed} {error}"]
         : [.. Observer.Judge(), .. Ledger.Judge(), .. Slots.Judge(), .. Work.Values.SelectMany(work => work.Judge()), .. JudgeStops(), .. JudgeOwners()];
 
     /// <summary>Storage keeps a second owner from granting too much, so only its conflicts show that there was one.</summary>

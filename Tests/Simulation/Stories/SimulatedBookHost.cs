@@ -40,7 +40,7 @@ internal sealed class SimulatedBookHost : IBookHost
         var host = new SimulatedBookHost(new(timeline, RuleSet.Empty) { IsByMessage = isByMessage, Mode = mode });
         timeline.Add(0, "the cluster starts", () => _ = timeline.WatchAsync(host.RunAsync(sequence)));
         timeline.Run(long.MaxValue);
-        var violation = timeline.Error is { } error ? $"The simulation failed: {error}" : host._violation;
+        var violation = timeline.Error is { } error ? $"{Outcome.Failed} {error}" : host._violation;
         return new(timeline.Steps, host._faults, host._happened, timeline.Hash, violation is null ? [] : [violation]);
     }
 
