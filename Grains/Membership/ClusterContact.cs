@@ -46,7 +46,8 @@ internal sealed partial class ClusterContact(
 
     public void Participate(ISiloLifecycle observer)
     {
-        observer.Subscribe(nameof(ClusterContact), ServiceLifecycleStage.Active, _ =>
+        // From the next stage on, the silo gets buckets, and the others can declare it dead.
+        observer.Subscribe(nameof(ClusterContact), ServiceLifecycleStage.BecomeActive - 1, _ =>
         {
             _watching = WatchAsync();
             return Task.CompletedTask;
@@ -65,6 +66,7 @@ internal sealed partial class ClusterContact(
     private async Task WatchAsync()
     {
         Volatile.Write(ref _lastContact, _time.GetTimestamp());
+        Update();
         using var timer = new PeriodicTimer(_interval, _time);
         while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
         {

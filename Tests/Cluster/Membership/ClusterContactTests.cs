@@ -59,6 +59,21 @@ public sealed class ClusterContactTests
             "the silo notices");
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public async Task Silo_StandsStillBeforeItsFirstContact_ClosesItsBucketsInTime(long lateTicks, bool isOpen)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Services = StopWatching });
+        var services = cluster.Silos[0].ServiceProvider;
+        var owned = services.GetRequiredService<OwnedBuckets>();
+
+        using var contact = await StartAsync(services, owned, cluster.Time, () => false, () => false, bucketTime: cluster.Time);
+
+        var longest = ClusterContact.LongestWithout(new() { ProbeTimeout = TimeSpan.FromSeconds(1) });
+        Assert.Equal(isOpen, owned.IsOpenAt(owned.Clock.Now + longest.Ticks + lateTicks));
+    }
+
     [Fact]
     public async Task Silo_HasLostItsCluster_DeliversNoWorkUntilItIsBack()
     {
@@ -161,7 +176,8 @@ public sealed class ClusterContactTests
         services.PostConfigure<ClusterMembershipOptions>(o => o.ProbeTimeout = TimeSpan.FromDays(1));
 
     /// <summary>Starts a watch whose list of members has another silo, which nobody reaches.</summary>
-    private static async Task<ClusterContact> StartAsync(IServiceProvider services, OwnedBuckets owned, TimeProvider time, Func<bool> isReachable, Func<bool> isListed)
+    private static async Task<ClusterContact> StartAsync(
+        IServiceProvider services, OwnedBuckets owned, TimeProvider time, Func<bool> isReachable, Func<bool> isListed, TimeProvider? bucketTime = null)
     {
         var self = services.GetRequiredService<ILocalSiloDetails>();
         var other = SiloAddress.New(new(self.SiloAddress.Endpoint.Address, 1), 1);
@@ -178,7 +194,7 @@ public sealed class ClusterContactTests
             owned,
             self,
             Options.Create(new ClusterMembershipOptions { ProbeTimeout = TimeSpan.FromSeconds(1) }),
-            TimeProvider.System,
+            bucketTime ?? TimeProvider.System,
             NullLogger<ClusterContact>.Instance,
             new(time));
         var stages = new List<ILifecycleObserver>();
