@@ -55,14 +55,19 @@ internal sealed partial class LossWatch(
         losses.Observe(membership.CurrentSnapshot);
         _following = FollowAsync();
 
+        var asked = Others();
         var reports = await inquiry.AskAsync(cancellationToken).ConfigureAwait(false);
-        if (Array.Exists(reports, report => report is not null))
+        var rows = await table.ReadAllAsync(_stopping.Token).ConfigureAwait(false);
+
+        // Silent silos make the questions take seconds. A silo that has become active meanwhile has the cluster's time.
+        await losses.CatchUpAsync(new(rows.Version.Version)).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (Array.Exists(reports, report => report is not null) || Others().Except(asked).Any())
         {
             await clock.EnsureClusterTimeAsync(cancellationToken).ConfigureAwait(false);
         }
 
         Array.ForEach(reports, Learn);
-        await LearnFromTableAsync().ConfigureAwait(false);
+        LearnFrom(rows);
         if (buckets.Value.LastEnd is { } end)
         {
             losses.Learn(membershipTime.GetUtcNow() - end);
@@ -94,9 +99,8 @@ internal sealed partial class LossWatch(
     /// Reads losses from the membership table, because there may be no silo left to ask. Each lost silo died at the latest one interval after its
     /// last sign of life, or at the last vote against it.
     /// </summary>
-    private async Task LearnFromTableAsync()
+    private void LearnFrom(MembershipTableData rows)
     {
-        var rows = await table.ReadAllAsync(_stopping.Token).ConfigureAwait(false);
         var now = membershipTime.GetUtcNow().UtcDateTime;
         foreach (var (row, _) in rows.Members)
         {

@@ -156,6 +156,39 @@ public sealed class ClockTests
     }
 
     [Fact]
+    public async Task Join_OvertakenByAnotherSiloWhileTheOthersAreSilent_TakesThatSilosTime()
+    {
+        var (silent, questions, overtaken) = (Array.Empty<SiloAddress>(), 0, new TaskCompletionSource());
+        var filter = new CallFilter(async call =>
+        {
+            if (call.MethodName is nameof(ISiloAgent.GetTimeAsync) or nameof(ISiloAgent.GetLossesAsync)
+                && SystemTargetGrainId.TryParse(call.TargetId, out var agent) && silent.Contains(agent.GetSiloAddress()))
+            {
+                if (call.MethodName == nameof(ISiloAgent.GetLossesAsync) && Interlocked.Increment(ref questions) == 1)
+                {
+                    await overtaken.Task;
+                }
+
+                throw new TimeoutException();
+            }
+
+            await call.Invoke();
+        });
+
+        // Only the first new silo has a clock that is ahead.
+        await using var cluster = await ThrottleCluster.StartAsync(
+            new() { ClockOffset = _ => TimeSpan.FromSeconds(silent.Length > 0 && questions == 0 ? 20 : 0), Services = filter.AddTo });
+        silent = [.. cluster.Silos.Select(silo => silo.SiloAddress)];
+        var starting = cluster.Host.StartAdditionalSiloAsync();
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref questions) > 0, "the first new silo asks for losses");
+
+        await cluster.Host.StartAdditionalSiloAsync();
+        overtaken.SetResult();
+
+        Assert.Equal(cluster.Time.GetUtcNow().UtcTicks, NowOf(await starting));
+    }
+
+    [Fact]
     public async Task Join_ClockIsFarOff_IsRefusedWithTheReason()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new()

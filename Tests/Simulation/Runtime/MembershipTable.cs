@@ -4,7 +4,7 @@ namespace Throttle.Tests.Simulation.Runtime;
 internal sealed class MembershipTable(Silo silo) : IMembershipTable
 {
     public Task<MembershipTableData> ReadAll() => Task.FromResult(new MembershipTableData(
-        [.. silo.Cluster.Rows.Select(row => Tuple.Create(row, ""))], new(1, "")));
+        [.. silo.Cluster.Rows.Select(row => Tuple.Create(row, ""))], new((int)silo.Cluster.Members.Version.Value, "")));
 
     public Task InitializeMembershipTable(bool tryInitTableVersion) => throw new NotSupportedException();
 
