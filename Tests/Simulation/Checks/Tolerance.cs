@@ -27,7 +27,7 @@ internal static class Tolerance
         var stopped = cluster.Freezes.Where(freeze => freeze.Until <= end && freeze.Until + LongestDelay >= begin).Sum(freeze => freeze.For);
 
         // A silo that starts without reaching another one takes the time from its machine.
-        var ahead = cluster.ColdStarts.Where(start => start.At >= begin && start.At <= end).Sum(start => Math.Max(0, start.Ahead));
+        var ahead = cluster.ColdStarts.Where(start => start.Instants.Exists(at => at >= begin && at <= end)).Sum(start => Math.Max(0, start.Ahead));
         return length + (length / MostSlew) + MostDifference + stopped + ahead;
     }
 }

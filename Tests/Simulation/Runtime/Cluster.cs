@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Orleans.Concurrency;
 using Orleans.Placement;
 using Throttle.Core.Rules;
+using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Tests.Simulation.Runtime;
@@ -81,8 +82,8 @@ internal sealed class Cluster
     /// <summary>The instants at which machines went on whose clocks had stood still, and for how long.</summary>
     public List<(long Until, long For)> Freezes { get; } = [];
 
-    /// <summary>The silos that no other one answered at their start, and how far their clocks may be ahead of the cluster's earlier time.</summary>
-    public List<(Silo Silo, long At, long Ahead)> ColdStarts { get; } = [];
+    /// <summary>The silos that took the time from their machines.</summary>
+    public List<ColdStart> ColdStarts { get; } = [];
 
     /// <summary>The activation of each grain.</summary>
     public GrainDirectory Grains { get; } = new();
@@ -115,7 +116,7 @@ internal sealed class Cluster
         var silo = new Silo(this, name, _silos.Count + 1);
         if (_silos.Count > 0 && Alive.All(other => other.PausedUntil > Timeline.Now || Network.IsCutOff(other)))
         {
-            ColdStarts.Add((silo, Timeline.Now, silo.Clock.OffsetTicks - _silos.Values.Min(earlier => earlier.Clock.OffsetTicks)));
+            ColdStarts.Add(new(silo, silo.Clock.OffsetTicks - _silos.Values.Min(earlier => earlier.Clock.OffsetTicks), [.. Alive], [Timeline.Now]));
         }
 
         _silos.Add(silo.Address, silo);
@@ -125,12 +126,22 @@ internal sealed class Cluster
         return silo;
     }
 
-    /// <summary>Notes that a silo's answer has arrived. A caller that still joins can then take the cluster's time.</summary>
-    public void HearAnswer(Silo from, Node caller)
+    /// <summary>Notes that an answer has arrived, by which one silo can learn the time of another.</summary>
+    public void HearAnswer(Silo from, GrainCall call)
     {
-        if (caller is Silo silo && silo != from && Members.GetSiloStatus(silo.Address) == SiloStatus.Joining)
+        if (call.Caller is not Silo caller || caller == from)
         {
-            ColdStarts.RemoveAll(start => start.Silo == silo);
+            return;
+        }
+
+        if (Members.GetSiloStatus(caller.Address) == SiloStatus.Joining)
+        {
+            ColdStarts.RemoveAll(start => start.Silo == caller);
+        }
+
+        if (call.Method == nameof(ISiloAgent.GetTimeAsync) && ColdStarts.Find(start => start.Silo == from) is { } cold && cold.Silent.Remove(caller))
+        {
+            cold.Instants.Add(Timeline.Now);
         }
     }
 

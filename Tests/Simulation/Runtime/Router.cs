@@ -44,7 +44,7 @@ internal sealed class Router(Cluster cluster)
 
         void Arrive()
         {
-            cluster.HearAnswer(silo, call.Caller);
+            cluster.HearAnswer(silo, call);
             call.Caller.Calls.End(call, Wire.Read<Response>(bytes));
         }
     }
