@@ -93,7 +93,7 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
     /// <summary>Compares the silo's time with that of the others, and approaches it.</summary>
     public async Task CompareAsync(CancellationToken cancellationToken)
     {
-        var others = await AskAsync(cancellationToken).ConfigureAwait(false);
+        var others = await AskAsync([.. _agents.ActiveSilos.Where(silo => !silo.Equals(_self.SiloAddress))], cancellationToken).ConfigureAwait(false);
         others.RemoveAll(other => other.UncertainTicks > MostUncertainTicks);
         if (others.Count == 0)
         {
@@ -130,7 +130,7 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
         for (var tries = 0; tries < (others.Count > 0 ? MostTries : triesWithoutAnswer)
             && !others.Exists(other => other.UncertainTicks <= MostUncertainTicks); tries++)
         {
-            others.AddRange(await AskAsync(cancellationToken).ConfigureAwait(false));
+            others.AddRange(await AskAsync(_agents.FindHosts(), cancellationToken).ConfigureAwait(false));
         }
 
         if (others.Count == 0)
@@ -171,9 +171,8 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
         }
     }
 
-    private async Task<List<Other>> AskAsync(CancellationToken cancellationToken)
+    private async Task<List<Other>> AskAsync(SiloAddress[] silos, CancellationToken cancellationToken)
     {
-        var silos = _agents.ActiveSilos.Where(silo => !silo.Equals(_self.SiloAddress)).ToArray();
         var answers = await _agents.AskAsync<Other>(
             silos,
             async agent =>

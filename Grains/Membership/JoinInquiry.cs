@@ -6,8 +6,7 @@ namespace Throttle.Grains.Membership;
 
 /// <summary>Asks the other hosts for their losses before this silo joins, and waits while a <see cref="SoleHost"/> wakes its sleeping buckets.</summary>
 internal sealed partial class JoinInquiry(
-    SiloAgents agents, HostMembership hosts, ILocalSiloDetails self, IOptions<ClusterMembershipOptions> options, ILogger<JoinInquiry> log,
-    ContactClock? clock = null)
+    SiloAgents agents, IOptions<ClusterMembershipOptions> options, ILogger<JoinInquiry> log, ContactClock? clock = null)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestWithoutProgress = TimeSpan.FromSeconds(30);
@@ -17,16 +16,12 @@ internal sealed partial class JoinInquiry(
     /// <returns>The last report of each host; null for one that is silent.</returns>
     public Task<LossReport?[]> AskAsync(CancellationToken cancellationToken)
     {
-        // A host that stops alone cannot wake its buckets any more, and reports them as lost.
-        var others = OthersThatAre(SiloStatus.Active) is [_, ..] active ? active : OthersThatAre(SiloStatus.ShuttingDown);
+        var others = agents.FindHosts();
 
         // After this time, a silent host has read of this silo in the membership table, or has closed its buckets.
         var patience = others.Length == 1 ? ClusterContact.LongestWithout(options.Value) : TimeSpan.Zero;
         return Task.WhenAll(others.Select(silo => AskAsync(silo, patience, cancellationToken)));
     }
-
-    private SiloAddress[] OthersThatAre(SiloStatus status) =>
-        [.. hosts.CurrentSnapshot.Members.Where(member => member.Value.Status == status).Select(member => member.Key).Except([self.SiloAddress]).Order()];
 
     private async Task<LossReport?> AskAsync(SiloAddress silo, TimeSpan patience, CancellationToken cancellationToken)
     {
@@ -38,6 +33,12 @@ internal sealed partial class JoinInquiry(
             {
                 LogWaiting(log, least == long.MaxValue ? LogLevel.Information : LogLevel.Debug, silo, claims);
                 (least, progressAt, patience) = (claims, _time.GetTimestamp(), LongestWithoutProgress);
+            }
+
+            if (agents.ActiveSilos.Length == 0)
+            {
+                // The last host is stopping. It cannot wake its rows, and has no silo to which it could hand its activations over.
+                return report is null ? null : report with { LatestLossAge = TimeSpan.Zero };
             }
 
             if (report is { Claims: 0 } || !agents.ActiveSilos.Contains(silo) || _time.GetElapsedTime(progressAt) >= patience)

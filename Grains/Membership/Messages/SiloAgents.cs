@@ -32,6 +32,14 @@ internal sealed class SiloAgents(
         }
     }
 
+    /// <summary>Returns the hosts that a joining silo must ask, in order: the active ones, or else those that are stopping.</summary>
+    public SiloAddress[] FindHosts()
+    {
+        var members = membership.CurrentSnapshot.Members.Values;
+        var status = members.Any(member => member.Status == SiloStatus.Active) ? SiloStatus.Active : SiloStatus.ShuttingDown;
+        return [.. members.Where(member => member.Status == status).Select(member => member.SiloAddress).Order()];
+    }
+
     /// <summary>Asks buckets of one silo; see <see cref="ISiloAgent.AskEachAsync"/>.</summary>
     public ValueTask<BucketReply[]> AskEachAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) =>
         find(silo).AskEachAsync(batch, patience);

@@ -189,6 +189,24 @@ public sealed class ClockTests
     }
 
     [Fact]
+    public async Task Join_WhileTheLastSiloStops_TakesItsTimeAndCountsItsBucketsAsLost()
+    {
+        await using var cluster = await StartAsync(-Hour, silos: 1);
+        var (last, now) = (cluster.Silos[0], NowOf(cluster.Silos[0]));
+        var status = last.ServiceProvider.GetRequiredService<ISiloStatusOracle>();
+        cluster.Setup.Stop.Close();
+        var stopping = cluster.Host.StopSiloAsync(last);
+        await Eventually.IsTrueAsync(() => status.CurrentStatus == SiloStatus.ShuttingDown, "the silo stops");
+
+        var next = await cluster.Host.StartAdditionalSiloAsync();
+        var (time, loss) = (NowOf(next), next.ServiceProvider.GetRequiredService<ClusterLosses>().LatestLoss);
+        cluster.Setup.Stop.Open();
+        await stopping;
+
+        Assert.Equal((now, now), (time, loss));
+    }
+
+    [Fact]
     public async Task Join_ClockIsFarOff_IsRefusedWithTheReason()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new()
