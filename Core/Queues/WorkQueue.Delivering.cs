@@ -5,6 +5,13 @@ namespace Throttle.Core.Queues;
 /// <content>Deliveries.</content>
 public sealed partial class WorkQueue
 {
+    // The work and its bucket are two records, so a failed write can leave the bucket a little behind. If it lacks more slots, it may have been
+    // reset, and may have granted the earlier ones to callers.
+    private const int MostUnstoredSlots = 2;
+
+    // A slot and its interval are each rounded up to a tick.
+    private const long RoundingTicks = 2;
+
     /// <summary>Starts the next attempt, if one is due. Call <see cref="End"/> when it has ended.</summary>
     /// <param name="slots">Provides new delivery slots for lost ones.</param>
     /// <param name="now">The current time in ticks.</param>
@@ -134,11 +141,12 @@ public sealed partial class WorkQueue
         return null;
     }
 
-    /// <summary>Replaces the slots if they were granted under another drain, or if the bucket has forgotten them, as after a reset.</summary>
+    /// <summary>Replaces the slots that were granted under another drain, or that the bucket has forgotten, as after a reset.</summary>
     private void FollowBucket(IWorkSlots slots, long now)
     {
         (var isOtherDrain, _hasDrainChanged) = (_hasDrainChanged || _slots.IntervalTicks != _spec.IntervalTicks, false);
-        if (!isOtherDrain && (_slots.Count == 0 || _slots.Last <= Ticks.Add(now, slots.Peek(now).ResetAfterTicks)))
+        var unknown = isOtherDrain ? _slots.Count : CountUnknownSlots(slots, now);
+        if (!isOtherDrain && unknown == 0)
         {
             return;
         }
@@ -148,9 +156,31 @@ public sealed partial class WorkQueue
             slots.Release([.. _slots.All], now);
         }
 
+        if (isOtherDrain || unknown > MostUnstoredSlots)
+        {
+            _slots = new(_spec.IntervalTicks);
+        }
+
+        for (; unknown > 0 && _slots.Count > 0; unknown--)
+        {
+            _slots.RemoveLast();
+        }
+
         // At once, so that no later caller gets ahead of the queued work.
-        _slots = new(_spec.IntervalTicks);
         RefreshSlots(slots, now);
+    }
+
+    /// <summary>Returns the number of slots whose intervals the bucket would grant again.</summary>
+    private int CountUnknownSlots(IWorkSlots slots, long now)
+    {
+        if (_slots.Count == 0)
+        {
+            return 0;
+        }
+
+        var next = slots.Peek(now);
+        var firstUnknown = (next.IsAllowed ? next.Grant.ValidAt : Ticks.Add(now, next.ResetAfterTicks)) - _spec.IntervalTicks + RoundingTicks;
+        return _slots.Last < firstUnknown ? 0 : _slots.Count - _slots.CountBefore(firstUnknown);
     }
 
     /// <summary>Drops slots that are too old, and takes new ones until every waiting item has one.</summary>

@@ -116,6 +116,26 @@ public sealed class DrainEditTests
         Assert.Equal(11, CountDeliveries(10 * Second));
     }
 
+    [Theory]
+    [InlineData("1/s", 1)]
+    [InlineData("3/s", 1)]
+    [InlineData("1/s", 2)]
+    [InlineData("3/s", 2)]
+    public void Bucket_ThatMissesTheLastSlots_GrantsNoneTwiceAndDelaysNothing(string drain, int missed)
+    {
+        Fill(drain, 10);
+        var stored = _slots.Bucket.Copy();
+        for (var i = 0; i < missed + 5; i++)
+        {
+            _slots.Bucket = i == missed ? stored : _slots.Bucket;
+            Assert.True(_queue.Enqueue(new($"more-{i}", default), _slots, _now).IsAccepted);
+        }
+
+        int[] counts = [CountDeliveries(0), .. Enumerable.Range(1, missed + 14).Select(_ => CountDeliveries(Spec(drain).IntervalTicks))];
+
+        Assert.All(counts, count => Assert.Equal(1, count));
+    }
+
     private static QueueSpec Spec(string drain) => new(1_000, Rate.Parse(drain));
 
     private void Fill(string drain, int count)
