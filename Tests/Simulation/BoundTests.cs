@@ -21,6 +21,23 @@ public sealed class BoundTests
         Assert.Equal(isKept, excess is null);
     }
 
+    [Theory]
+    [InlineData(new long[] { 14, 3, 17 }, 17 + 11)]
+    [InlineData(new long[] { 14, 3, 5 }, 14 + 2)]
+    [InlineData(new long[] { 3, 14, 17 }, 17)]
+    [InlineData(new long[] { 3, 17, 14 }, 17)]
+    public void Check_CapacityChanges_AllowsOnlyARegrowthOnTop(long[] capacities, long most)
+    {
+        var rules = Array.ConvertAll(capacities, capacity => LimitBy.TokenBucket("api", capacity, refill: "1/s", "user"));
+        var cluster = new Cluster(new(seed: 1), new([rules[0]]));
+        var silo = cluster.Start("silo-1");
+        Array.ForEach(rules, rule => cluster.Limits.Add(silo, new([rule])));
+
+        var bound = new Bound(rules[0], cluster);
+
+        Assert.Equal((true, false), (bound.Check("ada", [new(0, 0, most)]) is null, bound.Check("ada", [new(0, 0, most + 1)]) is null));
+    }
+
     [Fact]
     public void Check_PermitsThatMayHaveBeenGrantedEarlier_DoNotCount()
     {

@@ -1,3 +1,4 @@
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Tests.Simulation.Runtime;
@@ -69,9 +70,10 @@ internal sealed class Bound
     {
         // If the numbers change, a bucket may first grant what the old ones allow, and then as fast as the new ones.
         // While no silo runs, only other regions grant, and they keep the first rules.
-        var numbers = _limits.Where(limit => limit.From <= end && limit.To >= begin - LongestUse).Select(limit => limit.Numbers)
-            .DefaultIfEmpty(Numbers.Of(_rule.Limit)).Aggregate((a, b) => a.Or(b, Math.Max));
-        var most = numbers.MostIn(Tolerance.Of(_cluster, begin, end));
+        var applied = _limits.Where(limit => limit.From <= end && limit.To >= begin - LongestUse)
+            .OrderBy(limit => limit.From).Select(limit => limit.Numbers).Distinct().ToArray();
+        var numbers = applied.DefaultIfEmpty(Numbers.Of(_rule.Limit)).Aggregate((a, b) => a.Or(b, Math.Max));
+        var most = numbers.MostIn(Tolerance.Of(_cluster, begin, end)) + AddedByRegrowth(applied, numbers.Burst);
         foreach (var split in _cluster.Splits.Where(split => split.IsUnnoticed && !_rule.IsPersisted()))
         {
             // The bucket refills twice: on the silo that was declared dead, until it learns of that, and on another one, where it began empty. If the
@@ -81,6 +83,17 @@ internal sealed class Bound
         }
 
         return _rule.AcrossRegions ? most + AddedByRegions(numbers, begin, end) : most;
+    }
+
+    /// <summary>
+    /// A bucket that is full under a shrunk capacity may be forgotten, and start full when the capacity has grown again. It then gets back what the
+    /// smaller capacity had cut off.
+    /// </summary>
+    private long AddedByRegrowth(Numbers[] applied, long largest)
+    {
+        // Each capacity counts as far as it has grown. The first one, and all growth without an earlier cut, is part of the largest burst.
+        var started = applied.Select((numbers, i) => Math.Max(0, numbers.Burst - (i == 0 ? 0 : applied[i - 1].Burst))).Sum();
+        return _rule.Limit is TokenBucketSpec or GcraSpec && _cluster.Limits.IsFromRules(_rule.Id) ? Math.Max(0, started - largest) : 0;
     }
 
     /// <summary>Each other region grants as much until it knows of the grants. A process that ends may forget once what it knew.</summary>

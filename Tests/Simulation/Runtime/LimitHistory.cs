@@ -23,6 +23,9 @@ internal sealed class LimitHistory(Timeline timeline)
     /// <summary>Notes a limit that comes with calls, at any time.</summary>
     public void Add(string name, LimiterSpec limit) => _inCalls.Add((name, limit));
 
+    /// <summary>Whether the limits of a name come from the rules, so that they follow one another.</summary>
+    public bool IsFromRules(string rule) => !_inCalls.Exists(call => call.Rule == rule);
+
     /// <summary>Returns the limits of a rule, each with the time in which it applied on some silo.</summary>
     public IEnumerable<(LimiterSpec Limit, long From, long To)> Of(string rule)
     {
