@@ -128,7 +128,7 @@ internal sealed partial class ClusterContact(
         return !isUnlisted && !ClusterLosses.IsLost(membership.CurrentSnapshot.GetSiloStatus(self.SiloAddress));
     }
 
-    /// <summary>Asks some other silos whether they answer. A silo without others needs no contact, because none can take over its buckets.</summary>
+    /// <summary>Asks some other silos whether they answer. A silo without others goes on, so that it outlasts an outage of the store.</summary>
     private async Task<bool> IsAnyoneThereAsync()
     {
         SiloAddress[] others = [.. agents.ActiveSilos.Where(silo => !silo.Equals(self.SiloAddress))];

@@ -114,7 +114,7 @@ internal sealed class Cluster
     public Silo Start(string name)
     {
         var silo = new Silo(this, name, _silos.Count + 1);
-        if (_silos.Count > 0 && Alive.All(other => other.PausedUntil > Timeline.Now || Network.IsCutOff(other)))
+        if (_silos.Count > 0 && Alive.All(other => other.PausedUntil > Timeline.Now || !Network.AreConnected(silo, other)))
         {
             ColdStarts.Add(new(silo, silo.Clock.OffsetTicks - _silos.Values.Min(earlier => earlier.Clock.OffsetTicks), [.. Alive], [Timeline.Now]));
         }
@@ -255,7 +255,7 @@ internal sealed class Cluster
                 Timeline.Note($"the others declare {silo} dead");
                 if (silo.IsAlive)
                 {
-                    Splits.Add(new(silo, Timeline.Now, isPaused));
+                    Splits.Add(new(silo, Timeline.Now, isPaused) { IsBlind = silo.Members.Active.Length == 1 && !Network.ReachesStorage(silo) });
                 }
 
                 SetStatus(silo, SiloStatus.Dead);
