@@ -77,10 +77,10 @@ internal sealed class Bound
         foreach (var split in _cluster.Splits.Where(split => split.IsUnnoticed && !_rule.IsPersisted()))
         {
             // The bucket refills twice: on the silo that was declared dead, until it learns of that, and on another one, where it began empty. If the
-            // silo stood still, its bucket may also be as full as it was before.
+            // silo stood still, its bucket may also be as full as it was before. A blind silo has the time to fill it.
             var together = Math.Min(end, split.Silo.EndedAt ?? end) - Math.Max(begin, split.From);
             most += together < 0 ? 0 : numbers.RefilledIn(split.IsBlind ? together : Math.Min(together, LongestSplit))
-                + (split.WasPaused ? numbers.Burst : 0);
+                + (split.WasPaused || split.IsBlind ? numbers.Burst : 0);
         }
 
         return _rule.AcrossRegions ? most + AddedByRegions(numbers, begin, end) : most;
