@@ -24,14 +24,19 @@ public sealed class BoundTests
     [Theory]
     [InlineData(new long[] { 14, 3, 17 }, 17 + 11)]
     [InlineData(new long[] { 14, 3, 5 }, 14 + 2)]
+    [InlineData(new long[] { 17, 1, 17 }, 17 + 16)]
     [InlineData(new long[] { 3, 14, 17 }, 17)]
     [InlineData(new long[] { 3, 17, 14 }, 17)]
     public void Check_CapacityChanges_AllowsOnlyARegrowthOnTop(long[] capacities, long most)
     {
         var rules = Array.ConvertAll(capacities, capacity => LimitBy.TokenBucket("api", capacity, refill: "1/s", "user"));
         var cluster = new Cluster(new(seed: 1), new([rules[0]]));
-        var silo = cluster.Start("silo-1");
-        Array.ForEach(rules, rule => cluster.Limits.Add(silo, new([rule])));
+
+        // Each silo hears of each edit. The edits still count once.
+        foreach (var silo in new[] { cluster.Start("silo-1"), cluster.Start("silo-2") })
+        {
+            rules.Index().ToList().ForEach(edit => cluster.Limits.Add(silo, new([edit.Item], version: edit.Index)));
+        }
 
         var bound = new Bound(rules[0], cluster);
 

@@ -31,7 +31,10 @@ internal sealed class Bound
     public Bound(Rule rule, Cluster cluster)
     {
         (_rule, _cluster) = (rule, cluster);
-        _limits = [.. cluster.Limits.Of(rule.Id).DefaultIfEmpty((rule.Limit, 0, long.MaxValue)).Select(limit => (Numbers.Of(limit.Item1), limit.Item2, limit.Item3))];
+
+        // Silos hear of an edit at different times, so only the versions show the order of the edits.
+        _limits = [.. cluster.Limits.Of(rule.Id).DefaultIfEmpty(new(rule.Limit, 0, 0, long.MaxValue)).OrderBy(limit => limit.Version)
+            .Select(limit => (Numbers.Of(limit.Limit), limit.From, limit.To))];
         _least = _limits.Select(limit => limit.Numbers).Aggregate((a, b) => a.Or(b, Math.Min));
     }
 
@@ -70,8 +73,7 @@ internal sealed class Bound
     {
         // If the numbers change, a bucket may first grant what the old ones allow, and then as fast as the new ones.
         // While no silo runs, only other regions grant, and they keep the first rules.
-        var applied = _limits.Where(limit => limit.From <= end && limit.To >= begin - LongestUse)
-            .OrderBy(limit => limit.From).Select(limit => limit.Numbers).Distinct().ToArray();
+        var applied = _limits.Where(limit => limit.From <= end && limit.To >= begin - LongestUse).Select(limit => limit.Numbers).ToArray();
         var numbers = applied.DefaultIfEmpty(Numbers.Of(_rule.Limit)).Aggregate((a, b) => a.Or(b, Math.Max));
         var most = numbers.MostIn(Tolerance.Of(_cluster, begin, end)) + AddedByRegrowth(applied, numbers.Burst);
         foreach (var split in _cluster.Splits.Where(split => split.IsUnnoticed && !_rule.IsPersisted()))

@@ -25,7 +25,7 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
 
     private Attempt[] Deliveries => field ??= [.. cluster.Deliveries.Where(delivery => delivery.Rule == rule.Id)];
 
-    private (LimiterSpec Limit, long From, long To)[] Limits => field ??= [.. cluster.Limits.Of(rule.Id)];
+    private AppliedLimit[] Limits => field ??= [.. cluster.Limits.Of(rule.Id)];
 
     /// <summary>Hands over work.</summary>
     public async Task EnqueueAsync(Run run, Enqueue work)

@@ -27,7 +27,7 @@ internal sealed class LimitHistory(Timeline timeline)
     public bool IsFromRules(string rule) => !_inCalls.Exists(call => call.Rule == rule);
 
     /// <summary>Returns the limits of a rule, each with the time in which it applied on some silo.</summary>
-    public IEnumerable<(LimiterSpec Limit, long From, long To)> Of(string rule)
+    public IEnumerable<AppliedLimit> Of(string rule)
     {
         foreach (var (silo, sets) in _silos)
         {
@@ -35,14 +35,14 @@ internal sealed class LimitHistory(Timeline timeline)
             {
                 if (sets[i].Rules.Rules.FirstOrDefault(each => each.Id == rule) is { } found)
                 {
-                    yield return (found.Limit, sets[i].From, i + 1 < sets.Count ? sets[i + 1].From : silo.EndedAt ?? long.MaxValue);
+                    yield return new(found.Limit, sets[i].Rules.Version, sets[i].From, i + 1 < sets.Count ? sets[i + 1].From : silo.EndedAt ?? long.MaxValue);
                 }
             }
         }
 
         foreach (var (_, limit) in _inCalls.Where(call => call.Rule == rule))
         {
-            yield return (limit, 0, long.MaxValue);
+            yield return new(limit, 0, 0, long.MaxValue);
         }
     }
 }
