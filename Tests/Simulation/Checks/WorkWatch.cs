@@ -88,7 +88,7 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
 
     /// <summary>
     /// Work that was accepted before other work was sent must also be delivered before it. A silo that does not know yet that the others have declared
-    /// it dead may go on with work that only its memory has.
+    /// it dead may go on with a queue that only its memory has. There is no order between that queue and its successor.
     /// </summary>
     private IEnumerable<string> OutOfOrder()
     {
@@ -98,7 +98,7 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
         return from early in begun
                from late in begun
                where early.Work.Key == late.Work.Key && early.AnsweredAt < late.SentAt && early.Delivery!.From > late.Delivery!.From
-                   && (rule.IsPersisted() || !IsSplit(early.Delivery.Silo, early.Delivery.From))
+                   && (rule.IsPersisted() || !AreOfTwoOwners(early.Delivery, late.Delivery))
                    && (rule.IsPersisted() || !MayBeLostAndAddedAgain(early.Work.Key, early.SentAt, early.AnsweredAt, early.Delivery.From))
                select $"The work {late.Work.Number} of '{late.Work.Key}' is delivered at {Run.Seconds(late.Delivery!.From)}, before the earlier work {early.Work.Number}";
     }
@@ -145,8 +145,15 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
 
     /// <summary>Work that was sent twice can be lost with the memory of its queue's silo, and join the next queue by its late first message.</summary>
     private bool MayBeLostAndAddedAgain(string key, long sentAt, long answeredAt, long deliveredAt) =>
-        answeredAt - sentAt >= TimeSpan.TicksPerSecond && cluster.Splits.Exists(split => answeredAt <= split.From && split.From <= deliveredAt
-            && split.Silo.Received.Contains(BucketGrainKey.Of(rule.Id, key)));
+        answeredAt - sentAt >= TimeSpan.TicksPerSecond && LossesOf(BucketGrainKey.Of(rule.Id, key)).Any(at => answeredAt <= at && at <= deliveredAt);
+
+    /// <summary>Returns when a queue was lost: in a crash of its silo, or when the others declared that silo dead.</summary>
+    private IEnumerable<long> LossesOf(string grainKey) =>
+        cluster.CrashedBuckets.Where(lost => lost.GrainKey == grainKey).Select(lost => lost.At)
+            .Concat(cluster.Splits.Where(split => split.Silo.Received.Contains(grainKey)).Select(split => split.From));
+
+    private bool AreOfTwoOwners(Attempt first, Attempt second) =>
+        first.Silo != second.Silo && (IsSplit(first.Silo, first.From) || IsSplit(second.Silo, second.From));
 
     private bool IsSplit(Silo silo, long at) => cluster.Splits.Exists(split => split.Silo == silo && split.From <= at);
 
