@@ -146,11 +146,11 @@ internal sealed class WaitingCall(Dispatcher dispatcher, GrainCalls calls, Monot
             return Answer<LimiterDecision>.Failed(reason);
         }
 
-        var pause = calls.PauseAfter(_failed);
-        var left = new TimeSpan(_told is null ? pause.Ticks : _toldAt - now);
-        await Task.Delay(left < pause ? left : pause, calls.Time, cancellationToken)
+        // Task.Delay does not wait at all for less than a millisecond.
+        var left = _told is null ? long.MaxValue : Math.Max(_toldAt - now, TimeSpan.TicksPerMillisecond);
+        await Task.Delay(new TimeSpan(Math.Min(left, calls.PauseAfter(_failed).Ticks)), calls.Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return null;
+        return cancellationToken.IsCancellationRequested ? await LeaveAsync(CallAsync(), cancellationToken).ConfigureAwait(false) : null;
     }
 
     /// <summary>Handles a cancelled caller. It leaves the queue, or receives its permits if they were already granted.</summary>
@@ -159,13 +159,14 @@ internal sealed class WaitingCall(Dispatcher dispatcher, GrainCalls calls, Monot
         using var deadline = calls.Deadline(CancellationToken.None);
         for (var tries = 1; ; tries++)
         {
-            if (await TryLeaveAsync(deadline.Token).ConfigureAwait(false))
+            if ((HasFailed(open) && calls.IsUnreachable(Bucket)) || await TryLeaveAsync(deadline.Token).ConfigureAwait(false))
             {
                 break;
             }
 
             // Either the permits were granted, and the open call returns them, or the call that joins the queue has not arrived yet.
-            await ((Task)open.WaitAsync(calls.PauseAfter(tries), calls.Time, deadline.Token))
+            var pause = calls.PauseAfter(tries);
+            await (HasFailed(open) ? Task.Delay(pause, calls.Time, deadline.Token) : open.WaitAsync(pause, calls.Time, deadline.Token))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (open.IsCompletedSuccessfully && IsOver(await open.ConfigureAwait(false), out var served))
             {
@@ -185,6 +186,8 @@ internal sealed class WaitingCall(Dispatcher dispatcher, GrainCalls calls, Monot
             ? new(told.WhenDue(told.Grant.ValidAt))
             : throw new OperationCanceledException(cancellationToken);
     }
+
+    private static bool HasFailed(Task call) => call.IsFaulted || call.IsCanceled;
 
     private async Task<bool> TryLeaveAsync(CancellationToken deadline)
     {
