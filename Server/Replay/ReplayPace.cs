@@ -6,8 +6,6 @@ namespace Throttle.Server.Replay;
 /// <param name="first">The recording's first instant, in ticks.</param>
 public sealed class ReplayPace(decimal factor, TimeProvider clock, long first)
 {
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromDays(1);
-
     private readonly long _started = clock.GetTimestamp();
 
     /// <summary>Completes when a recorded instant is due; at once when it has passed.</summary>
@@ -17,7 +15,9 @@ public sealed class ReplayPace(decimal factor, TimeProvider clock, long first)
         var due = TimeSpan.FromTicks((long)decimal.Min((at - first) / factor, long.MaxValue));
         for (var left = Left(due); left > TimeSpan.Zero; left = Left(due))
         {
-            await Task.Delay(left < LongestDelay ? left : LongestDelay, clock, cancellationToken).ConfigureAwait(false);
+            // Task.Delay does not wait at all for less than a millisecond.
+            var delay = TimeSpan.FromTicks(Math.Clamp(left.Ticks, TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerDay));
+            await Task.Delay(delay, clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
