@@ -40,7 +40,9 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned, SoleHost
     /// Whether a new activation should end after its first call. It then dies young, which costs the collector far less. Beside other silos, its
     /// end and a second start would each cost a message to the grain directory.
     /// </summary>
-    public bool ExpectsOneCall(GrainId grain) => IsCrowded && sole.IsAlone && IsRare(grain);
+    /// <param name="grain">The key's grain.</param>
+    /// <param name="wasAsleep">Whether the bucket was a row. If rows answer, a list or a peek must not leave it activated.</param>
+    public bool ExpectsOneCall(GrainId grain, bool wasAsleep) => (IsCrowded || (wasAsleep && owned.LongTail is not null)) && sole.IsAlone && IsRare(grain);
 
     /// <summary>Watches an owner until <see cref="Remove"/>.</summary>
     public LinkedListNode<BucketOwner> Add(BucketOwner owner)

@@ -51,7 +51,7 @@ internal sealed class Tenancy(BucketOwner owner)
         // Queues have their own bound on memory.
         if (owner.Work is null)
         {
-            Watch(Context.Idle.ExpectsOneCall(owner.Activation.Id));
+            Watch(Context.Idle.ExpectsOneCall(owner.Activation.Id, wasAsleep: previous is SleepingBucket));
         }
 
         return owner;

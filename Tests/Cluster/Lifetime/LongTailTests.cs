@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Failures;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Buckets;
@@ -44,6 +45,20 @@ public sealed class LongTailTests : SleepingBucketTests
             var decision = await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync([("user", key)], 3);
             Assert.Equal(6, (await cluster.Bucket("slow", decision.Rules[0].Key).AcquireAsync()).Remaining);
         }
+    }
+
+    [Fact]
+    public async Task List_RowsOfASiloWithRoomForActivations_LeavesThemAsleep()
+    {
+        await using var cluster = await StartAsync(options => options.FewActivations = 1_000);
+        Assert.Equal((9, 8), (await cluster.TakeAsync("1"), await cluster.TakeAsync("2", 2)));
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime * 3);
+
+        var page = await cluster.Silos[0].ServiceProvider.GetRequiredService<IBucketList>().ListAsync("slow", null, 10);
+
+        Assert.Equal([("1", 9L), ("2", 8L)], page!.Buckets.Select(bucket => (bucket.Key, bucket.Limiter.Remaining)));
+        await Eventually.IsTrueAsync(async () => await cluster.ActiveAsync() is [], "both buckets sleep again");
+        Assert.Equal((8, 7), (await cluster.TakeAsync("1"), await cluster.TakeAsync("2")));
     }
 
     [Fact]
