@@ -36,12 +36,14 @@ internal sealed partial class WakePass(SiloContext context, IReadOnlySet<string>
             areAwake &= await WakeAsync(rule.Key, queues ?? new(rule));
         }
 
-        return areAwake;
+        // A caller with newer rules may have joined this run.
+        return areAwake && ReferenceEquals(rules, context.Rules.Current);
     }
 
     /// <summary>Whether a rule delivers work. The index keeps the queues of any other rule, in case it does again.</summary>
-    public static bool IsDraining(RuleSet rules, string rule) =>
-        rules.IndexOfBuckets(rule) is >= 0 and var index && rules.Rules[index] is { Limit: QueueSpec, Mode: not RuleMode.Off };
+    public static bool IsDraining(RuleSet rules, string rule) => rules.IndexOfBuckets(rule) is >= 0 and var index && IsDraining(rules.Rules[index]);
+
+    public static bool IsDraining(Rule rule) => rule is { Limit: QueueSpec, Mode: not RuleMode.Off };
 
     private async Task<bool> WakeAsync(string rule, Queue<string> queues)
     {

@@ -9,7 +9,8 @@ namespace Throttle.Grains.Queues;
 /// <summary>
 /// Resumes queues of work whose silo is gone. Only one silo of the cluster does this: the first host in the order of addresses. It does so at
 /// its start, after a change of the rules or the members, and every few minutes in case it missed an event. A silo that had no room for a
-/// queue does the same until all are awake.
+/// queue does the same until all are awake. When a rule begins to deliver, every silo makes a round, because the index skips the rule's
+/// queues on a silo that has not heard of it yet.
 /// </summary>
 internal sealed partial class WorkWaker(
     SiloContext context,
@@ -27,6 +28,7 @@ internal sealed partial class WorkWaker(
     private readonly SemaphoreSlim _changed = new(0);
     private Task _following = Task.CompletedTask;
     private Task _waking = Task.CompletedTask;
+    private HashSet<string> _draining = [];
 
     public void Participate(ISiloLifecycle observer) =>
         observer.Subscribe(nameof(WorkWaker), ServiceLifecycleStage.Active + 1, Start, StopAsync);
@@ -40,6 +42,7 @@ internal sealed partial class WorkWaker(
     private Task Start(CancellationToken cancellationToken)
     {
         rules.Changed += OnRulesChanged;
+        HasNewDrainingRule();
         memory.Slept += Notice;
         _following = FollowAsync();
         _waking = WakeAsync();
@@ -86,11 +89,20 @@ internal sealed partial class WorkWaker(
         {
             await PauseAsync(areAwake ? context.Options.WakeInterval : Pause).ConfigureAwait(false);
             await (memory.HasSleepers ? Task.Delay(QueueMemory.Round, context.RealTime, _stopping.Token) : Task.CompletedTask).ConfigureAwait(false);
-            var isOurs = memory.TakeSleepers() || !areAwake || (agents.ActiveSilos is [var first, ..] && first.Equals(self.SiloAddress));
+            var (hasSleepers, hasNewRule) = (memory.TakeSleepers(), HasNewDrainingRule());
+            var isOurs = hasSleepers || hasNewRule || !areAwake || (agents.ActiveSilos is [var first, ..] && first.Equals(self.SiloAddress));
             areAwake = !isOurs
                 || !rules.Current.Rules.Any(rule => rule.Limit is QueueSpec)
                 || (await Task.WhenAll(WorkIndex.Keys.Select(WakeAsync)).ConfigureAwait(false)).All(isAwake => isAwake);
         }
+    }
+
+    /// <summary>Whether a rule delivers work that did not at the last call.</summary>
+    private bool HasNewDrainingRule()
+    {
+        var before = _draining;
+        _draining = [.. rules.Current.Rules.Where(WakePass.IsDraining).Select(rule => rule.Id)];
+        return !_draining.IsSubsetOf(before);
     }
 
     /// <summary>Waits until something has changed, but not for longer than this.</summary>

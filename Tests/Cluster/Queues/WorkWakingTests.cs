@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization.Invocation;
@@ -55,6 +56,53 @@ public sealed class WorkWakingTests
         await DeliveredAsync(cluster, worker);
     }
 
+    [Fact]
+    public async Task Rule_TurnedOnBeforeTheSiloOfTheIndexHearsOfIt_ResumesItsQueue()
+    {
+        Rule[] rules = [.. Enumerable.Range(0, 40).Select(rule => Mail with { Id = $"mail-{rule}" })];
+        var (storage, worker) = (await CrashWithRulesOffAsync(rules), new Worker());
+        var (gates, version, answers) = (new ConcurrentDictionary<SiloAddress, RulesGate>(), long.MaxValue, 0);
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Processor = worker, Storage = storage, Services = Watch });
+        var late = cluster.Silos.Max(silo => silo.SiloAddress)!;
+        var resumed = await FindIndexedOnAsync(cluster, late, rules);
+        Volatile.Write(ref version, cluster.Rules.Current.Version + 1);
+        gates[late].Close();
+
+        var editing = cluster.Rules.ReplaceAsync([.. cluster.Rules.Current.Rules.Select(rule => rule.Id == resumed.Id ? resumed : rule)]);
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref answers) >= WorkIndex.Parts, "the first silo has made its round");
+        gates[late].Open();
+        await editing;
+
+        await DeliveredAsync(cluster, worker);
+
+        void Watch(IServiceCollection services) => services
+            .AddSingleton<IOutgoingGrainCallFilter>(silo => gates[silo.GetRequiredService<ILocalSiloDetails>().SiloAddress] = new())
+            .AddSingleton<IOutgoingGrainCallFilter>(silo => new CallFilter(async call =>
+            {
+                var isCounted = IsWakeOfIndex(call) && silo.GetRequiredService<IRules>().Current.Version >= Volatile.Read(ref version);
+                await call.Invoke();
+                Interlocked.Add(ref answers, isCounted ? 1 : 0);
+            }));
+    }
+
+    private static async Task<Rule> FindIndexedOnAsync(ThrottleCluster cluster, SiloAddress silo, Rule[] rules)
+    {
+        foreach (var rule in rules)
+        {
+            var part = cluster.Client.GetGrain<IWorkIndexGrain>(WorkIndex.KeyOf($"{rule.Id}/1"));
+
+            // The first silo has activated all partitions before the second one joined.
+            await cluster.Host.DeactivateAsync(part);
+            Assert.Equal(["1"], await part.ListAsync(rule.Id, null));
+            if (silo.Equals(await cluster.Client.GetGrain<IManagementGrain>(0).GetActivationAddress(part)))
+            {
+                return rule;
+            }
+        }
+
+        throw new InvalidOperationException($"{silo} has no partition that lists one of the queues.");
+    }
+
     private static bool IsReadOfQueue(StorageOperation operation, GrainId grain) =>
         operation == StorageOperation.Read && $"{grain.Type}" == "throttle-leaky-bucket";
 
@@ -83,11 +131,20 @@ public sealed class WorkWakingTests
         return cluster.Storage.Copy();
     }
 
-    private static async Task EnqueueAsync(ThrottleCluster cluster)
+    private static async Task<TestStorage> CrashWithRulesOffAsync(Rule[] rules)
+    {
+        var refusing = new Worker { Answer = (_, _) => new(WorkResult.Retry("not here")) };
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = rules, Processor = refusing });
+        await Task.WhenAll(rules.Select(rule => EnqueueAsync(cluster, rule.Id)));
+        await cluster.Rules.ReplaceAsync([.. rules.Select(rule => rule with { Mode = RuleMode.Off })]);
+        return cluster.Storage.Copy();
+    }
+
+    private static async Task EnqueueAsync(ThrottleCluster cluster, string rule = "mail")
     {
         foreach (var id in new[] { "a", "b" })
         {
-            Assert.True((await cluster.Queues.EnqueueAsync("mail", "1", new(id, Encoding.UTF8.GetBytes(id), "text/plain"))).IsAccepted);
+            Assert.True((await cluster.Queues.EnqueueAsync(rule, "1", new(id, Encoding.UTF8.GetBytes(id), "text/plain"))).IsAccepted);
         }
     }
 
