@@ -29,6 +29,6 @@ internal static class Backlog
         }
 
         // A rule that is off keeps its work. This comes after all other edits, any of which can bring older rules back.
-        yield return new EditRules(Story.FaultsEnd + (25 * Second), Story.Programs[0], rule);
+        yield return new EditRules(Story.FaultsEnd + (25 * Second), Story.Programs[0], rule) { IsRepeated = true };
     }
 }
