@@ -116,7 +116,8 @@ internal sealed class Cluster
         var silo = new Silo(this, name, _silos.Count + 1);
         if (_silos.Count > 0 && Alive.All(other => other.PausedUntil > Timeline.Now || !Network.AreConnected(silo, other)))
         {
-            ColdStarts.Add(new(silo, silo.Clock.OffsetTicks - _silos.Values.Min(earlier => earlier.Clock.OffsetTicks), [.. Alive], [Timeline.Now]));
+            var slowest = _silos.Values.Min(earlier => earlier.Clock.OffsetTicks - earlier.Clock.StoppedTicks);
+            ColdStarts.Add(new(silo, silo.Clock.OffsetTicks - slowest, [.. Alive], [Timeline.Now]));
         }
 
         _silos.Add(silo.Address, silo);
