@@ -65,6 +65,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     string? IStoredBucket.Plan => Key.PlanName;
 
+    bool IStoredBucket.IsStoreSwept => owner.Context.IsStoreSwept;
+
     bool IStoredBucket.IsBrief => owner.Tenancy.IsBrief;
 
     private KeyRule Key => owner.Key;

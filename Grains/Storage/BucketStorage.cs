@@ -87,7 +87,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     public bool IsDurable(Bucket bucket, long now) => !IsBusy && bucket.IsDurable(now);
 
     /// <summary>Whether <see cref="FlushAsync"/> has nothing to do.</summary>
-    public bool IsExact(Bucket bucket, long now) => !IsBusy && !IsDirty && !(Record.HasRecord && bucket.IsFresh(now));
+    public bool IsExact(Bucket bucket, long now) => !IsBusy && !IsDirty && !(Record.HasRecord && NeedsNoRecord(bucket, now));
 
     /// <summary>Records changes, and requests a write unless storage covers them already.</summary>
     /// <returns>The write; null if none is needed.</returns>
@@ -118,7 +118,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         return RequestAsync();
     }
 
-    /// <summary>Writes the exact state if it has changed, or clears the record if the bucket is full again.</summary>
+    /// <summary>Writes the exact state if it has changed, or clears a record that is no longer needed.</summary>
     /// <returns>The reason for a failure, or null.</returns>
     public Task<Failure?> FlushAsync()
     {
@@ -231,7 +231,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         var mayReserve = !isExact && !owner.IsBrief && wanted == Wanted.Nothing && _changes.Exists(change => change.IsGrant);
         var ahead = mayReserve ? _ahead.PermitsFor(bucket, now, Silo.Options) : 0;
         (mustWrite, IsDirty) = (mustWrite || IsDirty, ahead > 0);
-        if (ahead == 0 && bucket.IsFresh(now))
+        if (ahead == 0 && NeedsNoRecord(bucket, now))
         {
             return StoreAsync(ClearRecordAsync);
         }
@@ -275,6 +275,10 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         LogConflict(Silo.Log, reason, Grain);
         owner.OnConflict();
     }
+
+    /// <summary>The sweep deletes the record of a window, after its margin. Without the record, a clock that is behind would grant the window again.</summary>
+    private bool NeedsNoRecord(Bucket bucket, long now) =>
+        bucket.IsFresh(now) && !(Record.HasRecord && owner.IsStoreSwept && bucket.Spec is FixedWindowSpec or SlidingWindowSpec);
 
     private static LimitWire WireOf(LimiterSpec limit) => Wires.GetValue(limit, LimitWire.From);
 

@@ -21,6 +21,9 @@ internal interface IStoredBucket
     /// <summary>Whether the silo is sure of its place in the cluster, so that no other silo was given its buckets.</summary>
     bool IsInCluster { get; }
 
+    /// <summary>Whether a sweep deletes the records that have ended.</summary>
+    bool IsStoreSwept { get; }
+
     /// <summary>Whether the owner leaves after this call, so that reserved permits would only cost a second write.</summary>
     bool IsBrief { get; }
 

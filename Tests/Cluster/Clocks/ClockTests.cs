@@ -6,6 +6,7 @@ using Throttle.Core.Time;
 using Throttle.Grains;
 using Throttle.Grains.Membership;
 using Throttle.Tests.Cluster.Harness;
+using Throttle.Tests.Cluster.Lifetime;
 
 namespace Throttle.Tests.Cluster.Clocks;
 
@@ -120,6 +121,36 @@ public sealed class ClockTests
         await second.AdvanceAsync(TimeSpan.FromMinutes(54));
         Assert.Equal(10, (await PeekAsync(second, "kept"))[0].Remaining);
         Assert.Equal(10, (await PeekAsync(second, "kept-log"))[0].Remaining);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(600)]
+    public async Task Start_ClockIsBehindTheEndOfASpentWindow_GrantsOnlyTheNextWindow(int calls)
+    {
+        var setup = new ClusterSetup
+        {
+            Silos = 1,
+            Rules = [LimitBy.FixedWindow("daily", 600, "1d", "user")],
+            Start = new ClusterSetup().Start.AddDays(1).AddSeconds(-2),
+            Buckets = options => (options.FewActivations, options.IsStoreSwept) = (0, true),
+        };
+        await using (var first = await ThrottleCluster.StartAsync(setup))
+        {
+            for (var call = 1; call <= calls; call++)
+            {
+                Assert.Equal(600 - (call * 600 / calls), await first.TakeAsync("1", 600 / calls));
+            }
+
+            await first.AdvanceAsync(CrowdedCluster.IdleTime);
+            await first.AdvanceUntilAsync(() => first.Silos[0].Owned().Count == 0, "the bucket leaves");
+        }
+
+        await using var second = await ThrottleCluster.StartAsync(setup with { Stop = new() });
+        var early = await second.TakeAsync("1", 600);
+        await second.AdvanceAsync(TimeSpan.FromSeconds(3));
+
+        Assert.Equal([-1, 0], new[] { early, await second.TakeAsync("1", 600) }.Order());
     }
 
     [Fact]
