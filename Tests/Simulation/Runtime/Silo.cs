@@ -168,9 +168,8 @@ internal sealed class Silo : Node, IGrainContextAccessor
             $"moves {activation.GrainId.Key}",
             () =>
             {
-                // Orleans keeps an activation that exists already, and discards the state that arrives.
-                var isAccepted = (Cluster.Grains.Find(activation.GrainId) == target && target.Has(activation.GrainId))
-                    || target.TryActivate(activation.GrainId, values, activation.ActivationId) is not null;
+                // Orleans keeps an activation that exists already, even one that is ending, and discards the state that arrives.
+                var isAccepted = target.Has(activation.GrainId) || target.TryActivate(activation.GrainId, values, activation.ActivationId) is not null;
                 Cluster.Network.Send(target, this, $"has received {activation.GrainId.Key}", () => answer.TrySetResult(isAccepted), () => { });
             },
             () =>
