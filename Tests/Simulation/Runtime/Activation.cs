@@ -201,6 +201,12 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
             Silo.Cluster.Timeline.Note($"{Silo}: {GrainId.Key} ends with {e.GetType().Name}");
         }
 
+        // A stop that runs out of time ends its remaining grains as a crash does.
+        if (!isMoved && _patience.IsCancellationRequested)
+        {
+            Silo.Cluster.LoseInCrash(GrainId);
+        }
+
         Silo.Forget(this, isMoved);
         (GrainInstance as IDisposable)?.Dispose();
         _deactivated.TrySetResult();
