@@ -259,6 +259,11 @@ internal sealed class Cluster
                     Splits.Add(new(silo, Timeline.Now, isPaused) { IsBlind = silo.Members.Active.Length == 1 && !Network.ReachesStorage(silo) });
                 }
 
+                foreach (var cold in ColdStarts.Where(start => start.Silent.Contains(silo)))
+                {
+                    cold.Instants.Add(Timeline.Now);
+                }
+
                 SetStatus(silo, SiloStatus.Dead);
             }
         });
