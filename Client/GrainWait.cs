@@ -52,10 +52,10 @@ internal sealed class GrainWait(IBucketGrain grain, long permits, TimeSpan maxWa
             return null;
         }
 
-        // The permits are paid for, and the new owner does not know the ticket. A timer cannot run for longer than some weeks.
+        // The permits are paid for, and the new owner does not know the ticket.
         while (granted.Delay - _time.GetElapsedTime(toldAt) is { Ticks: > 0 } rest)
         {
-            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(rest.Ticks, TimeSpan.TicksPerMillisecond, Ticks.PerDay)), _time, cancellationToken);
+            await Task.Delay(TimerDelay.OfTask(rest.Ticks), _time, cancellationToken);
         }
 
         return granted with { WaitTicks = 0 };

@@ -146,9 +146,9 @@ internal sealed class WaitingCall(Dispatcher dispatcher, GrainCalls calls, Monot
             return Answer<LimiterDecision>.Failed(reason);
         }
 
-        // Task.Delay does not wait at all for less than a millisecond.
-        var left = _told is null ? long.MaxValue : Math.Max(_toldAt - now, TimeSpan.TicksPerMillisecond);
-        await Task.Delay(new TimeSpan(Math.Min(left, calls.PauseAfter(_failed).Ticks)), calls.Time, cancellationToken)
+        var pause = calls.PauseAfter(_failed);
+        var left = _told is null ? pause : TimerDelay.OfTask(_toldAt - now);
+        await Task.Delay(left < pause ? left : pause, calls.Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return cancellationToken.IsCancellationRequested ? await LeaveAsync(CallAsync(), cancellationToken).ConfigureAwait(false) : null;
     }

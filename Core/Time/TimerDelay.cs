@@ -30,6 +30,12 @@ public static class TimerDelay
     }
 
     /// <summary>
+    /// Returns the argument of <c>Task.Delay</c> in a loop that waits for an instant. That method returns at once for less than a millisecond, and
+    /// refuses more than some weeks.
+    /// </summary>
+    internal static TimeSpan OfTask(long waitTicks) => new(Math.Clamp(waitTicks, TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerDay));
+
+    /// <summary>
     /// Sets a one-shot timer to an instant. Another thread may move a virtual clock between reading it and setting the timer, which would
     /// then fire too late or never. So the clock is read again afterwards. Because of that, a timer may fire twice.
     /// </summary>

@@ -1,3 +1,5 @@
+using Throttle.Core.Time;
+
 namespace Throttle.Server.Replay;
 
 /// <summary>Delays a replay so that it runs at a multiple of the recorded speed.</summary>
@@ -15,9 +17,7 @@ public sealed class ReplayPace(decimal factor, TimeProvider clock, long first)
         var due = TimeSpan.FromTicks((long)decimal.Min((at - first) / factor, long.MaxValue));
         for (var left = Left(due); left > TimeSpan.Zero; left = Left(due))
         {
-            // Task.Delay does not wait at all for less than a millisecond.
-            var delay = TimeSpan.FromTicks(Math.Clamp(left.Ticks, TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerDay));
-            await Task.Delay(delay, clock, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(TimerDelay.OfTask(left.Ticks), clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
