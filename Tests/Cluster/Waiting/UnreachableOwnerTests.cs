@@ -45,7 +45,7 @@ public sealed class UnreachableOwnerTests
         using var cancel = new CancellationTokenSource();
         var waiting = await WaitAsync(cluster, cancel.Token);
         var circuits = cluster.Silos[0].ServiceProvider.GetRequiredService<OwnerCircuits>();
-        await Eventually.IsTrueAsync(() => circuits.OpenCount == (isSilent ? 1 : 0), "the circuit is as the silo");
+        await Eventually.IsTrueAsync(() => circuits.OpenCount == (isSilent ? 1 : 0), "the circuit is open only if the silo is silent");
 
         _ = cancel.CancelAsync();
 
