@@ -1,0 +1,69 @@
+namespace Throttle.Tests.Simulation;
+
+/// <summary>Checks the Promela models of the shard protocol with Spin, which visits every state that they can reach.</summary>
+public sealed class ModelTests
+{
+    [SpinTheory]
+    [InlineData("shards", "MOVES=3 MISHAPS=1")]
+    [InlineData("shards", "STOPS=2")]
+    [InlineData("shards", "STOPS=1 MISHAPS=1")]
+    [InlineData("shards", "CRASHES=1 MOVES=1 MISHAPS=1")]
+    [InlineData("shards", "CUTS=1 MOVES=1")]
+    [InlineData("shards", "TWINS=1 MOVES=1 MISHAPS=1")]
+    [InlineData("shards", "JOINS=1 MOVES=2")]
+    [InlineData("shards", "OLD=1 STOPS=1 CRASHES=1 MOVES=1")]
+    [InlineData("shards", "OLD=1 JOINS=1 MOVES=1 MISHAPS=1")]
+    [InlineData("quota", "WITHOUT=0")]
+    public async Task Model_WithAllGuards_HasOneOwnerAndEnds(string model, string events)
+    {
+        var report = await CheckAsync(model, events);
+
+        Assert.Contains("errors: 0", report, StringComparison.Ordinal);
+        Assert.DoesNotMatch("too small|not completed|out of memory", report);
+    }
+
+    [SpinTheory]
+    [InlineData("shards", "MOVES=2 MISHAPS=1", "LiveRefusal")]
+    [InlineData("shards", "MOVES=2 MISHAPS=1", "OpeningId")]
+    [InlineData("shards", "MOVES=3 MISHAPS=1", "PageId")]
+    [InlineData("shards", "MOVES=1", "CheckAtStart")]
+    [InlineData("shards", "MOVES=1 MISHAPS=1", "Acknowledgement")]
+    [InlineData("shards", "MOVES=1", "SendWaitersAway")]
+    [InlineData("shards", "JOINS=1 MOVES=2", "CatchUp")]
+    [InlineData("shards", "CUTS=1", "Fence")]
+    [InlineData("shards", "STOPS=1", "GoodbyeWhenEmpty")]
+    [InlineData("shards", "OLD=1", "ConsentFirst")]
+    [InlineData("shards", "OLD=1 STOPS=1", "NoConsentWhileMigrating")]
+    [InlineData("shards", "OLD=1 CRASHES=1", "LiveSender")]
+    [InlineData("shards", "OLD=1 JOINS=1", "FallBack")]
+    [InlineData("shards", "OLD=1 JOINS=1", "LossForOldSilo")]
+    [InlineData("quota", "", "GrainAfterFailure")]
+    [InlineData("quota", "", "ExactWrite")]
+    [InlineData("quota", "", "UnstoredStateMoves")]
+    public async Task Model_WithoutOneGuard_HasACounterexample(string model, string events, string guard) =>
+        Assert.Contains("pan:1: assertion violated", await CheckAsync(model, $"{events} WITHOUT={guard}"), StringComparison.Ordinal);
+
+    private static async Task<string> CheckAsync(string model, string definitions)
+    {
+        using var folder = new TempFolder();
+        var source = Path.Combine(Repository.Root, "Tests", "Simulation", "Models", $"{model}.pml");
+        await RunAsync("spin", [.. definitions.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(definition => $"-D{definition}"), "-a", source]);
+
+        // NP and -l also search for cycles.
+        await RunAsync("gcc", "-w", "-DNP", "-DNOFAIR", "-o", "pan", "pan.c");
+        return await RunAsync(folder.PathOf("pan"), "-l", "-m1000", "-w22", "-n");
+
+        async Task<string> RunAsync(string program, params string[] arguments)
+        {
+            var run = await TestProcess.RunInAsync(folder.Root, program, arguments);
+            Assert.True(run.ExitCode == 0, $"{program}: {run.Output}{run.Error}");
+            return run.Output;
+        }
+    }
+
+    [AttributeUsage(AttributeTargets.Method)]
+    private sealed class SpinTheoryAttribute : TheoryAttribute
+    {
+        public SpinTheoryAttribute() => Skip = Programs.Find("spin") is null || Programs.Find("gcc") is null ? "spin or gcc is not installed." : null;
+    }
+}
