@@ -56,7 +56,7 @@ public sealed class BucketGrainOptions
 
     /// <summary>
     /// Whether a rare key takes permits without an activation of its grain; false by default. The answers are the same, and a call to the grain finds
-    /// the same state. It has an effect while no other silo hosts buckets, and only with <see cref="AskDirectly"/>.
+    /// the same state. It has an effect only with <see cref="AskDirectly"/>.
     /// </summary>
     public bool LongTail { get; set; }
 
@@ -96,10 +96,16 @@ public sealed class BucketGrainOptions
     /// <summary>Whether to treat any grain storage as one whose records expire without an activation.</summary>
     internal bool IsStoreSwept { get; set; }
 
-    /// <summary>The time for which the silos must stay the same before buckets move to a new one.</summary>
+    /// <summary>The time for which the silos must stay the same before shards move to a new one.</summary>
     internal TimeSpan RebalanceInterval { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Whether <see cref="MaxBuckets"/> stands for memory, of which a sleeping bucket takes less. No other silo may ever join.</summary>
+    /// <summary>Whether shards open before their first key.</summary>
+    internal bool OpensUnusedShards { get; set; } = true;
+
+    /// <summary>Whether no other silo can ever join.</summary>
+    internal bool IsAlone { get; set; }
+
+    /// <summary>Whether <see cref="MaxBuckets"/> stands for memory, of which a sleeping bucket takes less.</summary>
     internal bool AreRowsLight { get; set; }
 
     /// <summary>The longest time that callers and stopping silos wait for storage.</summary>

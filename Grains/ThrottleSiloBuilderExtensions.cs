@@ -106,6 +106,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<IStorageProbe, StorageProbe>();
         services.TryAddSingleton<QueueMemory>();
         services.TryAddSingleton<BucketContext>();
+        services.TryAddSingleton<ShardArrival>();
         services.TryAddSingleton<IBucketList, ClusterBucketList>();
         services.TryAddSingleton<SiloReports>();
         services.TryAddSingleton<INodes>(CreateOverHosts<ClusterNodes>);
@@ -130,8 +131,6 @@ public static class ThrottleSiloBuilderExtensions
     {
         services.TryAddSingleton<HostMembership>();
         services.TryAddSingleton<FirstHost>();
-        services.TryAddSingleton<SoleHost>();
-        services.TryAddSingleton<JoinInquiry>();
         services.TryAddSingleton<ClusterLosses>();
         services.TryAddSingleton<SiloAgentReferences>();
         services.TryAddSingleton<Func<SiloAddress, ISiloAgent>>(provider => provider.GetRequiredService<SiloAgentReferences>().Find);

@@ -33,6 +33,6 @@ public sealed class BucketOptions
     [Option(
         "--long-tail",
         "true|false",
-        "Answer rare keys without activating their grains, while this is the only silo. Without --data, it implies --cluster.")]
+        "Answer rare keys without activating their grains. Without --data, it implies --cluster.")]
     public bool LongTail { get; set; }
 }

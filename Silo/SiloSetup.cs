@@ -57,7 +57,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
             (grains.FirstRules, grains.BatchPermits, grains.FlushInterval, grains.MaxQueuedCalls) =
                 (context.FirstRules, buckets.BatchPermits, buckets.FlushInterval, buckets.MaxQueuedCalls);
             grains.MaxBuckets = context.Options.MaxBuckets ?? grains.MaxBuckets;
-            grains.AreRowsLight = data is not null && context.Options.MaxBuckets is null;
+            grains.AreRowsLight = context.Options.MaxBuckets is null;
             grains.LongTail = buckets.LongTail;
             grains.LastEnd = data?.LastEnd;
             grains.WarnsOfIgnoredRules = false;
@@ -76,7 +76,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
         if (data is not null && !orleans.GetSection("Clustering").Exists())
         {
             LoneDirectory.AddTo(silo.Services);
-            LonePlacement.AddTo(silo.Services);
+            silo.Configure<BucketGrainOptions>(grains => grains.IsAlone = true);
         }
 
         if (member.Dashboard)

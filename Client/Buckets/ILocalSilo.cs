@@ -8,7 +8,7 @@ internal interface ILocalSilo
     /// <summary>Whether a bucket is on this silo, as far as the <see cref="KnownBucket.Owner"/> tells.</summary>
     bool Is(int owner);
 
-    /// <summary>Whether this silo is the only one, and has no activation of a bucket.</summary>
+    /// <summary>Whether this silo has a bucket's shard, and no activation of the bucket.</summary>
     bool IsInactiveEverywhere(string owner, string key);
 
     /// <summary>Answers plain calls to one bucket without its grain; null if the grain must be asked.</summary>

@@ -35,7 +35,7 @@ internal sealed class BucketContext(
 
     public ClusterLosses Losses { get; } = losses;
 
-    public SoleHost Sole { get; } = services.GetRequiredService<SoleHost>();
+    public ShardArrival Shards => field ??= services.GetRequiredService<ShardArrival>();
 
     public HandOver HandOver { get; } = handOver;
 

@@ -2,6 +2,7 @@ using Orleans.Concurrency;
 using Orleans.Placement;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
+using Throttle.Grains.Ownership;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
@@ -9,14 +10,13 @@ namespace Throttle.Grains.Buckets;
 /// <summary>The calls and the Orleans lifecycle that both kinds of bucket grain share. The state is in the <see cref="BucketOwner"/>.</summary>
 /// <remarks>
 /// <para>Reentrant, because calls stay open while their callers wait. No code awaits between reading the bucket and taking permits.</para>
-/// <para>The hash of its client key decides the silo of a new bucket. Silos that need the same new bucket at the same time therefore choose the
-/// same silo without a message, and buckets are spread evenly, wherever their callers are. A stopping silo is never chosen, so its buckets
-/// move to others.</para>
+/// <para>A <see cref="TokenBucketGrain"/> starts on the silo of its key's shard, and leaves a row if it must end. A queue is placed by Orleans' hash,
+/// and Orleans migrates it. So it does with every bucket while the cluster has a silo of version 0.2.0.</para>
 /// </remarks>
 [Reentrant]
 [HashBasedPlacement]
 [CollectionAgeLimit(Minutes = 2)]
-internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IBucketGrain, IErasableGrain
+internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IBucketGrain, IErasableGrain, IDisposable
 {
     private const string MigrationKey = "throttle.bucket";
     private const string StoppingKey = "throttle.stopping";
@@ -85,22 +85,8 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
 
     public virtual void OnTimer() => Owner.Wake();
 
-    /// <summary>Takes the key's row or owner. A bucket from another silo gets its room, so that it can move again before anybody asks it.</summary>
-    public Task OnActivateAsync(CancellationToken token)
-    {
-        Owner = Owner.Tenancy.Begin();
-        if (Owner.Durable.Arrived is not null || Owner.HasWork)
-        {
-            Owner.Tenancy.TakeRoom();
-        }
-
-        if (Interlocked.Exchange(ref _countedBy, null) is { } stopping)
-        {
-            Context.HandOver.CountArrival(stopping);
-        }
-
-        return Task.CompletedTask;
-    }
+    /// <summary>Takes the key's row or owner. If the key's shard is not open here, the activation ends, and Orleans sends its calls on.</summary>
+    public Task OnActivateAsync(CancellationToken token) => TryBegin() ? Task.CompletedTask : BeginLaterAsync(token);
 
     /// <summary>Stores the bucket. Unless it is full, or idle and stored, it then sleeps as a row or moves to another silo.</summary>
     public async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
@@ -109,39 +95,24 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         var isIdle = code == DeactivationReasonCode.ActivationIdle && Owner.State == OwnerState.Leaving;
         Owner.End();
 
-        // After a kill, an error or a second activation, the state in memory may be wrong, or there is no time to store it.
-        var isTrusted = !cancellationToken.IsCancellationRequested
-            && code is not (DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation);
+        // After an error or a second activation, the state in memory may be wrong. After a kill, there is no time to store it.
+        var isSound = code is not (DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation);
+        var isTrusted = isSound && !cancellationToken.IsCancellationRequested;
+        var hasShard = Owner.Tenancy.Shard is { State: not ShardState.ByKey };
         try
         {
             await OnEndAsync(isTrusted, code);
-            if (!isTrusted)
-            {
-                return;
-            }
-
-            await BucketLoader.StoreAtEndAsync(Owner);
+            await (isTrusted ? BucketLoader.StoreAtEndAsync(Owner) : Task.CompletedTask);
         }
         finally
         {
-            Owner.Tenancy.End(isIdle);
+            var mustMove = code == DeactivationReasonCode.ShuttingDown || !Owner.Tenancy.MaySleep;
+            Owner.Tenancy.End(isIdle, mustKeep: isSound && hasShard && (durable.Storage is null || mustMove));
         }
 
-        // Work in memory also moves while its rule is gone, and so is its bucket.
-        if ((!Owner.HasWork && durable.Bucket?.IsFresh(Owner.Now) != false) || (durable.Storage is not null && code == DeactivationReasonCode.ActivationIdle))
+        if (isTrusted && !hasShard)
         {
-            return;
-        }
-
-        if (durable is { Bucket: not null, Storage: null } && code == DeactivationReasonCode.ShuttingDown)
-        {
-            _countedBy = Context.HandOver.Self;
-            Context.HandOver.CountLeaving();
-        }
-
-        if (Context.Silo.HasOtherSilos)
-        {
-            this.MigrateOnIdle();
+            Migrate(code);
         }
     }
 
@@ -167,6 +138,16 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         }
     }
 
+    /// <summary>Gives the key up if the activation has ended during its start. Orleans then does not call <see cref="OnDeactivateAsync"/>.</summary>
+    public virtual void Dispose()
+    {
+        if (Owner.State != OwnerState.Ended)
+        {
+            Owner.End();
+            Owner.Tenancy.End(isIdle: false, mustKeep: Owner.Tenancy.Shard is { State: not ShardState.ByKey });
+        }
+    }
+
     /// <summary>Called when the activation ends, before the bucket is stored.</summary>
     /// <param name="isTrusted">Whether the state in memory may be stored.</param>
     /// <param name="reason">The reason for the end.</param>
@@ -174,4 +155,58 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
 
     /// <inheritdoc cref="OpenCall.Begin"/>
     protected OpenCall Admit(int factor = 1) => OpenCall.Begin(Owner, factor);
+
+    /// <summary>A bucket from another silo gets its room, so that it can move again before anybody asks it.</summary>
+    private bool TryBegin()
+    {
+        if (Owner.Tenancy.TryBegin() is not { } owner)
+        {
+            return false;
+        }
+
+        Owner = owner;
+        if (Owner.Durable.Arrived is not null || Owner.HasWork)
+        {
+            Owner.Tenancy.TakeRoom();
+        }
+
+        if (Interlocked.Exchange(ref _countedBy, null) is { } stopping)
+        {
+            Context.HandOver.CountArrival(stopping);
+        }
+
+        return true;
+    }
+
+    private async Task BeginLaterAsync(CancellationToken cancellationToken)
+    {
+        if (!await Context.Shards.WaitAsync(Owner, _countedBy, cancellationToken) || !TryBegin())
+        {
+            Context.Shards.DropStaleEntry(GrainContext.GrainId);
+            Owner.Leave();
+            Owner.End();
+        }
+    }
+
+    private void Migrate(DeactivationReasonCode code)
+    {
+        var durable = Owner.Durable;
+
+        // Work in memory also moves while its rule is gone, and so is its bucket.
+        if ((!Owner.HasWork && durable.Bucket?.IsFresh(Owner.Now) != false) || (durable.Storage is not null && code == DeactivationReasonCode.ActivationIdle))
+        {
+            return;
+        }
+
+        if (durable is { Bucket: not null, Storage: null } && code == DeactivationReasonCode.ShuttingDown)
+        {
+            _countedBy = Context.HandOver.Self;
+            Context.HandOver.CountLeaving();
+        }
+
+        if (Context.Silo.HasOtherSilos)
+        {
+            this.MigrateOnIdle();
+        }
+    }
 }

@@ -225,6 +225,17 @@ internal sealed class BucketOwner
         Activation.End(isIdle);
     }
 
+    /// <summary>Leaves whatever the bucket does, because another silo takes its shard.</summary>
+    public void Evict()
+    {
+        using var turn = Enter();
+        if (State != OwnerState.Ended)
+        {
+            Leave();
+            WaitQueue?.EndCalls();
+        }
+    }
+
     /// <summary>Ends all use of the bucket, because its activation ends.</summary>
     public void End()
     {

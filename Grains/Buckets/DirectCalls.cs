@@ -112,19 +112,11 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
         return true;
     }
 
-    public override Task MoveAsync(SiloAddress silo)
+    public override Task EvictAsync()
     {
-        var moving = new TaskCompletionSource<Task>();
-        owner.Activation.Post(() =>
-        {
-            var mayMove = owner is { State: not OwnerState.Ended, WaitQueue: null, Work: null };
-            moving.SetResult(mayMove ? owner.Activation.Ended : Task.CompletedTask);
-            if (mayMove)
-            {
-                owner.Activation.Move(silo);
-            }
-        });
-        return moving.Task.Unwrap();
+        var activation = owner.Activation;
+        activation.Post(owner.Evict);
+        return activation.Ended;
     }
 
     private bool Allows(object terms, long now)

@@ -97,7 +97,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     /// <summary>Whether a new activation would find the same bucket, because it is full or stored.</summary>
     public bool IsReplaceable(long now) =>
-        Bucket is { } bucket ? bucket.IsFresh(now) || Storage?.IsDurable(bucket, now) == true : Arrived is { IsPersisted: true, IsStored: true, Own: null };
+        Bucket is { } bucket ? bucket.IsFresh(now) || Storage?.IsDurable(bucket, now) == true : Arrived is { IsReplaceable: true };
 
     /// <summary>Returns the ticks for which the activation must stay: until the bucket is full again, or briefly if its record outlasts it.</summary>
     /// <param name="now">The current instant in ticks.</param>

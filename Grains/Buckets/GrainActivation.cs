@@ -1,4 +1,3 @@
-using Orleans.Runtime.Placement;
 using Throttle.Core.Time;
 
 namespace Throttle.Grains.Buckets;
@@ -40,8 +39,6 @@ internal sealed class GrainActivation(IGrainContext grain, SiloContext silo) : I
     public void End(bool isIdle) => grain.Deactivate(
         new(isIdle ? DeactivationReasonCode.ActivationIdle : DeactivationReasonCode.ApplicationRequested, "The bucket's owner has asked for it."),
         CancellationToken.None);
-
-    public void Move(SiloAddress silo) => grain.Migrate(new(StringComparer.Ordinal) { [IPlacementDirector.PlacementHintKey] = silo }, CancellationToken.None);
 
     // A grain timer supports no longer delay.
     private static void Change(IGrainTimer timer, TimeSpan delay) =>

@@ -17,6 +17,9 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
     private readonly BucketOwner _owner;
     private bool _isIdle;
 
+    // Ends the wait for the grain, which cannot start while its shard waits for this owner to leave.
+    private TaskCompletionSource? _leaving;
+
     public GrainlessCall(BucketContext context, RowSweep rows, GrainId id)
     {
         (_rows, Id) = (rows, id);
@@ -31,7 +34,7 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
 
     private bool IsAdopted => _owner.Activation != this;
 
-    /// <returns>Null if the key has another owner, or another silo could get it.</returns>
+    /// <returns>Null if the key has another owner, or its shard is not open.</returns>
     public Task<BucketReply[]>? TryRunAsync(Func<BucketOwner, ValueTask<BucketReply[]>> answer)
     {
         // The scope ends at the first await, and each continuation gets a new one.
@@ -65,17 +68,17 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
 
     public void Post(Action action) => Post(static action => ((Action)action!)(), action);
 
-    public void End(bool isIdle) => _isIdle = isIdle;
+    public void End(bool isIdle)
+    {
+        _isIdle = isIdle;
+        _leaving?.TrySetResult();
+    }
 
     public void SetTimer(long at)
     {
     }
 
     public void KeepFor(TimeSpan time)
-    {
-    }
-
-    public void Move(SiloAddress silo)
     {
     }
 
@@ -114,12 +117,11 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
             await Task.Delay(RetryPause, silo.RealTime, CancellationToken.None);
         }
 
-        // If the grain has started without adopting the owner, it is on a silo that has joined without waiting.
         if (!IsAdopted)
         {
             _owner.End();
             await BucketLoader.StoreAtEndAsync(_owner);
-            _owner.Tenancy.End(_isIdle || silo.Draining.IsCancellationRequested);
+            _owner.Tenancy.End(_isIdle, mustKeep: !_isIdle);
         }
     }
 
@@ -127,8 +129,9 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
     {
         // Orleans may run code of the new activation on the calling thread, which must not have this context.
         var starting = Task.Run(() => _rows.ActivateAsync(_owner.Key.GrainKey), CancellationToken.None);
-        await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return starting.IsCompletedSuccessfully;
+        starting.Ignore();
+        _leaving = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return (await Task.WhenAny(starting, _leaving.Task)).IsCompletedSuccessfully;
     }
 
     /// <summary>Locks the call, and makes awaits return to it.</summary>

@@ -5,7 +5,7 @@ internal interface IActivation
 {
     GrainId Id { get; }
 
-    /// <summary>The version of the cluster's members that the grain directory knew when it registered the activation.</summary>
+    /// <summary>The version of the cluster's members that the grain directory knew when it registered the activation, if it did.</summary>
     MembershipVersion RegisteredAt { get; }
 
     /// <summary>Completes when the activation has ended.</summary>
@@ -23,7 +23,4 @@ internal interface IActivation
     /// <summary>Ends the activation after its open calls.</summary>
     /// <param name="isIdle">Whether to end it as if it were idle, so that stored state does not move to another silo.</param>
     void End(bool isIdle);
-
-    /// <summary>Moves the activation to another silo.</summary>
-    void Move(SiloAddress silo);
 }

@@ -1,10 +1,9 @@
-using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;
 
 /// <summary>Ends idle activations within seconds once the silo has many. Orleans' collector takes minutes. Safe for concurrent use.</summary>
-internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned, SoleHost sole) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifecycleParticipant<ISiloLifecycle>
 {
     // A sweep is short, so that no request waits long behind the activations that it ends.
     private const int MostChecked = 8_000;
@@ -36,13 +35,10 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned, SoleHost
     /// <summary>Notes the first call to an owner, and returns whether its key has had no other owner lately.</summary>
     public bool IsRare(GrainId grain) => !Recent.IsRepeated(grain.GetUniformHashCode(), silo.Clock.Now);
 
-    /// <summary>
-    /// Whether a new activation should end after its first call. It then dies young, which costs the collector far less. Beside other silos, its
-    /// end and a second start would each cost a message to the grain directory.
-    /// </summary>
+    /// <summary>Whether a new activation should end after its first call. It then dies young, which costs the collector far less.</summary>
     /// <param name="grain">The key's grain.</param>
     /// <param name="wasAsleep">Whether the bucket was a row. If rows answer, a list or a peek must not leave it activated.</param>
-    public bool ExpectsOneCall(GrainId grain, bool wasAsleep) => (IsCrowded || (wasAsleep && owned.LongTail is not null)) && sole.IsAlone && IsRare(grain);
+    public bool ExpectsOneCall(GrainId grain, bool wasAsleep) => (IsCrowded || (wasAsleep && owned.LongTail is not null)) && IsRare(grain);
 
     /// <summary>Watches an owner until <see cref="Remove"/>.</summary>
     public LinkedListNode<BucketOwner> Add(BucketOwner owner)

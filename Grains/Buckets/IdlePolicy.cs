@@ -10,7 +10,7 @@ internal static class IdlePolicy
     // A bucket that must stay is not checked again for this long, unless it is full earlier.
     private const long LongestStay = 60 * Ticks.PerSecond;
 
-    /// <summary>Whether the key loses nothing, and gains nothing, if its owner leaves now. A bucket that must sleep gets its claim.</summary>
+    /// <summary>Whether the key loses nothing, and gains nothing, if its owner leaves now.</summary>
     public static bool MayLeave(BucketOwner owner, long now)
     {
         if (owner is not { OpenCalls: 0, WaitQueue: null, State: OwnerState.Unloaded or OwnerState.Ready or OwnerState.Direct, Durable.IsWriting: false })
@@ -35,7 +35,7 @@ internal static class IdlePolicy
 
     /// <summary>Unlike a new bucket, a full one knows its plan, and the limit to carry over from. It has no record that could keep these.</summary>
     private static bool MayLeaveFull(BucketOwner owner) => owner.Direct.HasPlan
-        ? (owner.Durable.Storage is null && owner.Tenancy.TryClaim()) || MustMakeRoom(owner)
+        ? (owner.Durable.Storage is null && owner.Tenancy.MaySleep) || MustMakeRoom(owner)
         : !owner.Tenancy.IsBrief || owner.Context.Idle.IsCrowded;
 
     private static bool MustMakeRoom(BucketOwner owner) => !owner.Tenancy.IsBrief && owner.Context.Idle.IsOvercrowded;
@@ -51,7 +51,7 @@ internal static class IdlePolicy
         // Ids would make a row large.
         if (owner.Durable.Storage is null)
         {
-            return bucket.Ledger is null && owner.Tenancy.TryClaim();
+            return bucket.Ledger is null && owner.Tenancy.MaySleep;
         }
 
         // The record is only kept for a resting limit. The next owner might not read it, and would forget the use of the present one.

@@ -5,6 +5,7 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Shards;
 
 namespace Throttle.Grains.Buckets;
 
@@ -29,8 +30,8 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
 
     public OwnedBucket? TryCreateRow(BucketTable table, in BucketCall call)
     {
-        var (rules, rule) = (silo.Rules, call.Rule);
-        if (!ReferenceEquals(call.Set, rules.Current) || !NeedsOnlyMemory(rule) || !Context.Sole.IsAlone)
+        var (rules, rule, shard) = (silo.Rules, call.Rule, owned.Shards.Of(table.Owner, call.Key));
+        if (shard.State != ShardState.Open || !ReferenceEquals(call.Set, rules.Current) || !NeedsOnlyMemory(rule))
         {
             return null;
         }
@@ -43,8 +44,7 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
 
         var (now, caller) = (silo.Clock.Now, KeyLimit.Recall(rule, call.Caller, null));
         if (rules.LeftRecords.MayHaveRecord(rule.BucketsId, call.Key, now)
-            || !ReferenceEquals(rule, KeyLimit.Choose(new(call.Set, call.Index), call.Key, caller, rules.Overrides, now))
-            || !Context.Sole.TryClaim())
+            || !ReferenceEquals(rule, KeyLimit.Choose(new(call.Set, call.Index), call.Key, caller, rules.Overrides, now)))
         {
             return null;
         }
@@ -54,13 +54,12 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
         var row = new SleepingBucket(terms, presumed ?? Bucket.Create(rule.Limit, now), now);
 
         // The caller may lock other buckets, so none is dropped here.
-        if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(call.Key, SleepingBucket.UsualStateBytes)) && table.TryReplace(call.Key, null, row))
+        if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(call.Key, row.StateBytes)) && shard.TryAdd(table, call.Key, row, isRegistered: false))
         {
             return row;
         }
 
         table.Vacate(row);
-        Context.Sole.Release();
         return table.Entries.Find(call.Key);
     }
 
@@ -81,7 +80,7 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
     /// <summary>A key that comes again soon gets its grain, which writes ahead and answers direct calls.</summary>
     private Task<BucketReply[]>? TryAnswerAsync(string owner, string key, Func<BucketOwner, ValueTask<BucketReply[]>> answer)
     {
-        if (!Context.Sole.IsAlone || owned.IsAwake(owner, key))
+        if (owned.Shards.Of(owner, key).State != ShardState.Open || owned.IsAwake(owner, key))
         {
             return null;
         }

@@ -2,14 +2,14 @@ using Orleans.Runtime.Placement;
 using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
-using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;
 
-/// <summary>Drops the rows of buckets that are full again, and wakes those that need their grain: all sleeping buckets once another silo joins.</summary>
-internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost sole, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
+/// <summary>Drops the rows of buckets that are full again, and wakes those that need their grain.</summary>
+internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
 {
     private const int WokenTogether = 256;
 
@@ -45,9 +45,9 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
         var due = new List<Row>();
         lock (_gate)
         {
-            if (sole.Claims > silo.Options.FewActivations)
+            if (owned.Room.Asleep > silo.Options.FewActivations)
             {
-                _crowdedUntil = silo.Clock.Now + SleepingBucket.CollectionAge;
+                _crowdedUntil = silo.Clock.Now + OwnedBucket.CollectionAge;
             }
 
             foreach (var table in owned.Tables.Where(table => table.Asleep > 0 || _hands.ContainsKey(table)))
@@ -66,42 +66,36 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
         await _references.Create(grainKey).LeaveAsync(Guid.Empty, CancellationToken.None).ConfigureAwait(false);
     }
 
-    private async Task StartAsync(CancellationToken cancellationToken)
+    private Task StartAsync(CancellationToken cancellationToken)
     {
-        await FollowMembersAsync().ConfigureAwait(false);
-        RepeatAsync(FollowMembersAsync).Ignore();
-        RepeatAsync(SweepAsync).Ignore();
+        WatchAsync().Ignore();
+        return Task.CompletedTask;
     }
 
-    private async Task RepeatAsync(Func<Task> run)
+    private async Task WatchAsync()
     {
         while (true)
         {
             await Task.Delay(silo.Clock.Now < _crowdedUntil ? CrowdedPause : Pause, silo.RealTime, silo.Draining).ConfigureAwait(false);
-            await run().ConfigureAwait(false);
+            await SweepAsync().ConfigureAwait(false);
         }
     }
 
-    private async Task FollowMembersAsync()
+    /// <summary>Lets other silos load the buckets whose records only a grain can delete, unless these move with their shards.</summary>
+    private Task PassRecordsOnAsync(CancellationToken cancellationToken)
     {
-        // A silo that cannot read the membership table does not become the sole host.
-        await sole.CheckAsync(silo.Draining).WaitAsync(Pause, silo.RealTime, silo.Draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!sole.IsAlone && sole.Claims > 0)
-        {
-            await WakeAsync(RowsThat(row => row is SleepingBucket), silo.Draining).ConfigureAwait(false);
-        }
+        var rows =
+            from table in owned.Tables
+            where table.Asleep > 0
+            from entry in table.Buckets
+            where entry.Value is StoredRow { WakeAt: not Ticks.Never }
+            select new Row(table, entry.Key, entry.Value);
+        return owned.Shards.IsInUse ? Task.CompletedTask : WakeAsync(rows.TakeWhile(_ => silo.HasOtherSilos), cancellationToken);
     }
 
-    /// <summary>Lets other silos load the buckets whose records only a grain can delete.</summary>
-    private Task PassRecordsOnAsync(CancellationToken cancellationToken) =>
-        WakeAsync(RowsThat(row => row is StoredRow { NeedsGrain: true }).TakeWhile(_ => silo.HasOtherSilos), cancellationToken);
-
-    private IEnumerable<Row> RowsThat(Predicate<OwnedBucket> fits) =>
-        from table in owned.Tables
-        where table.Asleep > 0
-        from entry in table.Buckets
-        where fits(entry.Value)
-        select new Row(table, entry.Key, entry.Value);
+    /// <summary>Without an open shard, only an activation keeps other silos from getting the key.</summary>
+    private bool NeedsGrain(Row row, long now) => row.Bucket.Room > 0 && (row.Bucket.WakeAt <= now
+        || (row.Bucket is SleepingBucket && owned.Shards.HasRegisteredKeys && owned.Shards.Of(row.Table.Owner, row.Key).State == ShardState.ByKey));
 
     private void Sweep(BucketTable table, List<Row> due)
     {
@@ -116,7 +110,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
             }
 
             var (key, bucket) = hand.Current;
-            if (bucket is StoredRow { NeedsGrain: true, Room: > 0 } stored && stored.EndsAt <= now)
+            if (NeedsGrain(new(table, key, bucket), now))
             {
                 due.Add(new(table, key, bucket));
             }
@@ -137,7 +131,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
             }
 
             // If it has a plan, or if there are few, a full bucket stays as long as its activation would.
-            var mayEnd = row.Bucket is not SleepingBucket { FullAt: var fullAt } || now - fullAt >= SleepingBucket.CollectionAge
+            var mayEnd = row.Bucket is not SleepingBucket { FullAt: var fullAt } || now - fullAt >= OwnedBucket.CollectionAge
                 || (now < _crowdedUntil && !row.Bucket.HasPlan);
             if (mayEnd && row.Table.Drop(row.Key, row.Bucket, now, isUrgent: false) > 0)
             {
@@ -173,7 +167,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
             return;
         }
 
-        if (row.Bucket is SleepingBucket)
+        if (row.Bucket is not StoredRow)
         {
             await ActivateAsync(row.GrainKey).ConfigureAwait(false);
         }
@@ -184,10 +178,10 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, SoleHost so
 
         lock (row.Bucket)
         {
-            // If the row is still here, another silo has the grain. That silo has read the record, or has counted the bucket as lost.
-            if (row.Table.TryReplace(row.Key, row.Bucket, null) && row.Bucket is SleepingBucket)
+            // If such a row is still here, another silo has the grain. That silo has read the record, or has begun a new bucket.
+            if (owned.Shards.Of(row.Table.Owner, row.Key).State == ShardState.ByKey)
             {
-                sole.Release();
+                row.Table.TryReplace(row.Key, row.Bucket, null);
             }
         }
     }

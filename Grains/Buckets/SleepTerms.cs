@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Buckets;
 
@@ -15,8 +16,11 @@ internal sealed record SleepTerms(
     BucketContext Context, RuleSet? Set, Rule? Rule, string? Caller, LimiterSpec Limit,
     (long BucketVersion, BucketHome Home, long UsedUnread, bool IsPresumed) Facts)
 {
+    /// <summary>The limit for another silo. A message holds it once for all rows that share it.</summary>
+    public LimitWire Wire => field ??= LimitWire.From(Limit);
+
     /// <summary>Whether a row may answer a direct call with these terms; see <see cref="Ownership.OwnedBucket.TryAcquire"/>.</summary>
-    public bool Allow(object terms) => Context.Owned.LongTail is not null && Context.Sole.IsAlone && Facts.Home != BucketHome.MustRead
+    public bool Allow(object terms) => Context.Owned.LongTail is not null && Facts.Home != BucketHome.MustRead
         && (terms is LimiterSpec ? terms.Equals(Limit) : ReferenceEquals(terms, Rule) && !Rule.AcrossRegions);
 
     // Direct calls compare rules by reference, so an equal rule is not the same.

@@ -2,21 +2,16 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
 
 /// <summary>
-/// The row of a bucket that is kept in memory only and is still refilling. It is the owner's state between two activations, and has a claim of the
-/// <see cref="Membership.SoleHost"/>. Lock it, and check its <see cref="OwnedBucket.Room"/>: without room, it no longer owns the key.
+/// The row of a bucket that is kept in memory only and is still refilling. It is the owner's state between two activations.
+/// Lock it, and check its <see cref="OwnedBucket.Room"/>: without room, it no longer owns the key.
 /// </summary>
 internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) : OwnedBucket
 {
-    /// <summary>The time after which Orleans would have collected the activation of a full bucket.</summary>
-    public const long CollectionAge = 2 * TimeSpan.TicksPerMinute;
-
-    /// <summary>The size of most states. Many rows end within a second, so only the sweep packs a row and learns its size.</summary>
-    public const int UsualStateBytes = 40;
-
     // The bucket, or the bytes of its state, which are smaller.
     private object _state = bucket;
     private bool _hasAnswered;
@@ -93,15 +88,26 @@ internal sealed class SleepingBucket(SleepTerms terms, Bucket bucket, long now) 
         return decision;
     }
 
-    public override bool TryEnd(long now, bool isUrgent)
+    public override bool TryEnd(long now, bool isUrgent) => now >= FullAt && (now - FullAt >= CollectionAge || Unpack().IsFresh(now));
+
+    public override ShardItem? ToItem(string owner, string key, long now)
     {
-        if (now < FullAt || (now - FullAt < CollectionAge && !Unpack().IsFresh(now)))
+        if (TryEnd(now, isUrgent: true))
         {
-            return false;
+            return null;
         }
 
-        Terms.Context.Sole.Release();
-        return true;
+        var (unpacked, fullAfter) = (Unpack(), Math.Max(0, FullAt - now));
+        var moved = new MovedBucket
+        {
+            Limit = Terms.Wire,
+            State = unpacked.Save(),
+            ResetAfterTicks = fullAfter,
+            IsPresumed = Terms.Facts.IsPresumed,
+            RulesVersion = Terms.Facts.BucketVersion,
+            IsStored = true,
+        };
+        return new(owner, key, moved, unpacked.Peek(0, now).Remaining, FullAt, NeedsGrain: false);
     }
 
     private bool Answers(object terms) => Room > 0 && Terms.Allow(terms) && Unpack() is { HasWaiting: false, Ledger: null };

@@ -16,18 +16,25 @@ internal sealed class Tenancy(BucketOwner owner)
     private BucketTable? _table;
     private LinkedListNode<BucketOwner>? _watched;
     private StoredRow? _taken;
-    private bool _hasClaim;
 
     /// <summary>Whether the owner leaves after its first call, because the key is rare.</summary>
     public bool IsBrief { get; set; }
+
+    /// <summary>The shard of the key; null for a queue, and if the grain's key names no bucket.</summary>
+    public Shard? Shard { get; private set; }
+
+    /// <summary>Whether the key stays on this silo without an activation.</summary>
+    public bool MaySleep => Shard?.State == ShardState.Open;
 
     private BucketContext Context => owner.Context;
 
     private string Key => owner.Key.Name.Key;
 
+    private bool IsRegistered => owner.Activation.RegisteredAt != MembershipVersion.MinValue;
+
     /// <summary>Takes the key for an activation that has started.</summary>
-    /// <returns>The owner for the grain to use: this one, or the one that has the key already.</returns>
-    public BucketOwner Begin()
+    /// <returns>The owner for the grain to use: this one, or the one that has the key already. Null if the shard does not admit the key.</returns>
+    public BucketOwner? TryBegin()
     {
         if (!TryFindTable())
         {
@@ -38,10 +45,14 @@ internal sealed class Tenancy(BucketOwner owner)
         OwnedBucket? previous;
         do
         {
+            if (Shard?.Admits(IsRegistered) == false)
+            {
+                return null;
+            }
+
             previous = _table!.Entries.Find(Key);
             if (previous is DirectCalls { Activation: GrainlessCall call } && call.TryHandOver(owner.Activation) is { } adopted)
             {
-                adopted.Tenancy.ReleaseClaim();
                 adopted.Tenancy.Watch(isBrief: false);
                 return adopted;
             }
@@ -51,23 +62,16 @@ internal sealed class Tenancy(BucketOwner owner)
         // Queues have their own bound on memory.
         if (owner.Work is null)
         {
-            Watch(Context.Idle.ExpectsOneCall(owner.Activation.Id, wasAsleep: previous is SleepingBucket));
+            var wasAsleep = previous is SleepingBucket or MovedRow;
+            Watch(MaySleep && !(previous?.WakeAt <= owner.Now) && Context.Idle.ExpectsOneCall(owner.Activation.Id, wasAsleep));
         }
 
         return owner;
     }
 
-    /// <summary>Takes the key for a <see cref="GrainlessCall"/>, unless it has an owner, or another silo could get it.</summary>
-    public bool TryBeginWithoutGrain()
-    {
-        IsBrief = TryFindTable() && TryClaim() && _table!.Entries.Find(Key) is (null or { IsAsleep: true }) and var row && TryTakeFrom(row);
-        if (!IsBrief)
-        {
-            ReleaseClaim();
-        }
-
-        return IsBrief;
-    }
+    /// <summary>Takes the key for a <see cref="GrainlessCall"/>, unless it has an owner, or its shard is not open.</summary>
+    public bool TryBeginWithoutGrain() =>
+        IsBrief = TryFindTable() && MaySleep && _table!.Entries.Find(Key) is (null or { IsAsleep: true }) and var row && TryTakeFrom(row);
 
     /// <summary>Finds room for the bucket before it is loaded. Call it outside a turn.</summary>
     /// <returns>The reason why there is no room, or null.</returns>
@@ -79,12 +83,10 @@ internal sealed class Tenancy(BucketOwner owner)
     /// <summary>Frees the room of a bucket that is gone, which also removes it from lists.</summary>
     public void FreeRoom() => _table?.Vacate(owner.Direct);
 
-    /// <summary>Secures the key for the time without an activation, if no other silo can get it.</summary>
-    public bool TryClaim() => _hasClaim = _hasClaim || Context.Sole.TryClaim();
-
     /// <summary>Gives the key up, after the owner's last write.</summary>
     /// <param name="isIdle">Whether the owner has left by itself, so that a row keeps what it would have kept.</param>
-    public void End(bool isIdle)
+    /// <param name="mustKeep">Whether a row must keep the whole state, because the owner had to end.</param>
+    public void End(bool isIdle, bool mustKeep)
     {
         if (_watched is not null)
         {
@@ -93,6 +95,7 @@ internal sealed class Tenancy(BucketOwner owner)
 
         var row = _taken is not null && owner.Durable.Storage is { HasRead: false } ? _taken.Retried(owner.Now)
             : isIdle && owner.Work is null ? CreateRow(owner.Now)
+            : mustKeep ? CreateMovedRow(owner.Now)
             : null;
         if (row is null)
         {
@@ -102,8 +105,6 @@ internal sealed class Tenancy(BucketOwner owner)
         {
             Leave(row);
         }
-
-        ReleaseClaim();
     }
 
     private bool TryFindTable()
@@ -115,7 +116,7 @@ internal sealed class Tenancy(BucketOwner owner)
 
         // All owners of a rule share the text of its id.
         _table = Context.Owned.TableOf(ruleId, isQueue: owner.Work is not null);
-        owner.Key.Name = (_table.Owner, key);
+        (owner.Key.Name, Shard) = ((_table.Owner, key), owner.Work is null ? Context.Owned.Shards.Of(ruleId, key) : null);
         return true;
     }
 
@@ -125,18 +126,14 @@ internal sealed class Tenancy(BucketOwner owner)
         _watched = Context.Idle.Add(owner);
     }
 
-    private void ReleaseClaim()
-    {
-        if (_hasClaim)
-        {
-            _hasClaim = false;
-            Context.Sole.Release();
-        }
-    }
-
     private bool TryTakeFrom(OwnedBucket? previous)
     {
-        if (previous is not { IsAsleep: true })
+        if (previous is null)
+        {
+            return Shard?.TryAdd(_table!, Key, owner.Direct, IsRegistered) ?? _table!.Entries.TryAdd(Key, owner.Direct);
+        }
+
+        if (!previous.IsAsleep)
         {
             return _table!.TryReplace(Key, previous, owner.Direct);
         }
@@ -155,7 +152,10 @@ internal sealed class Tenancy(BucketOwner owner)
         if (previous is SleepingBucket row)
         {
             WakeFrom(row);
-            Context.Sole.Release();
+        }
+        else if (previous is MovedRow moved)
+        {
+            BucketLoader.Arrive(owner, moved.Bucket);
         }
         else if (owner.Durable.Arrived is null)
         {
@@ -180,7 +180,7 @@ internal sealed class Tenancy(BucketOwner owner)
     /// <summary>Looks at the bucket again, because a call filter can delay a call until the owner has decided to leave.</summary>
     private OwnedBucket? CreateRow(long now)
     {
-        if (owner.Durable is not { Bucket: { } bucket } durable || (bucket.IsFresh(now) && !(_hasClaim && owner.Direct.HasPlan)))
+        if (owner.Durable is not { Bucket: { } bucket } durable || (bucket.IsFresh(now) && !(MaySleep && durable.Storage is null && owner.Direct.HasPlan)))
         {
             return null;
         }
@@ -206,22 +206,42 @@ internal sealed class Tenancy(BucketOwner owner)
         }
 
         var fullAfter = bucket.FreshAfter(now);
-        var kept = Math.Min(fullAfter, Math.Max(SleepingBucket.CollectionAge, owner.Durable.TimeToKeep(now, level, isInUse: false)));
+        var kept = Math.Min(fullAfter, Math.Max(OwnedBucket.CollectionAge, owner.Durable.TimeToKeep(now, level, isInUse: false)));
         return new(level.Remaining, Ticks.Add(now, kept), needsGrain: !Context.IsStoreSwept && fullAfter != Ticks.Never);
+    }
+
+    private MovedRow? CreateMovedRow(long now)
+    {
+        if (owner.Durable.Arrived is { } unused)
+        {
+            return new(unused, remaining: 0, now, needsGrain: true);
+        }
+
+        if (owner.Durable is not { Bucket: { } bucket } durable || bucket.IsFresh(now))
+        {
+            return null;
+        }
+
+        var (moved, level) = (BucketLoader.Pack(owner)!, bucket.Peek(0, now));
+        var (isExact, fullAfter) = (durable.Storage?.IsExact(bucket, now) != false, moved.ResetAfterTicks);
+        var kept = durable.Storage is null ? fullAfter : Math.Min(fullAfter, durable.TimeToKeep(now, level, isInUse: false));
+        var needsGrain = durable.Storage is not null && !Context.IsStoreSwept && fullAfter != Ticks.Never;
+
+        // Orleans may still migrate the activation, which must not bring a second copy.
+        durable.Forget();
+        return moved.Own is not null || !isExact
+            ? new(moved, level.Remaining, now, needsGrain: true)
+            : new(moved, level.Remaining, Ticks.Add(now, kept), needsGrain);
     }
 
     private void Leave(OwnedBucket row)
     {
         lock (row)
         {
-            _table!.Share.TryAdd(row, Context.Owned.Room.OfRowWith(Key, SleepingBucket.UsualStateBytes), isForced: true);
+            _table!.Share.TryAdd(row, Context.Owned.Room.OfRowWith(Key, row.StateBytes), isForced: true);
             if (!_table.Entries.TryUpdate(Key, row, owner.Direct))
             {
                 _table.Vacate(row);
-            }
-            else if (row is SleepingBucket)
-            {
-                Context.Sole.Claim();
             }
         }
 

@@ -114,6 +114,9 @@ internal sealed class WaitQueue(BucketOwner owner)
         }
     }
 
+    /// <summary>Ends all open calls, because Orleans ends an activation only after them. The callers keep their places.</summary>
+    public void EndCalls() => _closing.Cancel();
+
     /// <summary>
     /// Ends all open calls, and callers ask again. A caller that knows the instant of its permits keeps them, whatever happens to the bucket, so
     /// they are counted now.

@@ -9,13 +9,14 @@ using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Reports;
 using Throttle.Grains.Routing;
+using Throttle.Grains.Shards;
 
 namespace Throttle.Grains.Hosting;
 
 /// <summary>Answers the calls of other silos.</summary>
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets,
-    BatchAnswers answers, Rebalancer rebalancer, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues, SoleHost sole)
+    BatchAnswers answers, ShardHomes homes, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost shards)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -28,9 +29,17 @@ internal sealed class SiloAgent(
 
     public Task<int> CountArrivalsAsync(SiloAddress silo) => Task.FromResult(handOver.ArrivalsFrom(silo));
 
-    public Task<bool> ExcludeAsync(SiloAddress silo) => rebalancer.ExcludeAsync(silo);
+    public Task<bool> ExcludeAsync(SiloAddress silo)
+    {
+        homes.Exclude(silo);
+        return Task.FromResult(true);
+    }
 
-    public Task<LossReport> GetLossesAsync() => Task.FromResult(sole.HearJoin(losses.Report()));
+    public Task<bool?> ConsentAsync(int shard, SiloAddress opener, MembershipVersion members) => shards.ConsentAsync(shard, opener, members);
+
+    public Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged) => shards.TakePageAsync(shard, opener, acknowledged);
+
+    public Task<LossReport> GetLossesAsync() => Task.FromResult(buckets.Shards.IsInUse ? losses.Report().WithShards() : losses.Report());
 
     public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Throttle.Client;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Membership;
@@ -16,8 +17,7 @@ internal sealed partial class LossWatch(
     OwnedBuckets owned,
     SiloAgents agents,
     FirstHost first,
-    SoleHost sole,
-    JoinInquiry inquiry,
+    ClusterFormat format,
     ClockWatch clock,
     IClusterMembershipService membership,
     IMembershipTable table,
@@ -56,7 +56,9 @@ internal sealed partial class LossWatch(
         _following = FollowAsync();
 
         var asked = Others();
-        var reports = await inquiry.AskAsync(cancellationToken).ConfigureAwait(false);
+        var reports = await agents.AskAsync<LossReport>(
+            agents.FindHosts(), async agent => await agent.GetLossesAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        ChooseShards(reports);
         var rows = await table.ReadAllAsync(_stopping.Token).ConfigureAwait(false);
 
         // Silent silos make the questions take seconds. A silo that has become active meanwhile has the cluster's time.
@@ -71,6 +73,16 @@ internal sealed partial class LossWatch(
         if (buckets.Value.LastEnd is { } end)
         {
             losses.Learn(membershipTime.GetUtcNow() - end);
+        }
+    }
+
+    /// <summary>Follows the hosts that answer. If none does, shards are the safe side, because their openings wait for every host.</summary>
+    private void ChooseShards(LossReport?[] reports)
+    {
+        var answers = reports.OfType<LossReport>().ToArray();
+        if (format.Lacks(ClusterFormat.Shards) || (answers.Length > 0 && !Array.Exists(answers, report => report.UsesShards)))
+        {
+            owned.Shards.StartByKey();
         }
     }
 
@@ -89,7 +101,9 @@ internal sealed partial class LossWatch(
             losses.HearGoodbye(silo);
         }
 
-        if (report.LatestLossAge is { } age)
+        // The last host may be stopping. Without shards, it then has no silo to which it could hand its buckets over.
+        var latest = report.UsesShards && owned.Shards.IsInUse ? report.LossAgeWithShards : Others().Length == 0 ? TimeSpan.Zero : report.LatestLossAge;
+        if (latest is { } age)
         {
             losses.Learn(age);
         }
@@ -150,7 +164,7 @@ internal sealed partial class LossWatch(
             return;
         }
 
-        var (stranded, others) = (await handOver.EndAsync(cancellationToken).ConfigureAwait(false) + sole.Claims, Others());
+        var (stranded, others) = (await handOver.EndAsync(cancellationToken).ConfigureAwait(false) + CountInShards(), Others());
         if (stranded > 0)
         {
             if (others.Length > 0)
@@ -170,6 +184,8 @@ internal sealed partial class LossWatch(
             },
             cancellationToken).ConfigureAwait(false);
     }
+
+    private long CountInShards() => owned.Shards.IsInUse ? owned.Count + owned.Shards.All.Sum(shard => shard.Parcel.Length) : 0;
 
     private SiloAddress[] Others() => [.. agents.ActiveSilos.Where(silo => !silo.Equals(self.SiloAddress))];
 

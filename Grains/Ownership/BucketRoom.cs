@@ -10,7 +10,7 @@ using Throttle.Core.Tables;
 namespace Throttle.Grains.Ownership;
 
 /// <summary>Limits the buckets in the memory of this silo, in total and for each rule. Safe for concurrent use.</summary>
-/// <remarks>A row counts like an activation if the user has set a number of buckets, or if another silo could join, which wakes all rows.</remarks>
+/// <remarks>A row counts like an activation unless <see cref="BucketGrainOptions.AreRowsLight"/>.</remarks>
 internal sealed partial class BucketRoom
 {
     public const int OfActivation = BucketGrainOptions.BytesPerBucket;
@@ -43,6 +43,9 @@ internal sealed partial class BucketRoom
 
     /// <summary>The number of buckets.</summary>
     public long Count => _shares.Sum(share => share.Value.Count);
+
+    /// <summary>The number of rows.</summary>
+    public long Asleep => _shares.Sum(share => share.Value.Asleep);
 
     /// <summary>Whether so many rows have woken, which needs no free room, that no further one should have to stay awake.</summary>
     public bool IsOverdrawn => _areRowsLight && _budget.Count - _budget.Max > _budget.Max / 4;

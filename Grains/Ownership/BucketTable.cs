@@ -28,7 +28,7 @@ internal sealed class BucketTable(string owner, BucketRoom room)
     /// <summary>The number of rows in the table's share.</summary>
     public long Asleep => _share?.Asleep ?? 0;
 
-    public BucketEntries Entries { get; } = new();
+    public BucketEntries Entries { get; } = new(owner);
 
     /// <summary>The entries that have a bucket in memory. A bucket that wakes or falls asleep meanwhile is not missed.</summary>
     public IEnumerable<KeyValuePair<string, OwnedBucket>> Buckets
@@ -51,18 +51,23 @@ internal sealed class BucketTable(string owner, BucketRoom room)
 
     /// <summary>Passes a key on, unless it has another entry by now. The previous entry loses its room in any case.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="previous">The expected entry; null for none.</param>
+    /// <param name="previous">The expected entry. Only its <see cref="Shard"/> gives a key the first one.</param>
     /// <param name="next">The new entry; null for none.</param>
-    public bool TryReplace(string key, OwnedBucket? previous, OwnedBucket? next)
+    public bool TryReplace(string key, OwnedBucket previous, OwnedBucket? next)
     {
-        if (previous is null)
-        {
-            return Entries.TryAdd(key, next!);
-        }
-
         var isReplaced = next is null ? Entries.TryRemove(key, previous) : Entries.TryUpdate(key, next, previous);
         Vacate(previous);
         return isReplaced;
+    }
+
+    /// <summary>Adds a row that has come from another silo, even if there is no room.</summary>
+    public void AddRow(string key, OwnedBucket row)
+    {
+        Share.TryAdd(row, room.OfRowWith(key, row.StateBytes), isForced: true);
+        if (!Entries.TryAdd(key, row))
+        {
+            Vacate(row);
+        }
     }
 
     /// <inheritdoc cref="RoomShare.Remove"/>

@@ -1,17 +1,30 @@
 using System.Diagnostics;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Grains.Ownership;
 
 /// <summary>A bucket of this silo, for callers that do not go through its grain.</summary>
 internal abstract class OwnedBucket
 {
+    /// <summary>The time after which Orleans would have collected the activation of a full bucket.</summary>
+    public const long CollectionAge = 2 * TimeSpan.TicksPerMinute;
+
+    /// <summary>The size of most states. Many rows end within a second, so only the sweep packs a row and learns its size.</summary>
+    public const int UsualStateBytes = 40;
+
     /// <summary>The bytes of the <see cref="BucketRoom"/> that the bucket has; 0 before it is loaded and once it leaves. Lock this object to set it.</summary>
     public int Room { get; set; }
 
     /// <summary>Whether the bucket is a row, without an activation.</summary>
     public abstract bool IsAsleep { get; }
+
+    /// <summary>The instant at which a row needs its grain.</summary>
+    public virtual long WakeAt => Ticks.Never;
+
+    /// <summary>The size of a new row's state.</summary>
+    public virtual int StateBytes => UsualStateBytes;
 
     /// <summary>The permits that were left after the last call; 0 before the first one. Any thread may read it, so it can be out of date.</summary>
     public abstract long LastRemaining { get; }
@@ -50,6 +63,9 @@ internal abstract class OwnedBucket
     /// <returns>Whether the bucket leaves memory. Its activation, if any, ends soon.</returns>
     public abstract bool TryEnd(long now, bool isUrgent);
 
-    /// <summary>Moves the bucket to another silo, unless callers wait for it or it has queued work. Safe for concurrent use.</summary>
-    public virtual Task MoveAsync(SiloAddress silo) => Task.CompletedTask;
+    /// <summary>Ends an owner after its open calls, so that it leaves a row. Safe for concurrent use.</summary>
+    public virtual Task EvictAsync() => throw new UnreachableException();
+
+    /// <summary>Returns a row for another silo; null if a new bucket would be the same. The caller locks this object.</summary>
+    public virtual ShardItem? ToItem(string owner, string key, long now) => throw new UnreachableException();
 }

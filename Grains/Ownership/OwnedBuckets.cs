@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Options;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
@@ -10,7 +11,7 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Grains.Ownership;
 
 /// <summary>The buckets that live on this silo. Safe for concurrent use.</summary>
-internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room) : IOwnedBuckets
+internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options) : IOwnedBuckets
 {
     private readonly ConcurrentDictionary<string, BucketTable> _rules = new(StringComparer.Ordinal);
 
@@ -45,12 +46,25 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
     public IEnumerable<BucketTable> Tables => _rules.Concat(_spaces).Concat(_queues).Select(table => table.Value);
 
     /// <summary>The keys of the buckets' grains.</summary>
-    public IEnumerable<string> GrainKeys => Tables.SelectMany(table => table.Buckets.Select(bucket => BucketGrainKey.Of(table.Owner, bucket.Key)));
+    public IEnumerable<string> GrainKeys => Tables.SelectMany(table => table.Buckets.Select(bucket => BucketGrainKey.Of(table.Owner, bucket.Key)))
+        .Concat(Parcels.Select(item => BucketGrainKey.Of(item.Owner, item.Key)));
+
+    /// <summary>Decides which keys may have a bucket here. Queues have no shards.</summary>
+    public HostedShards Shards => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this, options.Value.IsAlone));
 
     public BucketRoom Room => room;
 
     /// <summary>Answers rare keys; null unless the option is on and the silo runs.</summary>
     public ILongTail? LongTail { get; set; }
+
+    private IEnumerable<ShardItem> Parcels => Shards.All.SelectMany(shard => shard.Parcel);
+
+    /// <summary>Returns the keys of a shard that have an entry, in the same order in every process.</summary>
+    public List<(BucketTable Table, string Key)> KeysIn(int shard) =>
+    [
+        .. _rules.Concat(_spaces).SelectMany(table => table.Value.Entries.KeysIn(shard).Select(key => (Table: table.Value, Key: key)))
+            .OrderBy(entry => entry.Key, StringComparer.Ordinal).ThenBy(entry => entry.Table.Owner, StringComparer.Ordinal),
+    ];
 
     /// <summary>Whether a key has an owner on this silo, not just a row.</summary>
     public bool IsAwake(string owner, string key) => TableOf(owner).Entries.Find(key) is { IsAsleep: false };
@@ -114,7 +128,8 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
     {
         var first = new PriorityQueue<string, string>(Comparer<string>.Create((a, b) => string.CompareOrdinal(b, a)));
         var (counting, queues) = (_rules.GetValueOrDefault(ruleId), _queues.GetValueOrDefault(ruleId)?.Buckets ?? []);
-        foreach (var (key, _) in queues.Where(queue => counting?.Entries.Find(queue.Key) is not { Room: > 0 }).Concat(counting?.Buckets ?? []))
+        var entries = queues.Where(queue => counting?.Entries.Find(queue.Key) is not { Room: > 0 }).Concat(counting?.Buckets ?? []);
+        foreach (var key in entries.Select(entry => entry.Key).Concat(Parcels.Where(item => item.Owner == ruleId).Select(item => item.Key)))
         {
             if (after is null || string.CompareOrdinal(key, after) > 0)
             {

@@ -2,7 +2,7 @@ namespace Throttle.Grains.Ownership;
 
 /// <summary>
 /// The row of a bucket whose exact state is in storage. It keeps a spent key from being shed, makes the next owner read the record whatever
-/// its limit, and recalls a record that only the grain can delete. It has no state to lose, so the grain may start on any silo.
+/// its limit, and recalls a record that only the grain can delete.
 /// </summary>
 /// <param name="remaining">The permits that were left.</param>
 /// <param name="endsAt">The instant at which the activation would have ended.</param>
@@ -13,12 +13,12 @@ internal sealed class StoredRow(long remaining, long endsAt, bool needsGrain) : 
 
     public override long LastRemaining => remaining;
 
-    public long EndsAt => endsAt;
-
-    public bool NeedsGrain => needsGrain;
+    public override long WakeAt => needsGrain ? endsAt : base.WakeAt;
 
     /// <summary>Returns the row to keep after a read that has failed.</summary>
     public StoredRow Retried(long now) => new(remaining, Math.Max(endsAt, now + TimeSpan.TicksPerMinute), needsGrain);
 
     public override bool TryEnd(long now, bool isUrgent) => isUrgent || (now >= endsAt && !needsGrain);
+
+    public override ShardItem ToItem(string owner, string key, long now) => new(owner, key, null, remaining, endsAt, needsGrain);
 }

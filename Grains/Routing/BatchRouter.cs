@@ -2,11 +2,12 @@ using Throttle.Client.Buckets;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Shards;
 
 namespace Throttle.Grains.Routing;
 
 /// <summary>Answers a batch for the buckets of this silo, and asks each other silo once for all of its buckets.</summary>
-internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, SiloAgents agents, ILocalSiloDetails self) : ILocalSilo
+internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, ShardDirectory shards, SiloAgents agents, ILocalSiloDetails self) : ILocalSilo
 {
     private readonly int _owner = self.SiloAddress.GetConsistentHashCode();
 
@@ -14,7 +15,7 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Silo
 
     public bool Is(int owner) => owner == _owner || IsOnlySilo;
 
-    public bool IsInactiveEverywhere(string owner, string key) => IsOnlySilo && !owned.IsAwake(owner, key);
+    public bool IsInactiveEverywhere(string owner, string key) => owned.Shards.Of(owner, key).State == ShardState.Open && !owned.IsAwake(owner, key);
 
     public Task<BucketReply[]>? TryAskWithoutGrainAsync(RemoteCall[] asks)
     {
@@ -38,9 +39,10 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Silo
             return await AskSiloAsync(named, batch, patience).ConfigureAwait(false);
         }
 
-        // A bucket may not have moved to its home yet. That silo then asks the bucket's grain.
+        // If the silo of a shard is not known, this one asks the bucket's grain.
         var replies = new BucketReply[batch.Keys.Length];
-        var parts = answers.AskOwned(batch, replies).GroupBy(i => BucketPlacement.HomeOf(batch.Owners[batch.OwnerOf[i]], batch.Keys[i], silos));
+        var parts = answers.AskOwned(batch, replies)
+            .GroupBy(i => shards.Find(owned.Shards.Of(batch.Owners[batch.OwnerOf[i]], batch.Keys[i])) ?? self.SiloAddress);
         await Task.WhenAll(parts.Select(async part =>
         {
             int[] places = [.. part];

@@ -1,9 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.Runtime.GrainDirectory;
 using Orleans.Runtime.Placement;
 using Throttle.Client.Buckets;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Shards;
 
 namespace Throttle.Grains.Routing;
 
@@ -18,13 +20,22 @@ internal static class OwnershipServices
         services.TryAddSingleton<IOwnedBuckets>(provider => provider.GetRequiredService<OwnedBuckets>());
         services.TryAddSingleton<BatchAnswers>();
         services.TryAddSingleton<ILocalSilo, BatchRouter>();
+        services.TryAddSingleton<ShardHomes>();
+        services.TryAddSingleton<ShardDirectory>();
+        services.TryAddSingleton<ShardHost>();
+        services.TryAddSingleton<ShardOpener>();
         services.TryAddSingleton<Rebalancer>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<Rebalancer>());
-        if (services.LastOrDefault(service => service.ServiceType == typeof(IPlacementDirector) && Equals(service.ServiceKey, typeof(HashBasedPlacement)))
-            is { KeyedImplementationType: { } director })
-        {
-            services.AddKeyedSingleton<IPlacementDirector>(
-                typeof(HashBasedPlacement), (provider, _) => new BucketPlacement((IPlacementDirector)ActivatorUtilities.CreateInstance(provider, director)));
-        }
+        services.TryAddSingleton<IGrainDirectoryCache, ShardCache>();
+        AddPlacement<ShardPlacement>(services);
+        AddPlacement<BucketPlacement>(services);
+    }
+
+    private static void AddPlacement<T>(IServiceCollection services)
+        where T : PlacementStrategy, IPlacementStrategyResolver, IPlacementDirector
+    {
+        services.TryAddSingleton<T>();
+        services.AddSingleton<IPlacementStrategyResolver>(provider => provider.GetRequiredService<T>());
+        services.AddKeyedSingleton<IPlacementDirector>(typeof(T), (provider, _) => provider.GetRequiredService<T>());
     }
 }

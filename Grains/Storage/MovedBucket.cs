@@ -67,4 +67,10 @@ internal sealed record MovedBucket
     /// <summary>The instant of the last write, in ticks.</summary>
     [Id(14)]
     public long WrittenAt { get; init; }
+
+    /// <summary>Whether the record alone would give the next owner all that it needs.</summary>
+    internal bool IsReplaceable => IsPersisted && IsStored && Own is null;
+
+    /// <summary>About the bytes that this object takes.</summary>
+    internal int Size => 200 + State.Length + (WholeState?.Length ?? 0);
 }

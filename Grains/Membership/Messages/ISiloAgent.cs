@@ -1,6 +1,7 @@
 using Orleans.Services;
 using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Membership;
 
@@ -20,9 +21,26 @@ internal interface ISiloAgent : IGrainService
     [Alias("CountArrivals")]
     Task<int> CountArrivalsAsync(SiloAddress silo);
 
-    /// <inheritdoc cref="Routing.Rebalancer.ExcludeAsync"/>
+    /// <summary>Tells this silo to move no more buckets to one that is about to stop.</summary>
+    /// <returns>True.</returns>
     [Alias("Exclude")]
     Task<bool> ExcludeAsync(SiloAddress silo);
+
+    /// <summary>Asks whether a shard may open on another silo. After its consent, this one registers no further key of the shard.</summary>
+    /// <param name="shard">The number of the shard.</param>
+    /// <param name="opener">The other silo.</param>
+    /// <param name="members">The version of the members whose hosts it asks.</param>
+    /// <returns>Whether the opener must take pages from this silo; null for a refusal.</returns>
+    [Alias("Consent")]
+    Task<bool?> ConsentAsync(int shard, SiloAddress opener, MembershipVersion members);
+
+    /// <summary>Closes a shard on this silo, and returns the next page of its buckets. Call it only after all hosts have consented.</summary>
+    /// <param name="shard">The number of the shard.</param>
+    /// <param name="opener">The other silo.</param>
+    /// <param name="acknowledged">The id of the page that the opener has received last; 0 for none.</param>
+    /// <returns>Null if the opener must begin again.</returns>
+    [Alias("TakePage")]
+    Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged);
 
     /// <summary>Returns what this silo knows about silos that left.</summary>
     [Alias("GetLosses")]

@@ -10,7 +10,15 @@ internal sealed record LossReport(
     [property: Id(0)] TimeSpan? LatestLossAge,
     [property: Id(1)] SiloAddress[] Goodbyes)
 {
-    /// <summary>The sleeping buckets that the silo must still wake before another one may take grains; see <see cref="SoleHost"/>.</summary>
-    [Id(2)]
-    public long Claims { get; init; }
+    /// <summary>
+    /// Whether the silo uses shards. <see cref="LatestLossAge"/> is then zero, because a silo that does not must take all buckets for lost.
+    /// </summary>
+    [Id(3)]
+    public bool UsesShards { get; init; }
+
+    /// <summary>The <see cref="LatestLossAge"/> for a silo that uses shards, too.</summary>
+    [Id(4)]
+    public TimeSpan? LossAgeWithShards { get; init; }
+
+    public LossReport WithShards() => this with { LatestLossAge = TimeSpan.Zero, UsesShards = true, LossAgeWithShards = LatestLossAge };
 }

@@ -48,7 +48,23 @@ internal sealed class SiloAgents(
     /// <returns>The answers in the order of the silos; null for a silo that failed or took longer than a second, and after a cancellation.</returns>
     public Task<TResult?[]> AskAsync<TResult>(
         IEnumerable<SiloAddress> silos, Func<ISiloAgent, Task<TResult?>> ask, CancellationToken cancellationToken) =>
-        Task.WhenAll(silos.Select(silo => AskAsync(silo, ask, cancellationToken)));
+        Task.WhenAll(silos.Select(silo => AskAsync(silo, ask, Patience, cancellationToken)));
+
+    /// <summary>Asks one silo.</summary>
+    /// <returns>Null if it has failed or taken longer, and after a cancellation.</returns>
+    public async Task<TResult?> AskAsync<TResult>(
+        SiloAddress silo, Func<ISiloAgent, Task<TResult?>> ask, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // The time-out is in real time, because it is about a machine, not about a rule.
+            return await ask(find(silo)).WaitAsync(patience, time, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            return default;
+        }
+    }
 
     /// <summary>Whether at least one of these silos answers within a second.</summary>
     public async Task<bool> IsAnyAliveAsync(IEnumerable<SiloAddress> silos, CancellationToken cancellationToken) =>
@@ -67,22 +83,6 @@ internal sealed class SiloAgents(
 
     private Task<long?[]> AskVersionsAsync(IEnumerable<SiloAddress> silos, CancellationToken cancellationToken) =>
         AskAsync<long?>(silos, async agent => await agent.GetRulesVersionAsync().ConfigureAwait(false), cancellationToken);
-
-    private async Task<TResult?> AskAsync<TResult>(
-        SiloAddress silo, Func<ISiloAgent, Task<TResult?>> ask, CancellationToken cancellationToken)
-    {
-        try
-        {
-            // The time-out is in real time, because it is about a machine, not about a rule.
-            return await ask(find(silo))
-                .WaitAsync(Patience, time, cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch (Exception)
-        {
-            return default;
-        }
-    }
 
     private sealed record Seen(ClusterMembershipSnapshot Snapshot, SiloAddress[] Active);
 }

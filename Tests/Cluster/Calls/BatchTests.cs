@@ -69,6 +69,8 @@ public sealed class BatchTests(SharedCluster shared) : IClassFixture<SharedClust
             Services = services => services.AddSingleton<IOutgoingGrainCallFilter>(watch),
         });
 
+        await cluster.OpenShardsAsync();
+
         await cluster.Throttle.ReserveEachAsync([.. Enumerable.Range(0, Keys).Select(i => new ThrottleRequest([("user", $"{i}")]))]);
 
         Assert.NotEmpty(watch.Seen);

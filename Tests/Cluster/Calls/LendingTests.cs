@@ -126,7 +126,7 @@ public sealed class LendingTests(SharedCluster shared) : IClassFixture<SharedClu
         await throttle.AcquireAsync([("user", _user)], 3);
         await throttle.AcquireAsync([("user", _user)], 3);
 
-        await Cluster.Host.MigrateAsync(Cluster.Bucket("fast", _user).GetGrainId(), to.SiloAddress);
+        await Cluster.MoveShardAsync(to, "fast", _user);
 
         Assert.False(AskDirectly(from));
         Assert.Equal(3, (await throttle.AcquireAsync([("user", _user)])).Remaining);

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
+using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -220,21 +221,22 @@ public sealed class ClockTests
     }
 
     [Fact]
-    public async Task Join_WhileTheLastSiloStops_TakesItsTimeAndCountsItsBucketsAsLost()
+    public async Task Join_WhileTheLastSiloStops_TakesItsTimeAndItsBuckets()
     {
         await using var cluster = await StartAsync(-Hour, silos: 1);
         var (last, now) = (cluster.Silos[0], NowOf(cluster.Silos[0]));
         var status = last.ServiceProvider.GetRequiredService<ISiloStatusOracle>();
+        await cluster.Bucket("token", "1").AcquireAsync(3);
         cluster.Setup.Stop.Close();
         var stopping = cluster.Host.StopSiloAsync(last);
         await Eventually.IsTrueAsync(() => status.CurrentStatus == SiloStatus.ShuttingDown, "the silo stops");
 
         var next = await cluster.Host.StartAdditionalSiloAsync();
-        var (time, loss) = (NowOf(next), next.ServiceProvider.GetRequiredService<ClusterLosses>().LatestLoss);
+        var reply = await next.ServiceProvider.GetRequiredService<IGrainFactory>().GetTokenBucket("token", "1").AcquireAsync();
         cluster.Setup.Stop.Open();
         await stopping;
 
-        Assert.Equal((now, now), (time, loss));
+        Assert.Equal((now, 6), (NowOf(next), reply.Remaining));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using Throttle.Core.Rules;
-using Throttle.Grains.Buckets;
-using Throttle.Grains.Ownership;
+using Throttle.Grains.Shards;
 using Throttle.Tests.Cluster.Harness;
 using Throttle.Tests.Cluster.Inline;
 using Throttle.Tests.Cluster.Lifetime;
@@ -53,16 +52,13 @@ public sealed class SleepingEngineTests(SleepingEngineTests.SleepySilo shared) :
                     {
                         lock (row)
                         {
-                            if (row.IsAsleep && table.TryReplace(key, row, null) && row is SleepingBucket)
-                            {
-                                silo.Sole().Release();
-                            }
+                            _ = row.IsAsleep && table.TryReplace(key, row, null);
                         }
                     }
 
-                    return silo.Owned().Tables.All(table => !table.Entries.Any()) && (silo.Sole().Claims, silo.Owned().Count) == (0, 0);
+                    return silo.Owned().Tables.All(table => !table.Entries.Any()) && silo.Owned().Count == 0;
                 },
-                "no entry, claim or room is left");
+                "no entry or room is left");
             _cluster.Storage.Delete(BucketPlacement.Buckets);
         }
     }

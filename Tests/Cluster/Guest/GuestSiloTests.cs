@@ -7,11 +7,13 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.GrainDirectory;
 using Throttle.Client;
+using Throttle.Client.Buckets;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Hosting;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Shards;
 using Throttle.Tests.Cluster.Harness;
 using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
 
@@ -69,7 +71,8 @@ public sealed class GuestSiloTests
 
         var directory = silo.ServiceProvider.GetRequiredService<DirectorySetup>().GetDistributed(silo.ServiceProvider);
 
-        Assert.NotNull(await directory.Lookup(bucket.GetGrainId()));
+        Assert.NotNull(await directory.Lookup(GrainsOf(silo).GetGrain<IShardGrain>(ShardNumber.Of("api", "ada")).GetGrainId()));
+        Assert.Null(await directory.Lookup(bucket.GetGrainId()));
         Assert.Null(await directory.Lookup(shop.GetGrainId()));
     }
 

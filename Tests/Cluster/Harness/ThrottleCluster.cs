@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Metadata;
+using Orleans.Runtime.GrainDirectory;
 using Orleans.Runtime.Placement;
 using Orleans.Storage;
 using Orleans.TestingHost;
@@ -14,6 +15,8 @@ using Throttle.Core.Time;
 using Throttle.Grains;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+using Throttle.Grains.Shards;
 
 namespace Throttle.Tests.Cluster.Harness;
 
@@ -105,6 +108,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
         await AdvanceAsync(LongEnough);
         await EndBucketsAsync();
         await ResetBalancesAsync();
+        await DropRowsAsync();
         await Rules.ReplaceAsync(rules);
         await EveryoneHasAsync(Rules.Current.Version);
         foreach (var old in Rules.Overrides.All())
@@ -118,7 +122,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
     /// <summary>Ends every bucket's activation, as if it were collected.</summary>
     public async Task EndBucketsAsync()
     {
-        foreach (var type in Wire.WireTypes.Grains.Select(Types.GetGrainType).Where(t => t.ToString() != "throttle-rules"))
+        foreach (var type in Wire.WireTypes.Grains.Select(Types.GetGrainType).Where(t => t.ToString() is not ("throttle-rules" or "throttle-shard")))
         {
             var buckets = await Client.GetGrain<IManagementGrain>(0).GetActiveGrains(type);
             await EndsAsync(Task.WhenAll(buckets.Select(Host.DeactivateAsync)), $"the grains of the type {type} to end");
@@ -205,10 +209,43 @@ public sealed class ThrottleCluster : IAsyncDisposable
     public IBucketGrain Bucket(string ruleId, string key = "") =>
         Client.GetBucketGrain(Rules.Current.Rules.Single(r => r.Id == ruleId).Limit, ruleId, key);
 
-    /// <summary>Makes a bucket that is not there yet live on a silo.</summary>
+    /// <summary>Opens all shards, as a cluster does in its first seconds.</summary>
+    public Task OpenShardsAsync() =>
+        Task.WhenAll(OwnedOf(Silos[0]).Shards.All.Select(Silos[0].ServiceProvider.GetRequiredService<ShardDirectory>().SearchAsync));
+
+    /// <summary>Moves a shard to a silo, with all buckets of its keys.</summary>
+    public Task MoveShardAsync(InProcessSiloHandle silo, string owner, string key = "") => Eventually.IsTrueAsync(
+        async () =>
+        {
+            var shard = OwnedOf(silo).Shards.Of(owner, key);
+            if (shard.State == ShardState.Open)
+            {
+                return true;
+            }
+
+            foreach (var other in Silos.Where(other => other != silo).Select(other => OwnedOf(other).Shards[shard.Number].Grain).OfType<IGrainContext>())
+            {
+                other.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "A test moves the shard."));
+                await other.Deactivated;
+            }
+
+            var grain = GrainId.Create(ShardPlacement.Shards, GrainIdKeyExtensions.CreateIntegerKey(shard.Number));
+            silo.ServiceProvider.GetRequiredService<IGrainDirectoryCache>().Remove(grain);
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, silo.SiloAddress);
+            await silo.ServiceProvider.GetRequiredService<IGrainFactory>().GetGrain<IShardGrain>(grain).LocateAsync(isByKey: false);
+            return false;
+        },
+        $"the shard of {key} is open on {silo.Name}");
+
+    /// <summary>Makes a bucket that is not there yet live on a silo. All buckets of its key move there, unless it is a queue.</summary>
     public Task PlaceAsync(InProcessSiloHandle silo, string ruleId, string key = "") => Eventually.IsTrueAsync(
         async () =>
         {
+            if (Bucket(ruleId, key) is ITokenBucketGrain && OwnedOf(silo).Shards.IsInUse)
+            {
+                await MoveShardAsync(silo, ruleId, key);
+            }
+
             RequestContext.Set(IPlacementDirector.PlacementHintKey, silo.SiloAddress);
             await Bucket(ruleId, key).RunAsync(new PeekOp(0), Rules.Current.Version);
             RequestContext.Clear();
@@ -225,8 +262,8 @@ public sealed class ThrottleCluster : IAsyncDisposable
         $"the bucket {key} of {ruleId} lives on {silo.Name}");
 
     /// <summary>Where a bucket lives; null where it does not.</summary>
-    public async Task<SiloAddress?> SiloOfAsync(string ruleId, string key = "") =>
-        await Client.GetGrain<IManagementGrain>(0).GetActivationAddress(Bucket(ruleId, key));
+    public Task<SiloAddress?> SiloOfAsync(string ruleId, string key = "") =>
+        Task.FromResult(Host.TryGetGrainContext(Bucket(ruleId, key).GetGrainId(), out var context) ? context.Address.SiloAddress : null);
 
     public async ValueTask DisposeAsync()
     {
@@ -241,6 +278,26 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
         await EndsAsync(Host.DisposeAsync().AsTask(), "the cluster to end");
     }
+
+    private static OwnedBuckets OwnedOf(InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<OwnedBuckets>();
+
+    /// <summary>Drops the rows of an earlier test, which have no activation whose end would remove them.</summary>
+    private Task DropRowsAsync() => Eventually.IsTrueAsync(
+        async () =>
+        {
+            await EndBucketsAsync();
+            var tables = Silos.SelectMany(silo => OwnedOf(silo).Tables).ToArray();
+            foreach (var (table, (key, row)) in tables.SelectMany(table => table.Entries.Where(entry => entry.Value.IsAsleep).Select(entry => (table, entry))))
+            {
+                lock (row)
+                {
+                    table.TryReplace(key, row, null);
+                }
+            }
+
+            return tables.All(table => !table.Entries.Any(entry => entry.Value.IsAsleep));
+        },
+        "no row is left");
 
     /// <summary>Resets the buckets that neither time nor an edit ends.</summary>
     private async Task ResetBalancesAsync()
@@ -289,12 +346,13 @@ public sealed class ThrottleCluster : IAsyncDisposable
             silo.Services.AddSingleton(processor);
         }
 
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, OldSiloStart>();
         setup.Services(silo.Services);
         silo.AddThrottleGrains(options =>
         {
             options.FirstRules = new RuleSet(setup.Rules);
 
-            // Buckets stay where a test has placed them.
+            // Shards stay where a test has placed them.
             options.RebalanceInterval = Timeout.InfiniteTimeSpan;
             setup.Buckets(options);
         });

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Runtime.Placement;
 using Orleans.TestingHost;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
@@ -269,19 +268,6 @@ public sealed class InlineBucketTests
         await cluster.Client.GetGrain<IManagementGrain>(0).GetActivationAddress(GrainOf(cluster, call));
 
     /// <summary>Makes a bucket that is not there yet live on a silo.</summary>
-    private static Task PlaceAsync(ThrottleCluster cluster, InProcessSiloHandle silo, InlineCall call) => Eventually.IsTrueAsync(
-        async () =>
-        {
-            RequestContext.Set(IPlacementDirector.PlacementHintKey, silo.SiloAddress);
-            await LeftAsync(cluster, call);
-            RequestContext.Clear();
-            if (await SiloOfAsync(cluster, call) == silo.SiloAddress)
-            {
-                return true;
-            }
-
-            await cluster.Host.DeactivateAsync(GrainOf(cluster, call));
-            return false;
-        },
-        $"the bucket {call.Key} lives on {silo.Name}");
+    private static Task PlaceAsync(ThrottleCluster cluster, InProcessSiloHandle silo, InlineCall call) =>
+        cluster.MoveShardAsync(silo, BucketGrainKey.OwnerOfInline(call.Space), call.Key);
 }

@@ -7,7 +7,7 @@ public sealed class BucketEntriesTests
     [Fact]
     public void TryAdd_FloodOfAddresses_NeverCopiesMostEntriesAtOnce()
     {
-        var (entries, row, most) = (new BucketEntries(), new StoredRow(0, 0, needsGrain: false), 0L);
+        var (entries, row, most) = (new BucketEntries("rule"), new StoredRow(0, 0, needsGrain: false), 0L);
         string[] keys = [.. Enumerable.Range(0, 400_000).Select(i => $"10.{i >> 16}.{(i >> 8) & 255}.{i & 255}")];
 
         foreach (var some in keys.Chunk(2_000))

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans.TestingHost;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Buckets;
-using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Upkeep;
 using Throttle.Tests.Cluster.Harness;
@@ -16,21 +16,34 @@ internal static class CrowdedCluster
 {
     public static readonly TimeSpan IdleTime = new BucketGrainOptions().IdleTime;
 
-    public static Task<ThrottleCluster> StartAsync(short silos, Rule[] rules, Action<BucketGrainOptions>? configure = null) => ThrottleCluster.StartAsync(new()
+    public static async Task<ThrottleCluster> StartAsync(short silos, Rule[] rules, Action<BucketGrainOptions>? configure = null)
     {
-        Silos = silos,
-        Rules = rules,
-        Services = services => services.AddUpkeep(),
-        Buckets = options =>
+        var cluster = await ThrottleCluster.StartAsync(new()
         {
-            (options.FewActivations, options.IsStoreSwept) = (0, true);
-            configure?.Invoke(options);
-        },
-    });
+            Silos = silos,
+            Rules = rules,
+            Services = services => services.AddUpkeep(),
+            Buckets = options =>
+            {
+                (options.FewActivations, options.IsStoreSwept) = (0, true);
+                configure?.Invoke(options);
+            },
+        });
+
+        // The first key of a shard that is not open yet gets its grain.
+        if (cluster.Silos[0].ServiceProvider.GetRequiredService<IOptions<BucketGrainOptions>>().Value.LongTail)
+        {
+            await cluster.OpenShardsAsync();
+        }
+
+        return cluster;
+    }
 
     public static OwnedBuckets Owned(this InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<OwnedBuckets>();
 
-    public static SoleHost Sole(this InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<SoleHost>();
+    /// <summary>Counts the rows that hold the state of a bucket.</summary>
+    public static int Sleeping(this InProcessSiloHandle silo) =>
+        silo.Owned().Tables.Sum(table => table.Buckets.Count(entry => entry.Value is SleepingBucket or MovedRow));
 
     /// <summary>Lets every owner leave after each call, however busy its key is.</summary>
     public static void SleepAtOnce(BucketGrainOptions options) => (options.FewActivations, options.IdleTime) = (0, TimeSpan.Zero);

@@ -16,15 +16,18 @@ public sealed class IdleBucketTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Sweep_IdleBuckets_EndsTheFullAndTheStoredOnes(bool askDirectly)
+    public async Task Sweep_IdleBuckets_EndsThemAndKeepsTheirCounts(bool askDirectly)
     {
         await using var cluster = await CrowdedCluster.StartAsync(2, [Burst, Daily], options => options.AskDirectly = askDirectly);
         await cluster.TakeAsync("full");
         await cluster.TakeAsync("refilling", 30);
         await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+
+        // A key that comes only once leaves right after its answer.
+        await cluster.TakeAsync("recent");
         await cluster.TakeAsync("recent");
 
-        await cluster.SweepUntilAsync("burst/recent", "burst/refilling", "daily/recent");
+        await cluster.SweepUntilAsync("burst/recent", "daily/recent");
 
         Assert.Equal(24, await cluster.TakeAsync("refilling"));
         Assert.Equal(999, (await cluster.Throttle.InspectAsync("daily", "full"))!.Value.Limiter.Remaining);
@@ -109,7 +112,7 @@ public sealed class IdleBucketTests
 
         // The other silo keeps such a row if it has had the bucket earlier.
         var (table, row) = (cluster.Silos.Single(silo => silo.Owned().Count == 0).Owned().TableOf("daily"), new StoredRow(999, long.MaxValue, true));
-        Assert.True(table.Share.TryAdd(row, BucketRoom.OfActivation) && table.TryReplace("1", null, row));
+        Assert.True(table.Share.TryAdd(row, BucketRoom.OfActivation) && table.Entries.TryAdd("1", row));
 
         await cluster.Silos[0].ServiceProvider.GetRequiredService<IErasure>().EraseAsync(new(cluster.Rules.Current, "1", null), [], false, default);
 
@@ -124,7 +127,7 @@ public sealed class IdleBucketTests
     {
         await using var cluster = await CrowdedCluster.StartAsync(1, [Burst]);
         var (table, row) = (cluster.Silos[0].Owned().TableOf("burst"), new StoredRow(0, long.MaxValue, needsGrain: false));
-        Assert.True(table.Share.TryAdd(row, BucketRoom.OfActivation) && table.TryReplace("1", null, row));
+        Assert.True(table.Share.TryAdd(row, BucketRoom.OfActivation) && table.Entries.TryAdd("1", row));
 
         if (isSiloLost)
         {

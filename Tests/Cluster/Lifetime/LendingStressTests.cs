@@ -1,4 +1,3 @@
-using Orleans.TestingHost;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
@@ -28,7 +27,7 @@ public sealed class LendingStressTests(ITestOutputHelper output)
         for (var i = 0; i < Moves; i++)
         {
             await load.AnsweredMoreAsync(500);
-            await MoveAsync(cluster, i % Users, cluster.Silos[i / Users % 3]);
+            await cluster.MoveShardAsync(cluster.Silos[i / Users % 3], "fast", $"{i % Users}");
         }
 
         var admitted = await load.StopAsync();
@@ -57,7 +56,7 @@ public sealed class LendingStressTests(ITestOutputHelper output)
             for (var user = 0; user < Users; user++)
             {
                 await load.AnsweredMoreAsync(500);
-                await MoveAsync(cluster, user, user % 2 == 0 ? victim : cluster.Silos[user / 2]);
+                await cluster.MoveShardAsync(user % 2 == 0 ? victim : cluster.Silos[user / 2], "fast", $"{user}");
             }
 
             await load.AnsweredMoreAsync(500);
@@ -68,15 +67,6 @@ public sealed class LendingStressTests(ITestOutputHelper output)
         var admitted = await load.StopAsync();
         Report(cluster, load, admitted, Limit, "2 silos killed");
         Assert.All(admitted, each => Assert.InRange(each, 1, Limit));
-    }
-
-    private static async Task MoveAsync(ThrottleCluster cluster, int user, InProcessSiloHandle to)
-    {
-        var bucket = cluster.Bucket("fast", $"{user}").GetGrainId();
-        if (cluster.Host.TryGetGrainContext(bucket, out var here) && !to.SiloAddress.Equals(here.Address.SiloAddress))
-        {
-            await cluster.Host.MigrateAsync(bucket, to.SiloAddress).WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System);
-        }
     }
 
     private static Rule Fast(int limit, Durability durability) => LimitBy.TokenBucket("fast", limit, $"{limit}/m", "user") with

@@ -118,7 +118,7 @@ public sealed class LongTailTests : SleepingBucketTests
         cluster.Storage.Release();
 
         Assert.Equal((await second).Permits == 0 ? 4_000 : -1, await first);
-        Assert.Equal((3_999, 0), (await cluster.TakeAsync("1"), cluster.Silos[0].Sole().Claims));
+        Assert.Equal((3_999, 0), (await cluster.TakeAsync("1"), cluster.Silos[0].Sleeping()));
     }
 
     [Theory]

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Shards;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;
@@ -28,11 +29,13 @@ public sealed class RebalancingTests
         // A moved bucket belongs where a new bucket of its key begins.
         await cluster.Throttle.ReserveEachAsync([.. Enumerable.Range(0, Keys).Select(i => new ThrottleRequest([("visitor", $"{i}")]))]);
         OwnedBuckets[] silos = [.. cluster.Silos.Select(silo => silo.ServiceProvider.GetRequiredService<OwnedBuckets>())];
+        SiloAddress[] addresses = [.. cluster.Silos.Select(silo => silo.SiloAddress)];
         await Eventually.IsTrueAsync(
-            () => Array.TrueForAll(
-                silos, silo => KeysOf(silo, Burst).SequenceEqual(KeysOf(silo, Late)) && KeysOf(silo, Daily).SequenceEqual(KeysOf(silo, Late))),
-            "each silo has its share");
+            () => silos[0].Shards.All.All(
+                shard => silos[Array.IndexOf(addresses, ShardHomes.HomeOf(shard.Number, addresses))].Shards[shard.Number].State == ShardState.Open),
+            "each shard is open on its home");
         Assert.All(silos, silo => Assert.InRange(KeysOf(silo, Burst).Length, Keys / 4, Keys / 2));
+        Assert.All(silos, silo => Assert.Equal([KeysOf(silo, Burst), KeysOf(silo, Burst)], [KeysOf(silo, Late), KeysOf(silo, Daily)]));
         Assert.Equal(Keys, silos.Sum(silo => KeysOf(silo, Burst).Length));
         Assert.All(await cluster.Throttle.ReserveEachAsync(requests), decision => Assert.Equal([2, 97], decision.Rules.Select(rule => rule.Limiter.Remaining)));
     }

@@ -12,7 +12,7 @@ using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;
 
-/// <summary>Buckets that sleep as rows on the only silo of a cluster.</summary>
+/// <summary>Buckets that sleep as rows.</summary>
 public class SleepingBucketTests
 {
     protected static readonly Rule Slow = LimitBy.TokenBucket("slow", 10, "1/h", "user") with { Durability = Durability.Memory, OnError = OnError.Deny };
@@ -40,7 +40,7 @@ public class SleepingBucketTests
         await cluster.AdvanceAsync(TimeSpan.FromHours(3));
 
         await Eventually.IsTrueAsync(() => cluster.Silos[0].Owned().Count == 1, "one row is left");
-        Assert.Equal(1, cluster.Silos[0].Sole().Claims);
+        Assert.Equal(1, cluster.Silos[0].Sleeping());
         Assert.Equal(8, await cluster.TakeAsync("longer"));
     }
 
@@ -58,7 +58,7 @@ public class SleepingBucketTests
         await sweep.SweepAsync();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
 
-        await Eventually.IsTrueAsync(() => cluster.Silos[0].Sole().Claims == 0, "no row is left");
+        await Eventually.IsTrueAsync(() => cluster.Silos[0].Sleeping() == 0, "no row is left");
     }
 
     [Fact]
@@ -156,14 +156,12 @@ public class SleepingBucketTests
 
         var joined = await cluster.Host.StartAdditionalSiloAsync();
 
-        Assert.Equal(0, cluster.Silos[0].Sole().Claims);
         await AssertRemainingAsync(6);
         await cluster.Host.StopSiloAsync(cluster.Silos[0]);
         await AssertRemainingAsync(5);
         Assert.Equal(9, await cluster.TakeAsync("new"));
 
-        // The new silo is the only one now.
-        await cluster.AdvanceUntilAsync(() => joined.Sole().Claims == 601, "all buckets sleep again");
+        await cluster.AdvanceUntilAsync(() => joined.Sleeping() == 601, "all buckets sleep again");
         await AssertRemainingAsync(4);
 
         async Task AssertRemainingAsync(long expected)
@@ -195,7 +193,7 @@ public class SleepingBucketTests
     }
 
     [Fact]
-    public async Task GetLosses_OfASiloThatDoesNotWait_ReportsTheRowsAsLostAndKeepsThem()
+    public async Task GetLosses_OfASiloWithoutShards_ReportsTheRowsAsLostAndKeepsThem()
     {
         await using var cluster = await StartAsync();
         var agent = cluster.Silos[0].ServiceProvider.GetRequiredService<Func<SiloAddress, ISiloAgent>>()(cluster.Silos[0].SiloAddress);
@@ -203,7 +201,7 @@ public class SleepingBucketTests
 
         var report = await agent.GetLossesAsync();
 
-        Assert.Equal((TimeSpan.Zero, 2), (report.LatestLossAge, report.Claims));
+        Assert.Equal((TimeSpan.Zero, null), (report.LatestLossAge, report.LossAgeWithShards));
         Assert.Equal((6, 9), (await cluster.TakeAsync("0"), await cluster.TakeAsync("new")));
     }
 
@@ -236,6 +234,6 @@ public class SleepingBucketTests
         }
 
         await cluster.SweepUntilAsync();
-        Assert.Equal(keys, cluster.Silos[0].Sole().Claims);
+        Assert.Equal(keys, cluster.Silos[0].Sleeping());
     }
 }

@@ -1,10 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Runtime.Placement;
-using Throttle.Client;
 using Throttle.Core;
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Rules;
-using Throttle.Grains.Interfaces;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Membership;
@@ -85,10 +81,7 @@ public sealed class KillTests
 
         var joined = await cluster.Host.StartAdditionalSiloAsync();
 
-        // Asked from there: others may not have heard yet that it joined, and would remember where they placed the bucket.
-        RequestContext.Set(IPlacementDirector.PlacementHintKey, joined.SiloAddress);
-        await joined.ServiceProvider.GetRequiredService<IGrainFactory>().GetBucketGrain(Memory.Limit, "fast", "1").RunAsync(new PeekOp(0));
-        RequestContext.Clear();
+        await cluster.PlaceAsync(joined, "fast", "1");
 
         Assert.Equal(joined.SiloAddress, await cluster.SiloOfAsync("fast", "1"));
         Assert.Equal(0, await LeftAsync(cluster, "1"));

@@ -41,7 +41,8 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
         _services = new ServiceCollection().AddLogging()
             .AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, Time).AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, RealTime)
             .AddKeyedSingleton<IGrainStorage>(SiloContext.StorageName, Storage)
-            .AddSingleton(grains).AddSingleton(_rules).AddSingleton(new MonotonicClock(Time)).AddSingleton(Options.Create(new BucketGrainOptions()))
+            .AddSingleton(grains).AddSingleton(_rules).AddSingleton(new MonotonicClock(Time))
+            .AddSingleton(Options.Create(new BucketGrainOptions { IsAlone = true }))
             .AddSingleton(Fake.Of<IClusterMembershipService>(_ => members))
             .AddSingleton(Fake.Of<ILocalSiloDetails>(_ => SiloAddress.New(IPAddress.Loopback, 1, 1)))
             .AddSingleton(Fake.Of<IGrainRuntime>(_ => throw new NotSupportedException()))
@@ -50,11 +51,10 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
             .AddSingleton(workLog, services => ActivatorUtilities.CreateInstance(services, workLog, NullLogger.Instance, Time))
             .AddSingleton<ClusterFormat>().AddSingleton<SiloDrain>().AddSingleton<SiloContext>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
             .AddSingleton<QueueMemory>().AddSingleton<BucketRoom>().AddSingleton<OwnedBuckets>().AddSingleton<IdleBuckets>()
-            .AddSingleton(Fake.Of<IMembershipTable>(_ => throw new NotSupportedException())).AddSingleton<SoleHost>()
             .AddSingleton(services => ActivatorUtilities.CreateInstance<BucketContext>(services, new HandOver(null!, null!, null!, null!)))
             .BuildServiceProvider();
         Owner = new(_services.GetRequiredService<BucketContext>(), this, isQueue: false);
-        Owner.Tenancy.Begin();
+        Owner.Tenancy.TryBegin();
     }
 
     public VirtualTimeProvider Time { get; } = new(new(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
@@ -118,7 +118,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
     }
 
     /// <summary>Replaces the owner without an end of the old one.</summary>
-    public void Crash() => (Owner = new(Owner.Context, this, isQueue: false)).Tenancy.Begin();
+    public void Crash() => (Owner = new(Owner.Context, this, isQueue: false)).Tenancy.TryBegin();
 
     /// <summary>Waits until the actions that were posted so far have run.</summary>
     public Task CatchUpAsync() => _scheduler.StartNew(static () => { }, CancellationToken.None);
@@ -130,8 +130,6 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
     public void Post(Action action) => _scheduler.StartNew(action, CancellationToken.None).Ignore();
 
     public void End(bool isIdle) => IsEnding = true;
-
-    public void Move(SiloAddress silo) => throw new NotSupportedException();
 
     public async ValueTask DisposeAsync()
     {

@@ -37,7 +37,7 @@ public sealed class StoredLockoutTests
         await cluster.PlaceAsync(cluster.Silos[0], "logins", "ada");
         await cluster.Throttle.AcquireAsync([("user", "ada")], 3);
 
-        await cluster.Host.MigrateAsync(cluster.Bucket("logins", "ada").GetGrainId(), cluster.Silos[1].SiloAddress);
+        await cluster.MoveShardAsync(cluster.Silos[1], "logins", "ada");
 
         Assert.Equal(Lockout, (await cluster.Throttle.AcquireAsync([("user", "ada")])).RetryAfter);
     }

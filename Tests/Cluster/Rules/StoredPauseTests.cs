@@ -42,7 +42,7 @@ public sealed class StoredPauseTests
         await cluster.PlaceAsync(cluster.Silos[0], "calls", "api.test");
         await cluster.Throttle.PauseAsync(Call, Ban);
 
-        await cluster.Host.MigrateAsync(cluster.Bucket("calls", "api.test").GetGrainId(), cluster.Silos[1].SiloAddress);
+        await cluster.MoveShardAsync(cluster.Silos[1], "calls", "api.test");
 
         Assert.Equal(Ban, (await cluster.Throttle.AcquireAsync(Call)).RetryAfter);
         await cluster.AdvanceAsync(Ban);

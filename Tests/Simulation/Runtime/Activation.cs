@@ -11,6 +11,7 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
     private readonly List<GrainCall> _waiting = [];
     private readonly TaskCompletionSource _deactivated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _starting = new();
     private int _running;
     private bool _isMigrating;
     private DeactivationReason? _reason;
@@ -19,7 +20,7 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
     public Activation(Silo silo, GrainId id)
     {
         (Silo, GrainId, ActivationId) = (silo, id, new(new Guid((int)silo.Cluster.NextNumber(), 0, 0, new byte[8])));
-        Address = new() { GrainId = id, SiloAddress = silo.Address, ActivationId = ActivationId, MembershipVersion = silo.Cluster.Members.Version };
+        Address = new() { GrainId = id, SiloAddress = silo.Address, ActivationId = ActivationId, MembershipVersion = MembershipVersion.MinValue };
         LastUsedAt = silo.Cluster.Timeline.Now;
     }
 
@@ -53,8 +54,8 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
 
     public GrainReference GrainReference => throw new NotSupportedException();
 
-    /// <summary>The version of the members is the one that the directory knew at the registration.</summary>
-    public GrainAddress Address { get; }
+    /// <summary>The version of the members is the one that the directory knew at the registration, if there was one.</summary>
+    public GrainAddress Address { get; set; }
 
     public IGrainLifecycle ObservableLifecycle => throw new NotSupportedException();
 
@@ -70,7 +71,7 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
                 (GrainInstance as IGrainMigrationParticipant)?.OnRehydrate(moved);
             }
 
-            await ((IGrainBase)GrainInstance).OnActivateAsync(CancellationToken.None);
+            await ((IGrainBase)GrainInstance).OnActivateAsync(_starting.Token);
         }
         catch (Exception e)
         {
@@ -79,10 +80,22 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
             return;
         }
 
+        // Orleans does not tell a grain of an end during its start.
+        if (_reason is not null)
+        {
+            Finish(isMoved: false);
+            return;
+        }
+
         IsReady = true;
-        var waiting = _waiting.ToArray();
-        _waiting.Clear();
-        Array.ForEach(waiting, Receive);
+
+        // If one of these calls ends the activation, the others go to the next one.
+        while (_reason is null && _waiting is [var next, ..])
+        {
+            _waiting.RemoveAt(0);
+            Receive(next);
+        }
+
         await EndIfIdleAsync();
     }
 
@@ -106,6 +119,7 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
         if (_reason is null)
         {
             (_reason, _patience) = (deactivationReason, cancellationToken);
+            _starting.Cancel();
             _ = Silo.Cluster.Timeline.WatchAsync(EndIfIdleAsync());
         }
     }
@@ -137,7 +151,11 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
 
     public bool Equals(IGrainContext? other) => ReferenceEquals(this, other);
 
-    public void Dispose() => _ending.Dispose();
+    public void Dispose()
+    {
+        _ending.Dispose();
+        _starting.Dispose();
+    }
 
     private async Task RunAsync(GrainCall call)
     {
@@ -207,6 +225,11 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
             Silo.Cluster.LoseInCrash(GrainId);
         }
 
+        Finish(isMoved);
+    }
+
+    private void Finish(bool isMoved)
+    {
         Silo.Forget(this, isMoved);
         (GrainInstance as IDisposable)?.Dispose();
         _deactivated.TrySetResult();

@@ -10,6 +10,7 @@ using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Reports;
 using Throttle.Grains.Routing;
+using Throttle.Grains.Shards;
 
 namespace Throttle.Tests.Simulation.Runtime;
 
@@ -17,8 +18,8 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// Answers the calls of other silos as <see cref="SiloAgent"/> does. That class can only be created by Orleans, and passes each call on like this.
 /// </summary>
 internal sealed class Agent(
-    ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, Rebalancer rebalancer, SiloReports reports,
-    RegionReporter region, HandOver handOver, QueueMemory queues, SoleHost sole) : ISiloAgent
+    ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, ShardHomes homes, SiloReports reports,
+    RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost shards) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
@@ -30,9 +31,17 @@ internal sealed class Agent(
 
     public Task<int> CountArrivalsAsync(SiloAddress silo) => Task.FromResult(handOver.ArrivalsFrom(silo));
 
-    public Task<bool> ExcludeAsync(SiloAddress silo) => rebalancer.ExcludeAsync(silo);
+    public Task<bool> ExcludeAsync(SiloAddress silo)
+    {
+        homes.Exclude(silo);
+        return Task.FromResult(true);
+    }
 
-    public Task<LossReport> GetLossesAsync() => Task.FromResult(sole.HearJoin(losses.Report()));
+    public Task<bool?> ConsentAsync(int shard, SiloAddress opener, MembershipVersion members) => shards.ConsentAsync(shard, opener, members);
+
+    public Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged) => shards.TakePageAsync(shard, opener, acknowledged);
+
+    public Task<LossReport> GetLossesAsync() => Task.FromResult(buckets.Shards.IsInUse ? losses.Report().WithShards() : losses.Report());
 
     public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Orleans.Concurrency;
-using Orleans.Placement;
 using Throttle.Core.Rules;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
@@ -42,6 +41,15 @@ internal sealed class Cluster
     public bool IsByMessage { get; init; }
 
     public SiloMode Mode { get; init; }
+
+    /// <summary>Whether the cluster begins as at the end of a rolling upgrade, when it still registers its keys one by one.</summary>
+    public bool BeginsByKey { get; init; }
+
+    /// <summary>Whether the application has its own directory cache, which knows no shards.</summary>
+    public bool HasPlainCache { get; init; }
+
+    /// <summary>Whether all shards open ahead of their keys. That takes more events than a whole story.</summary>
+    public bool OpensUnusedShards { get; init; }
 
     /// <summary>How far the clocks of the machines are off at most, in ticks.</summary>
     public long MostClockOffset { get; init; }
@@ -120,6 +128,11 @@ internal sealed class Cluster
             ColdStarts.Add(new(silo, silo.Clock.OffsetTicks - slowest, [.. Alive], [Timeline.Now]));
         }
 
+        if (BeginsByKey && _silos.Values.All(earlier => !earlier.Get<OwnedBuckets>().Shards.IsInUse))
+        {
+            silo.Get<OwnedBuckets>().Shards.StartByKey();
+        }
+
         _silos.Add(silo.Address, silo);
         Rows.Add(new() { SiloAddress = silo.Address, SiloName = name, HostName = name, StartTime = silo.Clock.GetUtcNow().UtcDateTime });
         SetStatus(silo, SiloStatus.Joining);
@@ -150,8 +163,15 @@ internal sealed class Cluster
     public void Crash(Silo silo)
     {
         silo.Crash();
-        Array.ForEach(silo.Activated, LoseInCrash);
+        LoseMemoryOf(silo);
         DeclareDeadLater(silo, FoundByConnections);
+    }
+
+    /// <summary>Notes that all activations and rows of a silo have ended as in a crash.</summary>
+    public void LoseMemoryOf(Silo silo)
+    {
+        Array.ForEach(silo.Activated, LoseInCrash);
+        CrashedBuckets.AddRange(silo.Get<OwnedBuckets>().GrainKeys.Order(StringComparer.Ordinal).Select(key => (key, Timeline.Now)));
     }
 
     /// <summary>Notes that a crash has ended a grain.</summary>
@@ -217,15 +237,6 @@ internal sealed class Cluster
         {
             Tell(other);
         }
-    }
-
-    /// <summary>Returns the silo on which a silo would create a grain; null if it knows none.</summary>
-    public Silo? Place(GrainId grain, Silo asking)
-    {
-        var active = asking.Members.Active;
-        return Wire.GrainClasses[grain.Type].IsDefined(typeof(PreferLocalPlacementAttribute), inherit: false) && active.Contains(asking.Address) ? asking
-            : active.Length == 0 ? null
-            : Find(BucketPlacement.HomeOf(grain, active) ?? active[(int)(grain.GetUniformHashCode() & int.MaxValue) % active.Length]);
     }
 
     /// <summary>Returns the silo through which a program beside the cluster sends a call; null if it reaches none.</summary>

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Runtime.GrainDirectory;
 using Orleans.Serialization.Invocation;
 
 namespace Throttle.Tests.Simulation.Runtime;
@@ -5,7 +7,7 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// <summary>Brings calls to the silo of their grain, and answers back.</summary>
 internal sealed class Router(Cluster cluster)
 {
-    private const int MostForwards = 3;
+    private const int MostForwards = 2;
 
     private Timeline Timeline => cluster.Timeline;
 
@@ -64,18 +66,22 @@ internal sealed class Router(Cluster cluster)
             return;
         }
 
-        if (silo.Has(call.Target) || Cluster.IsForEachSilo(call.Target))
+        if (Cluster.IsForEachSilo(call.Target) || (silo.Has(call.Target) && cluster.Grains.Find(call.Target) == silo))
         {
             SendTo(silo, silo, call);
-            return;
         }
-
-        // A silo that is cut off cannot reach the directory, so the call waits there until its caller gives up.
-        if (!cluster.Network.IsCutOff(silo))
+        else if (silo.Services.GetService<IGrainDirectoryCache>()?.LookUp(call.Target, out var cached, out _) == true)
         {
-            SendTo(silo, cluster.Grains.Find(call.Target) ?? cluster.Place(call.Target, silo), call);
+            SendTo(silo, cluster.Find(cached.SiloAddress!), call);
+        }
+        else if (!cluster.Network.IsCutOff(silo))
+        {
+            // A silo that is cut off cannot reach the directory, so the call waits there until its caller gives up.
+            _ = Timeline.WatchAsync(PlaceAsync(silo, call));
         }
     }
+
+    private async Task PlaceAsync(Silo silo, GrainCall call) => SendTo(silo, cluster.Grains.Find(call.Target) ?? await silo.PlaceAsync(call.Target), call);
 
     private void SendTo(Silo from, Silo? to, GrainCall call)
     {

@@ -1,11 +1,14 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Placement;
+using Orleans.Runtime.Placement;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Shards;
 
 namespace Throttle.Tests.Simulation.Runtime;
 
 /// <summary>A silo, which runs Throttle's own services and grains. Programs in its process can ask it, too.</summary>
-internal sealed class Silo : Node, IGrainContextAccessor
+internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
 {
     // Orleans collects buckets after two minutes without a call. Here it is sooner, so that it happens in every run.
     private const long CollectionAge = 5 * TimeSpan.TicksPerSecond;
@@ -41,6 +44,10 @@ internal sealed class Silo : Node, IGrainContextAccessor
 
     /// <summary>The keys of the grains that were ever activated here, or were sent here by a move.</summary>
     public HashSet<string> Received { get; } = new(StringComparer.Ordinal);
+
+    SiloAddress IPlacementContext.LocalSilo => Address;
+
+    SiloStatus IPlacementContext.LocalSiloStatus => Members.CurrentSnapshot.GetSiloStatus(Address);
 
     private SiloLifecycle Lifecycle { get; }
 
@@ -83,6 +90,11 @@ internal sealed class Silo : Node, IGrainContextAccessor
         }
 
         await Lifecycle.StopAsync(patience.Token);
+        if (patience.IsCancellationRequested)
+        {
+            Cluster.LoseMemoryOf(this);
+        }
+
         Cluster.SetStatus(this, SiloStatus.Dead);
         Crash();
     }
@@ -133,12 +145,8 @@ internal sealed class Silo : Node, IGrainContextAccessor
     {
         var activation = new Activation(this, grain);
 
-        // The directory knows of the death of a silo before the silo does.
-        var isRegistered = Cluster.IsForEachSilo(grain) || (!Cluster.Network.IsCutOff(this)
-            && Members.Active.Contains(Address)
-            && Cluster.Members.GetSiloStatus(Address) != SiloStatus.Dead
-            && Cluster.Grains.TryAdd(activation, previous));
-        if (!isRegistered)
+        var usesDirectory = !Cluster.IsForEachSilo(grain) && Get<BucketPlacement>().UsesDirectory(activation.Address);
+        if (!Cluster.IsForEachSilo(grain) && (!Members.Active.Contains(Address) || (usesDirectory && !TryRegister(activation, previous))))
         {
             return null;
         }
@@ -149,11 +157,41 @@ internal sealed class Silo : Node, IGrainContextAccessor
         return activation;
     }
 
+    /// <summary>Returns the silo on which this one would create a grain; null if it finds none.</summary>
+    public async Task<Silo?> PlaceAsync(GrainId grain)
+    {
+        var active = Members.Active;
+        if (active.Length == 0)
+        {
+            return null;
+        }
+
+        var placement = Services.GetServices<IPlacementStrategyResolver>().FirstOrDefault(any => any.TryResolvePlacementStrategy(grain.Type, null!, out _));
+        if (placement is null)
+        {
+            return Wire.GrainClasses[grain.Type].IsDefined(typeof(PreferLocalPlacementAttribute), inherit: false) && active.Contains(Address) ? this
+                : Cluster.Find(active[(int)(grain.GetUniformHashCode() & int.MaxValue) % active.Length]);
+        }
+
+        try
+        {
+            return Cluster.Find(await ((IPlacementDirector)placement).OnAddActivation((PlacementStrategy)placement, new(grain, [], default, 0), this));
+        }
+        catch (SiloUnavailableException)
+        {
+            return null;
+        }
+    }
+
+    SiloAddress[] IPlacementContext.GetCompatibleSilos(PlacementTarget target) => Members.Active;
+
+    IReadOnlyDictionary<ushort, SiloAddress[]> IPlacementContext.GetCompatibleSilosWithVersions(PlacementTarget target) => throw new NotSupportedException();
+
     /// <summary>Moves an activation to the silo on which it would now be created.</summary>
     /// <returns>Whether it has moved.</returns>
     public async Task<bool> MoveAsync(Activation activation)
     {
-        if (Cluster.Place(activation.GrainId, this) is not { } target || target == this)
+        if (await PlaceAsync(activation.GrainId) is not { } target || target == this)
         {
             return false;
         }
@@ -193,6 +231,14 @@ internal sealed class Silo : Node, IGrainContextAccessor
         {
             Cluster.Grains.Remove(activation);
         }
+    }
+
+    private bool TryRegister(Activation activation, ActivationId? previous)
+    {
+        // The directory knows of the death of a silo before the silo does.
+        var version = Cluster.Members.Version;
+        activation.Address = new() { GrainId = activation.GrainId, SiloAddress = Address, ActivationId = activation.ActivationId, MembershipVersion = version };
+        return !Cluster.Network.IsCutOff(this) && Cluster.Members.GetSiloStatus(Address) != SiloStatus.Dead && Cluster.Grains.TryAdd(activation, previous);
     }
 
     private async Task AnswerAsync(GrainCall call)

@@ -1,6 +1,6 @@
 namespace Throttle.Tests.Simulation.Runtime;
 
-/// <summary>How the silos keep idle buckets. Unless buckets stay activated, the cluster often has only one silo, because only that one has rows.</summary>
+/// <summary>How the silos keep idle buckets. Unless buckets stay activated, the cluster often begins with one silo.</summary>
 internal enum SiloMode
 {
     /// <summary>There are so few keys that their buckets stay activated.</summary>

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Configuration;
+using Orleans.Runtime.GrainDirectory;
 using Orleans.Storage;
 using Orleans.Timers;
 using Throttle.Client;
@@ -38,6 +40,13 @@ internal static class SiloServices
         new Builder(services).AddThrottleGrains(options => Configure(options, silo));
         services.AddSingleton(Wire.Serializer).AddUpkeep();
 
+        // Only buckets are cached, and only by their shards.
+        services.Configure<GrainDirectoryOptions>(options => options.CacheSize = 0);
+        if (silo.Cluster.HasPlainCache)
+        {
+            services.RemoveAll<IGrainDirectoryCache>();
+        }
+
         // The default of the server.
         services.Configure<ClusterMembershipOptions>(options => options.DetectLossesWithin(TimeSpan.FromSeconds(15)));
 
@@ -68,6 +77,7 @@ internal static class SiloServices
         options.BatchPermits = silo.Cluster.BatchPermits;
         options.MaxQueuedBytes = silo.Cluster.MaxQueuedBytes ?? int.MaxValue;
         options.IsStoreSwept = true;
+        options.OpensUnusedShards = silo.Cluster.OpensUnusedShards;
         options.AskDirectly = !silo.Cluster.IsByMessage;
         if (silo.Cluster.Mode != SiloMode.Awake)
         {

@@ -13,7 +13,7 @@ internal sealed record StopSilo(long At, string Silo, long For) : Fault(At, For)
         if (!run.Cluster.Rows.Exists(row => row.Status == SiloStatus.Active && !row.SiloAddress.Equals(silo.Address)))
         {
             run.Cluster.LastToStop.Add(silo);
-            Array.ForEach(silo.Activated, run.Cluster.LoseInCrash);
+            run.Cluster.LoseMemoryOf(silo);
         }
 
         _ = run.Cluster.Timeline.WatchAsync(StopAsync());

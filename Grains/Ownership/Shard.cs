@@ -1,0 +1,266 @@
+using System.Diagnostics;
+
+namespace Throttle.Grains.Ownership;
+
+/// <summary>One shard, as this silo has it. This class makes every transition; docs/shards.md has the protocol. Safe for concurrent use.</summary>
+/// <remarks>
+/// A key gets an entry in a <see cref="BucketTable"/> only while the state admits it. Another silo opens the shard only after it has taken all
+/// entries, so a call that finds an entry needs no further check.
+/// </remarks>
+internal sealed class Shard(int number, OwnedBuckets owned)
+{
+    // The order of locks is: this one, a bucket, and the one for adding.
+    private readonly Lock _gate = new();
+    private readonly Lock _adding = new();
+
+    private volatile ShardState _state;
+    private volatile bool _hasKeys;
+    private volatile IGrainContext? _grain;
+    private volatile ShardParcel? _parcel;
+    private long _pages;
+
+    // The keys that have not joined the parcel yet; null unless another silo is taking the shard.
+    private List<(BucketTable Table, string Key)>? _leaving;
+    private TaskCompletionSource? _changed;
+
+    public int Number => number;
+
+    public ShardState State => _state;
+
+    /// <summary>The activation of the shard's grain on this silo, which is also the id of its opening; null if there is none.</summary>
+    public IGrainContext? Grain => _grain;
+
+    /// <summary>Whether this silo may have buckets of the shard.</summary>
+    public bool HasBuckets => _hasKeys || _parcel is not null;
+
+    /// <summary>The rows in the parcel.</summary>
+    public ShardItem[] Parcel
+    {
+        get
+        {
+            if (_parcel is null)
+            {
+                return [];
+            }
+
+            lock (_gate)
+            {
+                return [.. _parcel?.Items ?? []];
+            }
+        }
+    }
+
+    /// <summary>Completes when the shard has opened, its last page is acknowledged, or its grain has ended. Read it before these facts.</summary>
+    public Task Changed
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return (_changed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            }
+        }
+    }
+
+    /// <param name="isRegistered">Whether the key has an activation with an entry in Orleans' grain directory.</param>
+    public bool Admits(bool isRegistered) => _state is var state && (state == ShardState.Open || (state == ShardState.ByKey && isRegistered));
+
+    /// <summary>Gives a key its first entry, if the state admits it, and the key has none.</summary>
+    public bool TryAdd(BucketTable table, string key, OwnedBucket bucket, bool isRegistered)
+    {
+        lock (_adding)
+        {
+            if (!Admits(isRegistered))
+            {
+                return false;
+            }
+
+            _hasKeys = true;
+            return table.Entries.TryAdd(key, bucket);
+        }
+    }
+
+    /// <summary>Sets the state before the silo takes its first call.</summary>
+    public void Start(ShardState state) => _state = state;
+
+    /// <summary>Notes the start of the shard's grain. From now on, this silo refuses every other opening.</summary>
+    public void Begin(IGrainContext grain)
+    {
+        lock (_gate)
+        {
+            _grain = grain;
+            _parcel?.Recall();
+        }
+    }
+
+    /// <summary>Notes the end of the shard's grain. An open shard keeps answering until another silo takes it.</summary>
+    public void End(IGrainContext grain)
+    {
+        lock (_gate)
+        {
+            if (_grain == grain)
+            {
+                _grain = null;
+                Signal();
+            }
+        }
+    }
+
+    /// <summary>Agrees to an opening, and registers no further key.</summary>
+    /// <param name="grain">The grain that opens the shard; null if it is on another silo.</param>
+    /// <returns>Whether the opener must take pages; null if this silo has another activation of the grain.</returns>
+    public bool? Consent(IGrainContext? grain)
+    {
+        lock (_gate)
+        {
+            if (_grain != grain)
+            {
+                return null;
+            }
+
+            CloseIf(ShardState.ByKey);
+            return _state == ShardState.Open || HasBuckets;
+        }
+    }
+
+    /// <summary>Admits no further key, unless some are here. The silo stops, and would have to hand them over.</summary>
+    public void CloseIfUnused()
+    {
+        lock (_adding)
+        {
+            _state = _state == ShardState.ByKey && !_hasKeys ? ShardState.Closed : _state;
+        }
+    }
+
+    /// <summary>Closes the shard for an opening on another silo, and returns its next page.</summary>
+    /// <param name="acknowledged">The id of the page that the opener has received last; 0 for none.</param>
+    /// <param name="ending">Completes when it is worth asking again; null if that is not known.</param>
+    /// <returns>Null if this silo has not consented, or if owners have not ended yet.</returns>
+    public ShardPage? TryTakePage(long acknowledged, out Task? ending)
+    {
+        lock (_gate)
+        {
+            ending = null;
+            if (_grain is not null || _state == ShardState.ByKey || (ending = Drain()) is not null)
+            {
+                return null;
+            }
+
+            _parcel?.Acknowledge(acknowledged);
+            if (_parcel is { Items.Count: > 0 } parcel)
+            {
+                return parcel.NextPage(++_pages);
+            }
+
+            _parcel = null;
+            Signal();
+            return new(0, []);
+        }
+    }
+
+    /// <summary>Puts rows into the parcel, unless the grain that has asked for them has ended. Another silo may have opened the shard since.</summary>
+    public bool TryReceive(IGrainContext? grain, ShardItem[] items)
+    {
+        lock (_gate)
+        {
+            if (_grain != grain)
+            {
+                return false;
+            }
+
+            Array.ForEach(items, item => (_parcel ??= new()).Add(item));
+            return true;
+        }
+    }
+
+    /// <summary>Opens the shard, after every other host has given up its buckets.</summary>
+    /// <returns>The rows that have arrived; null if the grain has ended.</returns>
+    public IReadOnlyCollection<ShardItem>? TryOpen(IGrainContext grain)
+    {
+        lock (_gate)
+        {
+            if (_grain != grain)
+            {
+                return null;
+            }
+
+            var items = _parcel?.Items ?? [];
+            foreach (var item in items)
+            {
+                _hasKeys = true;
+                owned.TableOf(item.Owner).AddRow(item.Key, item.ToRow());
+            }
+
+            (_parcel, _leaving, _state) = (null, null, ShardState.Open);
+            Signal();
+            return items;
+        }
+    }
+
+    /// <summary>Drops all buckets, as a crash would, and leaves the keys to Orleans' grain directory.</summary>
+    /// <returns>False while owners have not ended yet.</returns>
+    public bool TryFallBack()
+    {
+        lock (_gate)
+        {
+            _grain?.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "The cluster uses no shards."), CancellationToken.None);
+            _grain = null;
+            if (_state != ShardState.ByKey && Drain() is null)
+            {
+                (_parcel, _leaving, _state) = (null, null, ShardState.ByKey);
+                Signal();
+            }
+
+            return _state == ShardState.ByKey;
+        }
+    }
+
+    private void CloseIf(ShardState state)
+    {
+        lock (_adding)
+        {
+            _state = _state == state ? ShardState.Closed : _state;
+        }
+    }
+
+    /// <summary>Moves all rows to the parcel, and asks all owners to leave a row.</summary>
+    /// <returns>Completes when these owners have ended; null if there are none.</returns>
+    private Task? Drain()
+    {
+        CloseIf(ShardState.Open);
+        _leaving ??= _hasKeys ? owned.KeysIn(number) : [];
+        var (ending, now) = (new List<Task>(), owned.Clock.Now);
+        _leaving.RemoveAll(entry => TryPack(entry.Table, entry.Key, now, ending));
+        _hasKeys = _leaving.Count > 0;
+        Debug.Assert(_hasKeys || owned.KeysIn(number).Count == 0, "A closed shard gets no new key.");
+        return _hasKeys ? Task.WhenAll(ending) : null;
+    }
+
+    private bool TryPack(BucketTable table, string key, long now, List<Task> ending)
+    {
+        while (table.Entries.Find(key) is { } bucket)
+        {
+            if (!bucket.IsAsleep)
+            {
+                ending.Add(bucket.EvictAsync());
+                return false;
+            }
+
+            lock (bucket)
+            {
+                if (table.TryReplace(key, bucket, null) && bucket.ToItem(table.Owner, key, now) is { } item)
+                {
+                    (_parcel ??= new()).Add(item);
+                }
+            }
+        }
+
+        return true;
+    }
+
+    private void Signal()
+    {
+        _changed?.SetResult();
+        _changed = null;
+    }
+}

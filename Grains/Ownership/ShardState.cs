@@ -1,0 +1,14 @@
+namespace Throttle.Grains.Ownership;
+
+/// <summary>Tells which keys of a <see cref="Shard"/> may get an owner on this silo.</summary>
+internal enum ShardState : byte
+{
+    /// <summary>None. Buckets that are here already answer until another silo takes them.</summary>
+    Closed,
+
+    /// <summary>All, with or without an activation.</summary>
+    Open,
+
+    /// <summary>Those whose activation has an entry in Orleans' grain directory, which is all that a silo of version 0.2.0 knows.</summary>
+    ByKey,
+}

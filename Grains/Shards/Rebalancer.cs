@@ -1,0 +1,159 @@
+using Throttle.Client;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+
+namespace Throttle.Grains.Shards;
+
+/// <summary>Brings shards to their homes, a few at a time: after a join, a crash or an upgrade, and before this silo stops.</summary>
+/// <remarks>It only ends grains and calls them. Each new activation takes its buckets by itself, so a step that fails loses nothing.</remarks>
+internal sealed class Rebalancer(
+    SiloContext silo, OwnedBuckets owned, ShardHost host, ShardHomes homes, ShardDirectory directory, SiloAgents agents, HostMembership hosts,
+    ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
+{
+    // Calls to a moving shard wait for it, so a step must be short.
+    private const int BucketsOfStep = 20_000;
+    private const int MostShardsOfStep = 64;
+    private const int MostAttempts = 15;
+    private const int MostEnds = 3;
+
+    private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FormatPause = TimeSpan.FromSeconds(1);
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        if (silo.Options.IsAlone)
+        {
+            return;
+        }
+
+        // Orleans starts no grain on a silo that is shutting down. So the shards leave before that, and each answers until its turn.
+        lifecycle.Subscribe(nameof(Rebalancer), ServiceLifecycleStage.Active + 1, StartAsync, HandOverAsync);
+
+        // Other shards may have received their first key meanwhile.
+        lifecycle.Subscribe(nameof(Rebalancer), ServiceLifecycleStage.GrainDirectoryShutdown, _ => Task.CompletedTask, HandOverAsync);
+    }
+
+    private Task StartAsync(CancellationToken cancellationToken)
+    {
+        WatchMembersAsync().Ignore();
+        WatchFormatAsync().Ignore();
+        return Task.CompletedTask;
+    }
+
+    private async Task WatchFormatAsync()
+    {
+        while (true)
+        {
+            await host.FallBackIfNeededAsync(silo.Draining).ConfigureAwait(false);
+            await Task.Delay(FormatPause, silo.RealTime, silo.Draining).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WatchMembersAsync()
+    {
+        while (true)
+        {
+            var version = hosts.CurrentSnapshot.Version;
+            await Task.Delay(silo.Options.RebalanceInterval, silo.RealTime, silo.Draining).ConfigureAwait(false);
+            var (silos, maySwitch) = (homes.Staying, IsSettled(version) && await MaySwitchAsync(version).ConfigureAwait(false));
+            if (owned.Shards.IsInUse && IsSettled(version))
+            {
+                await MoveAsync(shard => IsStray(shard, silos, maySwitch), () => IsSettled(version)).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private bool IsSettled(MembershipVersion version) =>
+        hosts.CurrentSnapshot.Version == version && owned.IsOpen && homes.Staying is var staying
+        && staying.Contains(self.SiloAddress) && staying.Length == agents.ActiveSilos.Length;
+
+    /// <summary>Whether shards may replace the entries for each key. A silo that is joining or stopping may be an old one.</summary>
+    private async Task<bool> MaySwitchAsync(MembershipVersion version)
+    {
+        if (!owned.Shards.All.Any(shard => shard.State == ShardState.ByKey)
+            || hosts.CurrentSnapshot.Members.Values.Any(member => member.Status is not (SiloStatus.Active or SiloStatus.Dead))
+            || !silo.Format.Has(ClusterFormat.Shards)
+            || !host.TryUseShards())
+        {
+            return false;
+        }
+
+        // In this order, a joining silo either is in the table that this one reads, or hears from it that the cluster uses shards.
+        var reading = hosts.Refresh(default, silo.Draining).AsTask().WaitAsync(LongestStep, silo.RealTime, silo.Draining);
+        await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reading.IsCompletedSuccessfully && IsSettled(version);
+    }
+
+    /// <summary>Unused shards open ahead of their first key, because a silent host would hold up their opening.</summary>
+    private bool IsStray(Shard shard, SiloAddress[] silos, bool maySwitch)
+    {
+        if (!silo.Options.OpensUnusedShards && !shard.HasBuckets && !directory.WasFound(shard))
+        {
+            return false;
+        }
+
+        return shard.State == ShardState.ByKey ? maySwitch
+            : (shard.State == ShardState.Closed && shard.HasBuckets) || !ShardHomes.HomeOf(shard.Number, silos).Equals(directory.Find(shard));
+    }
+
+    private async Task HandOverAsync(CancellationToken cancellationToken)
+    {
+        var usesShards = owned.Shards.BeginStop();
+        homes.Exclude(self.SiloAddress);
+        for (var pass = 1; !cancellationToken.IsCancellationRequested; pass++)
+        {
+            await agents.AskAsync(agents.ActiveSilos.Except([self.SiloAddress]), agent => agent.ExcludeAsync(self.SiloAddress), cancellationToken)
+                .ConfigureAwait(false);
+            await MoveAsync(shard => shard.HasBuckets, MayGoOn).ConfigureAwait(false);
+            if (!MayGoOn() || !owned.Shards.All.Any(shard => shard.HasBuckets))
+            {
+                return;
+            }
+
+            await directory.PauseAsync(pass, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        bool MayGoOn() => usesShards && owned.Shards.IsInUse && owned.IsOpen && homes.Staying.Length > 0 && !cancellationToken.IsCancellationRequested;
+    }
+
+    private async Task MoveAsync(Func<Shard, bool> mustMove, Func<bool> mayGoOn)
+    {
+        var bucketsOfShard = owned.Count / Math.Max(1, owned.Shards.All.Count(shard => shard.HasBuckets));
+        var together = (int)Math.Clamp(BucketsOfStep / Math.Max(1, bucketsOfShard), 1, MostShardsOfStep);
+        foreach (var step in owned.Shards.All.Where(mustMove).Chunk(together).TakeWhile(_ => mayGoOn()))
+        {
+            // If a silent host holds up the openings, further steps would only make more callers wait.
+            for (var (left, attempt) = (step, 1); left.Length > 0 && attempt <= MostAttempts && mayGoOn(); attempt++)
+            {
+                var moves = Array.ConvertAll(left, MoveAsync);
+                await Task.WhenAll(moves).WaitAsync(LongestStep, silo.RealTime, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                left = [.. left.Where((_, i) => !moves[i].IsCompleted)];
+            }
+        }
+    }
+
+    private async Task MoveAsync(Shard shard)
+    {
+        // A call of another silo can activate the grain here again.
+        var attempt = 0;
+        do
+        {
+            if (FindMisplacedGrain(shard) is { } grain)
+            {
+                grain.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "The shard belongs on another silo."), CancellationToken.None);
+                await grain.Deactivated.ConfigureAwait(false);
+            }
+
+            await directory.LocateAsync(shard).ConfigureAwait(false);
+        }
+        while (++attempt < MostEnds && FindMisplacedGrain(shard) is not null);
+
+        if (shard.Changed is var changed && (shard.Grain is null ? shard.HasBuckets : shard.State != ShardState.Open))
+        {
+            await changed.ConfigureAwait(false);
+        }
+    }
+
+    private IGrainContext? FindMisplacedGrain(Shard shard) =>
+        shard.Grain is { } grain && homes.Staying is { Length: > 0 } silos && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress) ? grain : null;
+}

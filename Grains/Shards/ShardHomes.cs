@@ -1,0 +1,49 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using Orleans.Runtime.Placement;
+using Throttle.Grains.Membership;
+
+namespace Throttle.Grains.Shards;
+
+/// <summary>
+/// Chooses the silo on which a shard belongs, by rendezvous hashing. A new silo takes an even share of the shards, and no others move. Safe for
+/// concurrent use.
+/// </summary>
+internal sealed class ShardHomes(SiloAgents agents)
+{
+    private ImmutableHashSet<SiloAddress> _stopping = [];
+
+    /// <summary>The active hosts that have not announced their stop.</summary>
+    public SiloAddress[] Staying => WithoutStopping(agents.ActiveSilos);
+
+    /// <param name="shard">The number of the shard.</param>
+    /// <param name="silos">At least one silo, in any order.</param>
+    public static SiloAddress HomeOf(int shard, SiloAddress[] silos)
+    {
+        var (home, best) = (silos[0], 0u);
+        Span<byte> pair = stackalloc byte[2 * sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(pair, shard);
+        foreach (var silo in silos)
+        {
+            BinaryPrimitives.WriteInt32LittleEndian(pair[sizeof(int)..], silo.GetConsistentHashCode());
+            var weight = StableHash.ComputeHash(pair);
+            (home, best) = weight >= best ? (silo, weight) : (home, best);
+        }
+
+        return home;
+    }
+
+    /// <summary>Places a grain of a shard on the shard's home, unless the call names a silo. A stopping one is chosen only if all stop.</summary>
+    public SiloAddress Choose(int shard, PlacementTarget target, IPlacementContext context)
+    {
+        var silos = context.GetCompatibleSilos(target);
+        return IPlacementDirector.GetPlacementHint(target.RequestContextData, silos)
+            ?? HomeOf(shard, WithoutStopping(silos) is { Length: > 0 } staying ? staying : silos);
+    }
+
+    /// <summary>Gives a silo no more shards, because it is about to stop.</summary>
+    public void Exclude(SiloAddress silo) => ImmutableInterlocked.Update(ref _stopping, stopping => stopping.Intersect(agents.ActiveSilos).Add(silo));
+
+    private SiloAddress[] WithoutStopping(SiloAddress[] silos) =>
+        Volatile.Read(ref _stopping) is { IsEmpty: false } stopping ? Array.FindAll(silos, silo => !stopping.Contains(silo)) : silos;
+}

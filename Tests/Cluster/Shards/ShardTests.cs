@@ -1,0 +1,100 @@
+using Throttle.Core.Rules;
+using Throttle.Grains.Ownership;
+using Throttle.Tests.Cluster.Harness;
+using Throttle.Tests.Cluster.Ownership;
+
+namespace Throttle.Tests.Cluster.Shards;
+
+/// <summary>The transitions of one shard, without a silo.</summary>
+public sealed class ShardTests
+{
+    private static readonly Rule Slow = LimitBy.TokenBucket("slow", 10, "1/h", "user") with { Durability = Durability.Memory };
+
+    [Fact]
+    public Task TakePage_OfASiloWithTheGrain_IsRefusedUntilTheGrainEnds() => RunAsync((owned, shard) =>
+    {
+        var grain = NewGrain();
+        shard.Begin(grain);
+
+        Assert.Equal((null, null, ShardState.Open), (shard.Consent(grain: null), shard.TryTakePage(0, out _), shard.State));
+
+        shard.End(grain);
+        Assert.True(shard.Consent(grain: null));
+        Assert.Single(shard.TryTakePage(0, out _)!.Items);
+    });
+
+    [Fact]
+    public Task Add_AfterTheFirstPage_IsRefused() => RunAsync((owned, shard) =>
+    {
+        shard.TryTakePage(0, out _);
+
+        Assert.False(shard.TryAdd(owned.TableOf("other"), "2", Row(), isRegistered: true));
+        Assert.Equal(["slow/2"], owned.GrainKeys);
+    });
+
+    [Fact]
+    public Task TakePage_NotAcknowledged_IsSentAgain() => RunAsync((owned, shard) =>
+    {
+        var page = shard.TryTakePage(0, out _)!;
+
+        Assert.Same(page, shard.TryTakePage(page.Id + 1, out _));
+        Assert.Empty(shard.TryTakePage(page.Id, out _)!.Items);
+        Assert.False(shard.HasBuckets);
+    });
+
+    [Fact]
+    public Task Acknowledgement_AfterAnOpeningOfThisSilo_DeletesNothing() => RunAsync((owned, shard) =>
+    {
+        var (page, grain) = (shard.TryTakePage(0, out _)!, NewGrain());
+        shard.Begin(grain);
+        shard.TryReceive(grain, page.Items);
+        shard.End(grain);
+
+        Assert.Equal(page.Items, shard.TryTakePage(page.Id, out _)!.Items);
+    });
+
+    [Fact]
+    public Task Page_ForAnOpeningThatHasEnded_IsDropped() => RunAsync((owned, shard) =>
+    {
+        var (page, earlier) = (shard.TryTakePage(0, out _)!, NewGrain());
+        shard.TryTakePage(page.Id, out _);
+        shard.Begin(earlier);
+        shard.End(earlier);
+        shard.Begin(NewGrain());
+
+        Assert.False(shard.TryReceive(earlier, page.Items));
+        Assert.Null(shard.TryOpen(earlier));
+        Assert.Equal((false, ShardState.Closed), (shard.HasBuckets, shard.State));
+    });
+
+    [Fact]
+    public Task TakePage_ManyRows_SendsEachOnceInSeveralPages() => RunAsync((owned, shard) =>
+    {
+        for (var rule = 0; rule < 4_999; rule++)
+        {
+            Assert.True(shard.TryAdd(owned.TableOf($"rule-{rule}"), "2", Row(), isRegistered: false));
+        }
+
+        var sizes = new List<int>();
+        for (var page = shard.TryTakePage(0, out _)!; page.Items.Length > 0 && sizes.Count < 10; page = shard.TryTakePage(page.Id, out _)!)
+        {
+            sizes.Add(page.Items.Length);
+        }
+
+        Assert.Equal([2_000, 2_000, 1_000], sizes);
+    });
+
+    private static IGrainContext NewGrain() => Fake.Of<IGrainContext>(_ => throw new NotSupportedException());
+
+    private static StoredRow Row() => new(remaining: 3, endsAt: long.MaxValue, needsGrain: false);
+
+    /// <summary>Runs a test on an open shard with the row slow/2.</summary>
+    private static Task RunAsync(Action<OwnedBuckets, Shard> test) => OwnerBench.RunAsync(Slow, bench =>
+    {
+        var owned = bench.Owner.Context.Owned;
+        var shard = owned.Shards.Of(Slow.Id, "2");
+        Assert.True(shard.TryAdd(owned.TableOf(Slow.Id), "2", Row(), isRegistered: false));
+        test(owned, shard);
+        return Task.CompletedTask;
+    });
+}
