@@ -13,14 +13,15 @@ internal sealed class BatchCalls(IGrainFactory grains, GrainCalls calls, ILocalS
 
     /// <summary>Makes calls of one kind.</summary>
     /// <param name="asks">The calls.</param>
-    /// <param name="immediateAt">The <see cref="BatchWire.Silo"/> of a batch that <see cref="BatchWire.IsImmediate"/>; null for any other.</param>
+    /// <param name="owner">The <see cref="BatchWire.Silo"/>.</param>
+    /// <param name="isImmediate">See <see cref="BatchWire.IsImmediate"/>.</param>
     /// <param name="deadline">Ends the wait. The buckets may have carried out the calls all the same.</param>
     /// <returns>The replies in order.</returns>
-    public async Task<BucketReply[]> AskAsync(RemoteCall[] asks, int? immediateAt, CancellationToken deadline)
+    public async Task<BucketReply[]> AskAsync(RemoteCall[] asks, int owner, bool isImmediate, CancellationToken deadline)
     {
         var (replies, error) = await calls.CallAsync(
             asks[0].Whose,
-            (Calls: this, Batch: RemoteCall.ToWire(asks) with { IsImmediate = immediateAt is not null, Silo = immediateAt ?? 0 }),
+            (Calls: this, Batch: RemoteCall.ToWire(asks) with { IsImmediate = isImmediate, Silo = owner }),
             static (asked, token) => new ValueTask<BucketReply[]>(asked.Calls.SendAsync(asked.Batch).AsTask().WaitAsync(token)),
             asks[0].Repeat,
             deadline,

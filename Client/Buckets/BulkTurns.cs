@@ -30,7 +30,7 @@ internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider 
 
     // Nobody waits for a shadow rule, so its batches would fill the line. Permits that go back may be missing elsewhere.
     private static bool IsCold(RemoteCall ask) =>
-        ask is { Bucket.Owner: 0, Return: null } && (ask.Inline is not null || ask.Call.Rule.Mode == RuleMode.Enforce);
+        ask is { Bucket.IsCold: true, Return: null } && (ask.Inline is not null || ask.Call.Rule.Mode == RuleMode.Enforce);
 
     private async Task SendInTurnAsync(List<RemoteCall> firsts, int cold)
     {

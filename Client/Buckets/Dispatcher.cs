@@ -6,12 +6,13 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client.Buckets;
 
 /// <summary>
-/// Sends calls to the buckets of the cluster: in a <see cref="SiloBatcher"/> to the silo that answered last, or else to the bucket's grain. Safe for
+/// Sends calls to the buckets of the cluster: in a <see cref="SiloBatcher"/> to the silo of their shard, or else to the bucket's grain. Safe for
 /// concurrent use.
 /// </summary>
 /// <remarks><see cref="CallFailures"/> describes how failed calls are handled.</remarks>
@@ -27,7 +28,7 @@ internal sealed class Dispatcher(
     // For fewer calls, single messages are cheaper than a batch, which takes one message more.
     private const int LeastTogether = 4;
 
-    private readonly RecentCache<(int Silo, bool IsInline), SiloBatcher> _batchers = new(4096);
+    private readonly RecentCache<(int Silo, bool IsInline, string? Whose), SiloBatcher> _batchers = new(4096);
     private BulkTurns? _turns;
 
     public OpCalls Ops => ops;
@@ -84,12 +85,21 @@ internal sealed class Dispatcher(
         return [.. open];
     }
 
+    /// <summary>A single call to a stored bucket travels alone, so that it does not wait for the storage of another one.</summary>
+    private static bool MayShare(RemoteCall[] firsts) =>
+        firsts.Length > 1 || (firsts is [{ Bucket.IsCold: true, Inline: null, MayBeImmediate: true } only] && !only.Call.Rule.IsPersisted());
+
     private static void Fail(RemoteCall[] asks, Failure error) => Array.ForEach(asks, ask => ask.Answer = Answer<LimiterDecision>.Failed(error));
 
-    private SiloBatcher BatcherFor(int owner, RemoteCall ask) =>
-        _batchers.Find((owner, ask.Inline is not null)) ?? _batchers.Add((owner, ask.Inline is not null), new(owner, batches, calls, options.Value));
+    /// <summary>Calls that may wait for an activation or for storage share messages only within their rule.</summary>
+    private SiloBatcher BatcherFor(int owner, RemoteCall ask, bool isImmediate = true) =>
+        (owner, ask.Inline is not null, isImmediate ? null : ask.Whose) is var name && _batchers.Find(name) is { } known
+            ? known
+            : _batchers.Add(name, new(owner, isImmediate, batches, calls, options.Value));
 
-    /// <summary>Answers the calls to buckets that one silo has answered for, or to those whose owner is unknown.</summary>
+    private bool IsRemote(int owner) => owner != 0 && silo?.Is(owner) != true;
+
+    /// <summary>Answers the calls to the shards of one silo, or to those whose silo is unknown.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask AskSiloAsync(int owner, RemoteCall[] firsts)
     {
@@ -100,9 +110,10 @@ internal sealed class Dispatcher(
         }
 
         var deadline = calls.Deadline(CancellationToken.None).Token;
-        var batcher = owner == 0 || silo?.Is(owner) == true ? null : BatcherFor(owner, firsts[0]);
+        var batcher = IsRemote(owner) ? BatcherFor(owner, firsts[0]) : null;
         var isBypassed = firsts is [{ Next: null, MayBeImmediate: true }] && batcher?.TryBypass() == true;
-        if (batcher is not null && !isBypassed && OpenOf(firsts, static ask => ask.MayBeImmediate) is { Length: > 0 } asks)
+        if (batcher is not null && !isBypassed && Array.Exists(firsts, static ask => !ask.Bucket.IsCold)
+            && OpenOf(firsts, static ask => ask.MayBeImmediate) is { Length: > 0 } asks)
         {
             Accept(asks, await batcher.AskAsync(asks, deadline).ConfigureAwait(false));
             firsts = Array.FindAll(firsts, static ask => ask.FirstOpen is not null);
@@ -110,7 +121,7 @@ internal sealed class Dispatcher(
 
         if (firsts.Length == 1)
         {
-            await AskUnlessOverloadedAsync(owner, firsts, deadline).ConfigureAwait(false);
+            await AskUnlessOverloadedAsync(isBypassed ? 0 : owner, firsts, deadline).ConfigureAwait(false);
         }
         else if (firsts.Length > 1)
         {
@@ -132,10 +143,14 @@ internal sealed class Dispatcher(
     {
         var isReturn = firsts[0].Return is not null;
         (firsts, var load) = isReturn ? (firsts, default) : await AdmitAsync(firsts, deadline).ConfigureAwait(false);
-        var isWorthABatch = isReturn || (firsts.Length >= LeastTogether && (owner == 0 || silo?.Is(owner) != true));
-        if (isWorthABatch && OpenOf(firsts, static ask => ask.FitsBatch) is { Length: >= LeastTogether } asks)
+        if (!isReturn && IsRemote(owner) && MayShare(firsts) && OpenOf(firsts, static ask => ask.FitsBatch) is { Length: > 0 } shared)
         {
-            Accept(asks, await batches.AskAsync(asks, immediateAt: null, deadline).ConfigureAwait(false));
+            Accept(shared, await BatcherFor(owner, shared[0], isImmediate: false).AskAsync(shared, deadline).ConfigureAwait(false));
+        }
+        else if ((isReturn || (firsts.Length >= LeastTogether && Array.Exists(firsts, static ask => ask.Bucket.IsCold)))
+            && OpenOf(firsts, static ask => ask.FitsBatch) is { Length: >= LeastTogether } asks)
+        {
+            Accept(asks, await batches.AskAsync(asks, owner: 0, isImmediate: false, deadline).ConfigureAwait(false));
         }
 
         // The calls run at the same time, although they are awaited one by one.

@@ -16,6 +16,7 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount, ILocalSilo
     private readonly ConditionalWeakTable<RuleSet, Family[]> _familiesOfSets = [];
     private readonly ConcurrentDictionary<string, Family> _spaces = new(StringComparer.Ordinal);
     private readonly TokenBucketReferences _references = new(factory);
+    private readonly int[] _silos = new int[ShardNumber.Count];
     private readonly Lock _gate = new();
     private SetFamilies _known = new(RuleSet.Empty, []);
 
@@ -54,7 +55,7 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount, ILocalSilo
     /// <summary>A rare key is not cached. Its entry would outlive its activation, and cost the collector more.</summary>
     private KnownBucket Add(in Name name, string owner)
     {
-        var bucket = new KnownBucket(_references, owner, name.Key);
+        var bucket = new KnownBucket(_references, _silos, owner, name.Key);
         return silo?.IsInactiveEverywhere(owner, name.Key) == true ? bucket : _recent.Add(name, bucket);
     }
 

@@ -5,11 +5,14 @@ namespace Throttle.Client.Buckets;
 
 /// <summary>
 /// Lets the calls of concurrent callers to one silo share messages. While a message is under way, new calls collect for the next one, so an idle
-/// batcher delays nobody. Each message <see cref="BatchWire.IsImmediate"/>: a bucket that waits for storage holds up no other. Safe for concurrent use.
+/// batcher delays nobody. Safe for concurrent use.
 /// </summary>
-internal sealed class SiloBatcher(int silo, BatchCalls batches, GrainCalls calls, ThrottleClientOptions options)
+/// <remarks>A batcher whose messages are <see cref="BatchWire.IsImmediate"/> waits for no activation and no storage, so one serves all rules.</remarks>
+internal sealed class SiloBatcher(int silo, bool isImmediate, BatchCalls batches, GrainCalls calls, ThrottleClientOptions options)
 {
     private const int EnoughForOneMessage = 1000;
+
+    private static readonly TimeSpan LongestBehindStorage = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _gate = new();
     private readonly Queue<Part> _parts = [];
@@ -46,8 +49,9 @@ internal sealed class SiloBatcher(int silo, BatchCalls batches, GrainCalls calls
     {
         while (TakeNext() is { Count: > 0 } parts)
         {
-            // A lost message must not use up the time of the callers behind it.
-            await SendAsync(parts).WaitAsync(calls.Shares.NextBatch, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // A lost message must not use up the time of the callers behind it, and neither must a slow store.
+            var longest = isImmediate || calls.Shares.NextBatch < LongestBehindStorage ? calls.Shares.NextBatch : LongestBehindStorage;
+            await SendAsync(parts).WaitAsync(longest, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -72,7 +76,8 @@ internal sealed class SiloBatcher(int silo, BatchCalls batches, GrainCalls calls
 
     private async Task SendAsync(List<Part> parts)
     {
-        var replies = await batches.AskAsync([.. parts.SelectMany(static part => part.Asks)], silo, parts[^1].Deadline).ConfigureAwait(false);
+        var replies = await batches.AskAsync([.. parts.SelectMany(static part => part.Asks)], silo, isImmediate, parts[^1].Deadline)
+            .ConfigureAwait(false);
         var next = 0;
         foreach (var part in parts)
         {
