@@ -21,6 +21,10 @@ public sealed class SleepTests
         Assert.Matches(isBook ? "Crash [1-9]" : $"{nameof(StartSilo)} [1-9]", output);
     }
 
+    [Fact]
+    public async Task Book_WhoseCallsWaitForAShardAndEndTheirActivation_KeepsEveryPromise() =>
+        Assert.Contains(", 0 violations", await SimulatedSeeds.RunAsync("--mode", "LongTail", "--book", "--seeds", "1102404"), StringComparison.Ordinal);
+
     [Theory]
     [InlineData(nameof(SiloMode.Sleeping), "810017,810149,830073,830933,831093,851192,851617,851664,851990,901020,921506,940375,961965,1050688,1090816")]
     [InlineData(nameof(SiloMode.LongTail), "820019,820304,840920,841319,910212,910590,931050,931232,951875,970125,981200,981955")]

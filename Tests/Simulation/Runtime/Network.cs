@@ -18,6 +18,9 @@ internal sealed class Network(Cluster cluster)
         set => (_latePerMille, WasLate) = (value, WasLate || value > 0);
     }
 
+    /// <summary>Each sees the sender, the receiver and the text of every message between processes, and returns its extra delay, or null to lose it.</summary>
+    public List<Func<Node, Node, string, long?>> Traps { get; } = [];
+
     /// <summary>Whether messages have ever been late.</summary>
     public bool WasLate { get; private set; }
 
@@ -75,7 +78,8 @@ internal sealed class Network(Cluster cluster)
             return;
         }
 
-        if (!AreConnected(from, to) || fate.Happens(route, LostPerMille))
+        var extra = Traps.Aggregate((long?)0, (sum, trap) => sum + trap(from, to, what));
+        if (extra is null || !AreConnected(from, to) || fate.Happens(route, LostPerMille))
         {
             cluster.Timeline.Note($"lost: {route}");
             return;
@@ -90,6 +94,6 @@ internal sealed class Network(Cluster cluster)
         var delay = fate.Happens(route, LatePerMille)
             ? fate.Between(route, 10_000 * Microsecond, 1_000_000 * Microsecond)
             : fate.Between(route, 50 * Microsecond, 1000 * Microsecond);
-        to.After(delay, $"receives from {from.Name}: {what}", arrive);
+        to.After(delay + extra.Value, $"receives from {from.Name}: {what}", arrive);
     }
 }

@@ -24,11 +24,13 @@ internal sealed class Run
             Regions = story.Regions,
             IsByMessage = story.IsByMessage,
             Mode = story.Mode,
+            BeginsByKey = story.BeginsByKey,
+            HasPlainCache = story.HasPlainCache,
             MaxQueuedBytes = story.MaxQueuedBytes,
         };
         Array.ForEach(story.CallLimits, limit => Cluster.Limits.Add(RuleChoice.InCalls, limit));
         (Observer, Ledger, Slots) = (new([.. story.Rules.Rules, RuleChoice.OfCalls(story.CallLimits[0])], Cluster), new(), new(story.Rules, Cluster));
-        var mayLose = story.Steps.Any(step => step is Fault and not (StopSilo or BreakStorage));
+        var mayLose = story.Steps.Any(step => step is Fault and not (StopSilo or BreakStorage or BreakHandover { IsHarmless: true }));
         Work = story.Rules.Rules.Where(rule => rule.Limit is QueueSpec)
             .ToDictionary(rule => rule.Id, rule => new WorkWatch(rule, Cluster, mayLose), StringComparer.Ordinal);
     }
@@ -138,6 +140,23 @@ internal sealed class Run
         return call.IsCompletedSuccessfully ? await call : null;
     }
 
+    public void Do(Step step)
+    {
+        if (step.Do(this))
+        {
+            if (step is Fault fault)
+            {
+                _faults++;
+                Cluster.Troubles.Add((fault.At, fault.At + fault.For));
+            }
+
+            Count(step.GetType().Name);
+        }
+    }
+
+    /// <summary>Notes that something has happened, for the summary of a run.</summary>
+    public void Count(string kind) => _happened[kind] = _happened.GetValueOrDefault(kind) + 1;
+
     /// <summary>Asks for every key. Nobody has asked for so long that all buckets are full again.</summary>
     private void CheckRecovery()
     {
@@ -176,23 +195,11 @@ internal sealed class Run
     private IEnumerable<string> JudgeStops()
     {
         var faults = _story.Steps.OfType<Fault>().ToList();
-        var stays = faults.TrueForAll(fault => fault is StopSilo) ? _story.FirstSilos.Except(faults.OfType<StopSilo>().Select(stop => stop.Silo)) : [];
+        var stays = faults.TrueForAll(fault => fault is StopSilo or BreakHandover { IsHarmless: true })
+            ? _story.FirstSilos.Except(faults.OfType<StopSilo>().Select(stop => stop.Silo))
+            : [];
         return (faults.Count == 0 ? Story.Silos : stays).Where(silo => Find(silo)?.Get<ClusterLosses>().LatestLoss > 0)
             .Select(silo => $"{silo} counts a loss, although silos have only joined or stopped");
-    }
-
-    private void Do(Step step)
-    {
-        if (step.Do(this))
-        {
-            var kind = step.GetType().Name;
-            if (step is Fault fault)
-            {
-                _faults++;
-                Cluster.Troubles.Add((fault.At, fault.At + fault.For));
-            }
-            _happened[kind] = _happened.GetValueOrDefault(kind) + 1;
-        }
     }
 
     private void Begin()

@@ -36,6 +36,12 @@ internal sealed record Story(ulong Seed, RuleSet Rules, string[] Regions, Limite
 
     public SiloMode Mode { get; init; }
 
+    /// <inheritdoc cref="Cluster.BeginsByKey"/>
+    public bool BeginsByKey { get; init; }
+
+    /// <inheritdoc cref="Cluster.HasPlainCache"/>
+    public bool HasPlainCache { get; init; }
+
     /// <summary>The silos that start first. Steps may start the others.</summary>
     public string[] FirstSilos { get; init; } = Silos;
 

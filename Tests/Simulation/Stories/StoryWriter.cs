@@ -22,8 +22,8 @@ internal sealed class StoryWriter
 
     private StoryWriter(ulong seed, SiloMode mode)
     {
-        // The scenes with a second owner or overlapping stops need all silos.
-        var startsAlone = mode != SiloMode.Awake && seed % 10 is not (0 or 5 or 7);
+        // The scenes need all silos.
+        var startsAlone = mode != SiloMode.Awake && seed % 10 is not (0 or 3 or 5 or 7 or 9);
         (_firstSilos, _callers) = startsAlone ? (Story.Silos[..1], [.. AllCallers, .. Enumerable.Repeat(Story.Silos[0], 5)]) : (Story.Silos, AllCallers);
         _fate = new(seed);
         _regions = _fate.Between("regions", 0, 9) switch
@@ -60,7 +60,8 @@ internal sealed class StoryWriter
         var (requests, fate) = ((int)writer._fate.Between("requests", 500, 1500), writer._fate);
 
         // Any other fault would excuse a loss in overlapping stops, so half of those stories have none. Nor have some with joins.
-        var isCalm = seed % 20 == 7 || (writer._regions.Length > 0 && fate.Happens("only regions fail", 500)) || (mode != SiloMode.Awake && seed % 10 == 1);
+        var isCalm = seed % 20 is 3 or 7 or 9 || (writer._regions.Length > 0 && fate.Happens("only regions fail", 500))
+            || (mode != SiloMode.Awake && seed % 10 == 1);
         writer.Add(isCalm ? 0 : (int)fate.Between("faults", 1, 6), _ => writer.Fault());
         writer.Add(requests, _ => writer.Request());
         writer.Add(requests / 40, _ => writer.Batch());
@@ -85,6 +86,8 @@ internal sealed class StoryWriter
             [.. writer._steps.OrderBy(step => step.At)])
         {
             Mode = mode,
+            BeginsByKey = fate.Happens("begins by key", 250),
+            HasPlainCache = fate.Happens("plain cache", 300),
             FirstSilos = writer._firstSilos,
             MaxQueuedBytes = hasBacklog && fate.Happens("little memory", 400) ? fate.Between("memory", 100_000, 300_000) : null,
         };
@@ -102,10 +105,11 @@ internal sealed class StoryWriter
         }
     }
 
-    /// <summary>Some stories have a second owner, or overlapping stops. The number of the seed decides that, so that any range of seeds has all scenes.</summary>
+    /// <summary>Some stories have a second owner, a broken handover or overlapping stops. By the number of the seed, any range has all scenes.</summary>
     private void AddScene(ulong seed) => _steps.AddRange((seed % 10) switch
     {
         0 => new SecondOwner(_fate).AfterAPause(_rules.Rules.Take(RuleChoice.Varied)),
+        3 or 9 => BreakHandover.Write(_fate, _rules.Rules.Take(RuleChoice.Varied), isHarmless: seed % 20 == 3),
         7 => OverlappingStops.Write(_fate, _rules.Rules.Take(RuleChoice.Varied)),
         5 => new SecondOwner(_fate).DuringACut(),
         _ => [],
