@@ -42,9 +42,7 @@ internal sealed class SeedRunner(TextWriter output)
 #if !DEBUG
         output.WriteLine("This build has no assertions. Use 'dotnet run -c Checked' to check them, too.");
 #endif
-        ThreadPool.GetMinThreads(out _, out var ports);
-        ThreadPool.SetMinThreads(1, ports);
-        ThreadPool.SetMaxThreads(1, ports);
+        Timeline.UseOneThread();
         var (watch, shownAt, total, broken) = (Stopwatch.StartNew(), TimeSpan.Zero, new Totals(), 0);
         foreach (var seed in seeds)
         {

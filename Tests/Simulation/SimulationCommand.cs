@@ -58,6 +58,7 @@ public static class SimulationCommand
             Enough = parsed.GetValue(enough),
         }.Run(parsed.GetValue(seeds) ?? Seeds.Parse("1-"), parsed.GetValue(steps)));
         root.Add(CreateMutants());
+        root.Add(CreateShards());
         return root;
     }
 
@@ -68,6 +69,25 @@ public static class SimulationCommand
         var mutants = new Command("mutants", "Put known faults into a copy of the sources, one at a time, and show which seeds find them.") { seeds, name };
         mutants.SetAction(parsed => new MutantRunner(Console.Out).Run(parsed.GetValue(seeds), parsed.GetValue(name)));
         return mutants;
+    }
+
+    private static Command CreateShards()
+    {
+        var silos = new Option<int[]>("--silos")
+        {
+            Description = "The sizes of the clusters.",
+            HelpName = "N",
+            AllowMultipleArgumentsPerToken = true,
+            DefaultValueFactory = _ => [3, 16, 64],
+        };
+        var batches = new Option<int>("--batches") { Description = "The thousands of keys to count.", HelpName = "N", DefaultValueFactory = _ => 10 };
+        var shards = new Command("shards", "Count the calls for requests, a join and a stop, and the spread of keys.") { silos, batches };
+        shards.SetAction(parsed =>
+        {
+            Console.WriteLine(ShardCensus.Header);
+            Array.ForEach(parsed.GetValue(silos)!, size => Console.WriteLine(ShardCensus.Run(size, parsed.GetValue(batches))));
+        });
+        return shards;
     }
 
     private static Option<Seeds?> CreateSeeds(string byDefault) => new("--seeds")

@@ -38,6 +38,14 @@ internal sealed class Timeline(ulong seed)
     /// <summary>The first exception that no simulated code has handled, or the first assertion that failed.</summary>
     public Exception? Error { get; private set; }
 
+    /// <summary>Leaves the process's thread pool one thread. Call it before the first run.</summary>
+    public static void UseOneThread()
+    {
+        ThreadPool.GetMinThreads(out _, out var ports);
+        ThreadPool.SetMinThreads(1, ports);
+        ThreadPool.SetMaxThreads(1, ports);
+    }
+
     /// <summary>Adds an event.</summary>
     public void Add(long at, string what, Action action) => _events.Enqueue((what, action), (at, Fate.Mix(seed ^ (ulong)at, what), _added++));
 
