@@ -30,6 +30,12 @@ internal static class Http
             table.Skip(Nginx, reason);
         }
 
+        // One connection alone would take minutes to activate all keys, and to make three processes compile their code.
+        foreach (var server in (RunningServer[])[node, silo, three])
+        {
+            await wrk.Ask("", server, connections: 32).MeasureAsync(session.Effort.RoundTime * 50);
+        }
+
         foreach (var connections in (int[])[1, 32])
         {
             await table.AddAsync(

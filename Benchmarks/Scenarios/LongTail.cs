@@ -4,10 +4,11 @@ using Throttle.Benchmarks.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 
-/// <summary>Rare keys on one server with a data folder, by default and with <c>--long-tail</c>.</summary>
+/// <summary>Rare keys on one server with a data folder or on three silos, by default and with <c>--long-tail</c>.</summary>
 internal static class LongTail
 {
     private const long Keys = 10_000_000;
+    private const string ZipfRow = "API, Zipf over 10,000,000 keys";
     private const int FixedRate = 5_000;
 
     // A short round would leave its garbage and its idle activations to the next contender.
@@ -15,33 +16,42 @@ internal static class LongTail
 
     public static async Task CompareAsync(Session session)
     {
-        var rates = session.AddTable("Traffic", "By default", "Against Lua", "With `--long-tail`", "Against Lua", "Lua on Redis");
-        var others = session.AddTable("API, Zipf over 10,000,000 keys", "By default", "With `--long-tail`", "Lua on Redis");
+        var rates = AddRates(session);
+        var others = session.AddTable(ZipfRow, "By default", "With `--long-tail`", "Lua on Redis");
         if (Servers.IsMissing("redis-server", out var reason))
         {
             rates.Notes.Add($"Not measured: {reason}.");
             return;
         }
 
-        foreach (var (name, kind, keyOf) in (IEnumerable<(string, string, Func<long, long>)>)
-            [("API, warm", "api", Traffic.Warm), (others.Columns[0], "api", Zipf), ("API, new keys", "api", Scatter), ("one rule, new keys", "one", Scatter)])
+        foreach (var (name, kind, keyOf) in Rows())
         {
             session.Progress(name);
             using TrafficServers plain = new(), tail = new() { Options = ["--long-tail"] };
-            var redis = await plain.StartRedisAsync(isDurable: kind == "api");
-            Asked[] all =
-            [
-                new(await plain.StartAsync(redis: null), Traffic.Acquire(kind), keyOf),
-                new(await tail.StartAsync(redis: null), Traffic.Acquire(kind), keyOf),
-                new(redis, await Traffic.LuaAsync(redis, kind), keyOf),
-            ];
-            await (name == others.Columns[0] ? MeasureMemoryAndLatencyAsync(session, all, others) : Task.CompletedTask);
-            var figures = await session.MeasureAsync(Array.ConvertAll(all, asked => asked.Contender()));
-            rates.Rows.Add([name, Median(0), Ratio(0), Median(1), Ratio(1), Median(2)]);
-            session.Progress(string.Join(" | ", rates.Rows[^1]));
+            var all = await StartAsync(plain, tail, servers => servers.StartAsync(redis: null), kind, keyOf);
+            await (name == ZipfRow ? MeasureMemoryAndLatencyAsync(session, all, others) : Task.CompletedTask);
+            await MeasureAsync(session, name, all, rates);
+        }
+    }
 
-            string Median(int place) => $"{Spread.Of(figures[place]).Median:N0}";
-            string Ratio(int place) => Spread.Of(figures[place].Zip(figures[^1], (ours, theirs) => ours / theirs)).AsRatio();
+    public static async Task CompareClusterAsync(Session session)
+    {
+        var rates = AddRates(session);
+        if (Servers.IsMissing("redis-server", out var reason))
+        {
+            rates.Notes.Add($"Not measured: {reason}.");
+            return;
+        }
+
+        foreach (var (name, kind, keyOf) in Rows().Prepend(("one rule, warm", "one", Traffic.Warm)))
+        {
+            session.Progress(name);
+            using TrafficServers plain = new(), tail = new() { Options = ["--long-tail"] };
+            var all = await StartAsync(plain, tail, servers => servers.StartThreeAsync(), kind, keyOf);
+
+            // Three processes compile their code, and shards move to the silos that have joined.
+            await Task.WhenAll(all[..^1].Select(asked => asked.Contender().MeasureAsync(session.Effort.RoundTime * 20)));
+            await MeasureAsync(session, name, all, rates);
         }
     }
 
@@ -51,6 +61,34 @@ internal static class LongTail
         var table = session.AddTable($"{keys:N0} API keys", "By default", "With `--long-tail`");
         var (plain, tail) = (await FillAsync(session, keys, []), await FillAsync(session, keys, ["--long-tail"]));
         table.Rows.AddRange(plain.Zip(tail, (one, other) => new[] { one.Name, $"{one.Value:N0}", $"{other.Value:N0}" }));
+    }
+
+    private static (string Name, string Kind, Func<long, long> KeyOf)[] Rows() =>
+        [("API, warm", "api", Traffic.Warm), (ZipfRow, "api", Zipf), ("API, new keys", "api", Scatter), ("one rule, new keys", "one", Scatter)];
+
+    private static ResultTable AddRates(Session session) =>
+        session.AddTable("Traffic", "By default", "Against Lua", "With `--long-tail`", "Against Lua", "Lua on Redis");
+
+    private static async Task<Asked[]> StartAsync(
+        TrafficServers plain, TrafficServers tail, Func<TrafficServers, Task<RunningServer>> start, string kind, Func<long, long> keyOf)
+    {
+        var redis = await plain.StartRedisAsync(isDurable: kind == "api");
+        return
+        [
+            new(await start(plain), Traffic.Acquire(kind), keyOf),
+            new(await start(tail), Traffic.Acquire(kind), keyOf),
+            new(redis, await Traffic.LuaAsync(redis, kind), keyOf),
+        ];
+    }
+
+    private static async Task MeasureAsync(Session session, string name, Asked[] all, ResultTable rates)
+    {
+        var figures = await session.MeasureAsync(Array.ConvertAll(all, asked => asked.Contender()));
+        rates.Rows.Add([name, Median(0), Ratio(0), Median(1), Ratio(1), Median(2)]);
+        session.Progress(string.Join(" | ", rates.Rows[^1]));
+
+        string Median(int place) => $"{Spread.Of(figures[place]).Median:N0}";
+        string Ratio(int place) => Spread.Of(figures[place].Zip(figures[^1], (ours, theirs) => ours / theirs)).AsRatio();
     }
 
     // Keys in order would always append to the index of the store.

@@ -5,7 +5,7 @@ using Throttle.Benchmarks.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 
-/// <summary>More keys than memory holds, and silos that join and restart under many live keys. Each run checks the counts.</summary>
+/// <summary>More keys than memory holds, and silos that join and stop under many live keys. Each run checks the counts.</summary>
 internal static class Scaling
 {
     public static async Task FillAsync(Session session)
@@ -35,27 +35,33 @@ internal static class Scaling
         List<RunningServer> silos = [await servers.StartAsync(redis)];
         var (failed, wrong, next, doubtful) = (0, 0, 0L, new int[taken.Length]);
         await Load(silos[0], 8).RunAsync(Each(taken.Length));
-        await StepAsync("two silos join, until each is within 20 % of its share", silos[0], async () =>
+        await StepAsync("two silos join", silos[0], async () =>
         {
             silos.AddRange(await servers.StartAsync(redis), await servers.StartAsync(redis));
-            for (var waited = 0; waited < 300 && Array.Exists(await CountAsync(), count => Math.Abs((3 * count / taken.Length) - 1) > 0.2); waited++)
-            {
-                await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System);
-            }
+            await BalanceAsync();
         });
-        for (var i = 0; i < silos.Count; i++)
-        {
-            await StepAsync($"silo {i + 1} restarts", silos[(i + 1) % silos.Count], async () =>
-            {
-                await servers.StopAsync(silos[i]);
-                silos[i] = await servers.StartAsync(redis);
-            });
-        }
-
+        await StepAsync("silo 3 stops", silos[0], () => StopAsync(2));
+        await StepAsync("silo 2 stops", silos[0], () => StopAsync(1));
+        silos.Add(await servers.StartAsync(redis));
+        await StepAsync("silo 1 stops just after another has joined, and hands it all keys", silos[1], () => StopAsync(0));
         await Load(silos[0], 8).RunAsync(Each(taken.Length));
         table.Notes.Add($"Afterwards, all {taken.Length:N0} keys were asked again. In the whole run, {failed:N0} requests failed, and {wrong:N0} answers had a wrong count.");
 
         Task<double[]> CountAsync() => Task.WhenAll(silos.Select(silo => TrafficServers.MetricAsync(silo, "throttle_buckets{")));
+
+        async Task StopAsync(int place)
+        {
+            await servers.StopAsync(silos[place]);
+            silos.RemoveAt(place);
+        }
+
+        async Task BalanceAsync()
+        {
+            for (var waited = 0; waited < 300 && Array.Exists(await CountAsync(), count => Math.Abs((silos.Count * count / taken.Length) - 1) > 0.1); waited++)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System);
+            }
+        }
 
         ClosedLoop Load(RunningServer silo, int connections)
         {

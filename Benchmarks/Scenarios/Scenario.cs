@@ -19,9 +19,10 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
     [
         new("traffic", "Several rules, stored quotas, new keys and holds on one server and three silos, against Lua on Redis", Traffic.RunAsync),
         new("long-tail", "New keys and Zipf traffic on one server, with and without --long-tail, against Lua on Redis", LongTail.CompareAsync),
+        new("shards", "Warm keys, new keys and Zipf traffic on three silos, with and without --long-tail, against Lua on Redis", LongTail.CompareClusterAsync),
         new("ten-million", "Ten million keys with a stored quota on one server, and a burst of them after a restart", LongTail.FillAsync) { RunsOnce = true },
         new("many-keys", "Two million keys with a stored quota on one server with 1 GiB", Scaling.FillAsync) { RunsOnce = true },
-        new("scaling", "Silos that join and restart under 500,000 live keys", Scaling.RollAsync) { RunsOnce = true },
+        new("scaling", "Silos that join and stop under 500,000 live keys", Scaling.RollAsync) { RunsOnce = true },
         new("local", "LocalThrottle against System.Threading.RateLimiting, on 1 to 1,000,000 keys", Local.RunAsync),
         new("parts", "The cost of each part of a local decision: clock, lock, table, arithmetic, counting", Parts.RunAsync),
         new("recent", "A local decision while the throttle remembers recent decisions, against one without", Recent.RunAsync),

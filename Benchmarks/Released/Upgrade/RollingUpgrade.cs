@@ -76,6 +76,12 @@ internal sealed class RollingUpgrade(Member[] silos, Clients clients, Webhook we
             await StageAsync(SiloCount - done - 1, done + 1);
         }
 
+        // The cluster changes to a new format some seconds after the last silo has joined.
+        for (var end = _elapsed.Elapsed + TimeSpan.FromSeconds(25); _elapsed.Elapsed < end;)
+        {
+            await StageAsync(0, SiloCount);
+        }
+
         await traffic.StopAsync();
 
         Task StageAsync(int old, int upgraded)
