@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Throttle.Client;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
@@ -6,13 +7,15 @@ namespace Throttle.Grains.Shards;
 
 /// <summary>Brings shards to their homes, a few at a time: after a join, a crash or an upgrade, and before this silo stops.</summary>
 /// <remarks>It only ends grains and calls them. Each new activation takes its buckets by itself, so a step that fails loses nothing.</remarks>
-internal sealed class Rebalancer(
+internal sealed partial class Rebalancer(
     SiloContext silo, OwnedBuckets owned, ShardHost host, ShardHomes homes, ShardDirectory directory, SiloAgents agents, HostMembership hosts,
-    ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
+    IStorageProbe storage, ILocalSiloDetails self, ILogger<Rebalancer> log) : ILifecycleParticipant<ISiloLifecycle>
 {
     // Calls to a moving shard wait for it, so a step must be short.
     private const int BucketsOfStep = 20_000;
-    private const int MostShardsOfStep = 64;
+    private const int ShardsOfStep = 64;
+    private const int ShardsOfStoppingStep = 64;
+    private const int LeastStoppingShardsPerSecond = 256;
     private const int MostAttempts = 15;
     private const int MostEnds = 3;
 
@@ -58,7 +61,7 @@ internal sealed class Rebalancer(
             var (silos, maySwitch) = (homes.Staying, IsSettled(version) && await MaySwitchAsync(version).ConfigureAwait(false));
             if (owned.Shards.IsInUse && IsSettled(version))
             {
-                await MoveAsync(shard => IsStray(shard, silos, maySwitch), () => IsSettled(version)).ConfigureAwait(false);
+                await BringHomeAsync(owned.Shards.All.Where(shard => IsStray(shard, silos, maySwitch)), () => IsSettled(version)).ConfigureAwait(false);
             }
         }
     }
@@ -104,7 +107,7 @@ internal sealed class Rebalancer(
         {
             await agents.AskAsync(agents.ActiveSilos.Except([self.SiloAddress]), agent => agent.ExcludeAsync(self.SiloAddress), cancellationToken)
                 .ConfigureAwait(false);
-            await MoveAsync(shard => shard.HasBuckets, MayGoOn).ConfigureAwait(false);
+            await GiveAwayAsync(MayGoOn).ConfigureAwait(false);
             if (!MayGoOn() || !owned.Shards.All.Any(shard => shard.HasBuckets))
             {
                 return;
@@ -116,19 +119,49 @@ internal sealed class Rebalancer(
         bool MayGoOn() => usesShards && owned.Shards.IsInUse && owned.IsOpen && homes.Staying.Length > 0 && !cancellationToken.IsCancellationRequested;
     }
 
-    private async Task MoveAsync(Func<Shard, bool> mustMove, Func<bool> mayGoOn)
+    private async Task BringHomeAsync(IEnumerable<Shard> strays, Func<bool> mayGoOn)
+    {
+        foreach (var step in strays.Chunk(Math.Min(ShardsOfStep, CountMostOfStep())).TakeWhile(_ => mayGoOn()))
+        {
+            // A closing shard waits for the writes of its stored buckets, and its other keys would wait with it.
+            if (Array.Exists(step, shard => shard is { HasBuckets: true, State: not ShardState.Closed })
+                && await storage.CheckAsync(silo.Draining).ConfigureAwait(false) is not null)
+            {
+                LogPostponed(log);
+                return;
+            }
+
+            await MoveAsync(step, mayGoOn).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A slow store delays each step alike, whatever its size. So the steps then grow, or the stop would run out of time.</summary>
+    private async Task GiveAwayAsync(Func<bool> mayGoOn)
+    {
+        var (left, most) = (owned.Shards.All.Where(shard => shard.HasBuckets).ToArray(), CountMostOfStep());
+        for (var size = ShardsOfStoppingStep; left.Length > 0 && mayGoOn();)
+        {
+            var (step, began) = (left.Take(Math.Min(size, most)).ToArray(), silo.RealTime.GetTimestamp());
+            await MoveAsync(step, mayGoOn).ConfigureAwait(false);
+            left = left[step.Length..];
+            size = Math.Max(ShardsOfStoppingStep, (int)(silo.RealTime.GetElapsedTime(began).TotalSeconds * LeastStoppingShardsPerSecond));
+        }
+    }
+
+    private int CountMostOfStep()
     {
         var bucketsOfShard = owned.Count / Math.Max(1, owned.Shards.All.Count(shard => shard.HasBuckets));
-        var together = (int)Math.Clamp(BucketsOfStep / Math.Max(1, bucketsOfShard), 1, MostShardsOfStep);
-        foreach (var step in owned.Shards.All.Where(mustMove).Chunk(together).TakeWhile(_ => mayGoOn()))
+        return (int)Math.Max(1, BucketsOfStep / Math.Max(1, bucketsOfShard));
+    }
+
+    /// <summary>Waits for the whole step. If a silent host holds up the openings, further steps would only make more callers wait.</summary>
+    private async Task MoveAsync(Shard[] step, Func<bool> mayGoOn)
+    {
+        for (var (left, attempt) = (step, 1); left.Length > 0 && attempt <= MostAttempts && mayGoOn(); attempt++)
         {
-            // If a silent host holds up the openings, further steps would only make more callers wait.
-            for (var (left, attempt) = (step, 1); left.Length > 0 && attempt <= MostAttempts && mayGoOn(); attempt++)
-            {
-                var moves = Array.ConvertAll(left, MoveAsync);
-                await Task.WhenAll(moves).WaitAsync(LongestStep, silo.RealTime, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                left = [.. left.Where((_, i) => !moves[i].IsCompleted)];
-            }
+            var moves = Array.ConvertAll(left, MoveAsync);
+            await Task.WhenAll(moves).WaitAsync(LongestStep, silo.RealTime, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            left = [.. left.Where((_, i) => !moves[i].IsCompleted)];
         }
     }
 
@@ -156,4 +189,7 @@ internal sealed class Rebalancer(
 
     private IGrainContext? FindMisplacedGrain(Shard shard) =>
         shard.Grain is { } grain && homes.Staying is { Length: > 0 } silos && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress) ? grain : null;
+
+    [LoggerMessage(1, LogLevel.Warning, "Storage cannot be read, so this silo keeps the shards that belong on other silos until storage is back")]
+    private static partial void LogPostponed(ILogger log);
 }

@@ -87,7 +87,9 @@ internal sealed partial class ShardHost(
     private bool IsHost(SiloAddress other) => hosts.CurrentSnapshot.GetSiloStatus(other) is SiloStatus.Active or SiloStatus.ShuttingDown;
 
     [LoggerMessage(
-        1, LogLevel.Error, "A silo of version 0.2.0 has joined after the upgrade. In-memory buckets therefore start again empty, as after a crash. Upgrade that silo")]
+        1,
+        LogLevel.Error,
+        "A silo of version 0.2.0 has joined after the upgrade. In-memory buckets therefore start again empty, as after a crash. Upgrade that silo")]
     private static partial void LogFallingBack(ILogger log);
 
     [LoggerMessage(2, LogLevel.Information, "All silos are upgraded, so the cluster switches to shards")]
