@@ -13,7 +13,7 @@ internal sealed partial class Rebalancer(
 {
     // Calls to a moving shard wait for it, so a step must be short.
     private const int BucketsOfStep = 20_000;
-    private const int ShardsOfStep = 64;
+    private const int ShardsOfStep = 2;
     private const int ShardsOfStoppingStep = 64;
     private const int LeastStoppingShardsPerSecond = 256;
     private const int MostAttempts = 15;
@@ -61,7 +61,9 @@ internal sealed partial class Rebalancer(
             var (silos, maySwitch) = (homes.Staying, IsSettled(version) && await MaySwitchAsync(version).ConfigureAwait(false));
             if (owned.Shards.IsInUse && IsSettled(version))
             {
-                await BringHomeAsync(owned.Shards.All.Where(shard => IsStray(shard, silos, maySwitch)), () => IsSettled(version)).ConfigureAwait(false);
+                // Each silo begins with its own shards. Meanwhile the openings of the others tell it where the rest are.
+                var ordered = owned.Shards.All.OrderBy(shard => shard.Grain is null && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress));
+                await BringHomeAsync(ordered.Where(shard => IsStray(shard, silos, maySwitch)), () => IsSettled(version)).ConfigureAwait(false);
             }
         }
     }
