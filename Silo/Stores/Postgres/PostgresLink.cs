@@ -45,7 +45,8 @@ internal sealed class PostgresLink : IAsyncDisposable
         {
             try
             {
-                return await RunAsync(sql, values, read).ConfigureAwait(false);
+                await using var connection = await OpenAsync().ConfigureAwait(false);
+                return await SpareThreads.OfProcess.CoverAsync(RunAsync(connection, sql, values, read)).ConfigureAwait(false);
             }
             catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.SerializationFailure && attempt < MostAttempts)
             {
@@ -85,9 +86,8 @@ internal sealed class PostgresLink : IAsyncDisposable
         }
     }
 
-    private async Task<List<T>> RunAsync<T>(string sql, object[] values, Func<NpgsqlDataReader, T> read)
+    private static async Task<List<T>> RunAsync<T>(NpgsqlConnection connection, string sql, object[] values, Func<NpgsqlDataReader, T> read)
     {
-        await using var connection = await OpenAsync().ConfigureAwait(false);
         await using var command = new NpgsqlCommand(sql, connection);
         Array.ForEach(values, value => command.Parameters.Add(new NpgsqlParameter { Value = value }));
         await using var reader = await command.ExecuteReaderAsync().ConfigureAwait(false);
