@@ -13,9 +13,6 @@ internal sealed partial class Rebalancer(
 {
     // Calls to a moving shard wait for it, so a step must be short.
     private const int BucketsOfStep = 20_000;
-    private const int ShardsOfStep = 2;
-    private const int ShardsOfStoppingStep = 64;
-    private const int LeastStoppingShardsPerSecond = 256;
     private const int MostAttempts = 15;
     private const int MostEnds = 3;
 
@@ -109,7 +106,12 @@ internal sealed partial class Rebalancer(
         {
             await agents.AskAsync(agents.ActiveSilos.Except([self.SiloAddress]), agent => agent.ExcludeAsync(self.SiloAddress), cancellationToken)
                 .ConfigureAwait(false);
-            await GiveAwayAsync(MayGoOn).ConfigureAwait(false);
+            var held = owned.Shards.All.Where(shard => shard.HasBuckets);
+            foreach (var step in HandoverPace.Stop.Split(held, CountMostOfStep(), silo.RealTime).TakeWhile(_ => MayGoOn()))
+            {
+                await MoveAsync(step, MayGoOn).ConfigureAwait(false);
+            }
+
             if (!MayGoOn() || !owned.Shards.All.Any(shard => shard.HasBuckets))
             {
                 return;
@@ -123,7 +125,7 @@ internal sealed partial class Rebalancer(
 
     private async Task BringHomeAsync(IEnumerable<Shard> strays, Func<bool> mayGoOn)
     {
-        foreach (var step in strays.Chunk(Math.Min(ShardsOfStep, CountMostOfStep())).TakeWhile(_ => mayGoOn()))
+        foreach (var step in HandoverPace.Background.Split(strays, CountMostOfStep(), silo.RealTime).TakeWhile(_ => mayGoOn()))
         {
             // A closing shard waits for the writes of its stored buckets, and its other keys would wait with it.
             if (Array.Exists(step, shard => shard is { HasBuckets: true, State: not ShardState.Closed })
@@ -134,19 +136,6 @@ internal sealed partial class Rebalancer(
             }
 
             await MoveAsync(step, mayGoOn).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>A slow store delays each step alike, whatever its size. So the steps then grow, or the stop would run out of time.</summary>
-    private async Task GiveAwayAsync(Func<bool> mayGoOn)
-    {
-        var (left, most) = (owned.Shards.All.Where(shard => shard.HasBuckets).ToArray(), CountMostOfStep());
-        for (var size = ShardsOfStoppingStep; left.Length > 0 && mayGoOn();)
-        {
-            var (step, began) = (left.Take(Math.Min(size, most)).ToArray(), silo.RealTime.GetTimestamp());
-            await MoveAsync(step, mayGoOn).ConfigureAwait(false);
-            left = left[step.Length..];
-            size = Math.Max(ShardsOfStoppingStep, (int)(silo.RealTime.GetElapsedTime(began).TotalSeconds * LeastStoppingShardsPerSecond));
         }
     }
 
