@@ -39,6 +39,8 @@ internal sealed class SiloAgent(
 
     public Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged) => shards.TakePageAsync(shard, opener, acknowledged);
 
+    public Task<ShardMoves> GetMovesAsync(long since) => Task.FromResult(shards.GetMoves(since));
+
     public Task<LossReport> GetLossesAsync() => Task.FromResult(buckets.Shards.IsInUse ? losses.Report().WithShards() : losses.Report());
 
     public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
@@ -65,13 +67,18 @@ internal sealed class SiloAgent(
 
     public Task<DecisionWire[]?> WatchAsync(string ruleId, string key) => Task.FromResult(reports.Watch(ruleId, key));
 
-    public Task<string[]> FindCustomerAsync(string value, string? attribute, string[][]? formerKeys) =>
-        SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute, new(formerKeys)));
-
-    public Task ForgetCustomerAsync(string value, string? attribute, string[][]? formerKeys)
+    public async Task<string[]> FindCustomerAsync(string value, string? attribute, string[][]? formerKeys)
     {
+        // A silo is active before it has fetched the rules.
+        await rules.Ready;
+        return await SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute, new(formerKeys)));
+    }
+
+    public async Task ForgetCustomerAsync(string value, string? attribute, string[][]? formerKeys)
+    {
+        await rules.Ready;
         var customer = new CustomerKeys(rules.Current, value, attribute, new(formerKeys));
         reports.Monitor?.Erase(customer.Has);
-        return Task.WhenAll(region.EraseAsync(customer.Has), SiloErasure.DropRowsAsync(buckets, customer));
+        await Task.WhenAll(region.EraseAsync(customer.Has), SiloErasure.DropRowsAsync(buckets, customer));
     }
 }

@@ -95,6 +95,8 @@ internal sealed partial class ClusterLosses(
         }
     }
 
+    public bool MayHaveBuckets(ClusterMember member) => member.Status is SiloStatus.Active or SiloStatus.ShuttingDown && !SaidGoodbye(member.SiloAddress);
+
     /// <summary>Records a loss that another silo reports.</summary>
     /// <param name="age">The time since the loss; zero or less means now.</param>
     public void Learn(TimeSpan age)

@@ -7,6 +7,7 @@ internal sealed class HostedShards
 {
     private readonly Shard[] _shards;
     private Use _use;
+    private long _moves;
 
     /// <param name="owned">The buckets of the silo.</param>
     /// <param name="isAlone">Whether no other silo can ever join. All shards are then open, and need no grains.</param>
@@ -35,11 +36,16 @@ internal sealed class HostedShards
     /// <summary>Whether any shard has ever been <see cref="ShardState.ByKey"/>.</summary>
     public bool HasRegisteredKeys { get; private set; }
 
+    public long LatestMove => Volatile.Read(ref _moves);
+
     public Shard this[int number] => _shards[number];
 
     public Shard Of(string owner, string key) => _shards[ShardNumber.Of(owner, key)];
 
     public Shard Of(GrainId bucket) => _shards[ShardNumber.OfGrainKey(bucket.Key.AsSpan())];
+
+    /// <summary>Returns the number of a move that has just ended.</summary>
+    public long CountMove() => Interlocked.Increment(ref _moves);
 
     /// <summary>Joins a cluster that uses no shards yet. Call it before the silo takes its first call.</summary>
     public void StartByKey()

@@ -18,6 +18,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     private volatile IGrainContext? _grain;
     private volatile ShardParcel? _parcel;
     private long _pages;
+    private long _lastMove;
 
     // The keys that have not joined the parcel yet; null unless another silo is taking the shard.
     private List<(BucketTable Table, string Key)>? _leaving;
@@ -59,6 +60,15 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             {
                 return (_changed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             }
+        }
+    }
+
+    /// <summary>Whether buckets have left a table or the parcel after the move with this number. A search of the silo may have missed them.</summary>
+    public bool HasMovedSince(long move)
+    {
+        lock (_gate)
+        {
+            return _lastMove > move;
         }
     }
 
@@ -141,7 +151,14 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         lock (_gate)
         {
             ending = null;
-            if (_grain is not null || _state == ShardState.ByKey || (ending = Drain()) is not null)
+            if (_grain is not null || _state == ShardState.ByKey)
+            {
+                return null;
+            }
+
+            ending = Drain();
+            _lastMove = owned.Shards.CountMove();
+            if (ending is not null)
             {
                 return null;
             }
@@ -192,6 +209,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             }
 
             (_parcel, _leaving, _state) = (null, null, ShardState.Open);
+            _lastMove = items.Count > 0 ? owned.Shards.CountMove() : _lastMove;
             Signal();
             return items;
         }

@@ -4,6 +4,7 @@ using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Shards;
 
 namespace Throttle.Grains.Queues;
 
@@ -12,7 +13,7 @@ namespace Throttle.Grains.Queues;
 [Reentrant]
 [HashBasedPlacement]
 [GrainType("throttle-dead-letters")]
-internal sealed class DeadLetterGrain(IGrainContext grainContext, SiloContext context, SiloAgents agents) : IGrainBase, IDeadLetterGrain
+internal sealed class DeadLetterGrain(IGrainContext grainContext, SiloContext context, HostSearch search) : IGrainBase, IDeadLetterGrain
 {
     public IGrainContext GrainContext => grainContext;
 
@@ -23,9 +24,8 @@ internal sealed class DeadLetterGrain(IGrainContext grainContext, SiloContext co
     public async Task<string[]> ListKeysAsync(string? after)
     {
         var (rule, rules) = (grainContext.GrainId.Key.ToString()!, context.Rules.Current);
-        var inMemory = await agents.AskAsync<string[]>(
-            agents.ActiveSilos, async agent => await agent.ListDeadLetterKeysAsync(rule, after), CancellationToken.None);
-        if (Array.Exists(inMemory, keys => keys is null) && !(rules.IndexOfBuckets(rule) is >= 0 and var index && rules.Rules[index].IsPersisted()))
+        var (inMemory, silent) = await search.FindAsync(agent => agent.ListDeadLetterKeysAsync(rule, after), SiloAgents.Patience, CancellationToken.None);
+        if (silent.Length > 0 && !(rules.IndexOfBuckets(rule) is >= 0 and var index && rules.Rules[index].IsPersisted()))
         {
             throw new FailureException(Failure.Of(FailureReason.OwnerUnreachable));
         }
@@ -33,7 +33,7 @@ internal sealed class DeadLetterGrain(IGrainContext grainContext, SiloContext co
         try
         {
             var stored = await Task.WhenAll(WorkIndex.DeadLetterKeys.Select(part => context.Grains.GetGrain<IWorkIndexGrain>(part).ListAsync(rule, after)));
-            return FirstOf(stored.Concat(inMemory).SelectMany(keys => keys ?? []).Distinct(StringComparer.Ordinal), after);
+            return FirstOf(stored.SelectMany(keys => keys).Union(inMemory, StringComparer.Ordinal), after);
         }
         catch (Exception e)
         {

@@ -6,12 +6,13 @@ using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Shards;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Reports;
 
 /// <summary>Lists the buckets of a cluster. A bucket in memory reports its own state, and any other is read from its record.</summary>
-internal sealed class ClusterBucketList(SiloAgents agents, SiloContext context, IStoredBuckets? stored = null) : IBucketList, IKeyList
+internal sealed class ClusterBucketList(HostSearch search, SiloContext context, IStoredBuckets? stored = null) : IBucketList, IKeyList
 {
     // The number of buckets to ask at once.
     private const int AskedTogether = 100;
@@ -44,13 +45,10 @@ internal sealed class ClusterBucketList(SiloAgents agents, SiloContext context, 
     private async Task<(string[] Keys, HashSet<string> Live, string[] Silent)> KeysAsync(Rule rule, string? after, int limit, CancellationToken cancellationToken)
     {
         var kept = stored is null ? [] : await stored.KeysAsync(rule, after, limit, cancellationToken).ConfigureAwait(false);
-        var silos = agents.ActiveSilos;
-        var answers = await agents.AskAsync<string[]>(
-            silos, async agent => await agent.ListBucketsAsync(rule.BucketsId, after, limit), cancellationToken).ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        var live = answers.SelectMany(answer => answer ?? []).ToHashSet(StringComparer.Ordinal);
+        var (live, silent) = await search.FindAsync(agent => agent.ListBucketsAsync(rule.BucketsId, after, limit), SiloAgents.Patience, cancellationToken)
+            .ConfigureAwait(false);
         var keys = live.Union(kept, StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(limit).ToArray();
-        return (keys, live, [.. silos.Zip(answers).Where(pair => pair.Second is null).Select(pair => pair.First.ToParsableString())]);
+        return (keys, live, Array.ConvertAll(silent, silo => silo.ToParsableString()));
     }
 
     private async Task<BucketPage> ListAsync(RuleSet set, Rule rule, string? after, int limit, CancellationToken cancellationToken)

@@ -24,6 +24,7 @@ internal static class OwnershipServices
         services.TryAddSingleton<ShardDirectory>();
         services.TryAddSingleton<ShardHost>();
         services.TryAddSingleton<ShardOpener>();
+        services.TryAddSingleton<HostSearch>();
         services.TryAddSingleton<Rebalancer>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<Rebalancer>());
         services.TryAddSingleton<IGrainDirectoryCache, ShardCache>();

@@ -57,6 +57,11 @@ internal sealed partial class ShardHost(
         return owned.Shards[shard].TryTakePage(acknowledged, out _);
     }
 
+    /// <inheritdoc cref="ISiloAgent.GetMovesAsync"/>
+    public ShardMoves GetMoves(long since) => new(
+        owned.Shards.LatestMove, [.. owned.Shards.All.Where(shard => shard.HasMovedSince(since)).Select(shard => shard.Number)],
+        hosts.CurrentSnapshot.Version.Value);
+
     /// <summary>Keeps a bucket that Orleans has migrated into a closed shard, unless the shard may have opened without its sender.</summary>
     public bool TryKeep(Shard shard, ShardItem item, SiloAddress sender) => IsHost(sender) && shard.TryReceive(shard.Grain, [item]);
 

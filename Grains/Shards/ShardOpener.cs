@@ -56,8 +56,7 @@ internal sealed class ShardOpener(
         return !taken.Contains(false);
     }
 
-    private bool MayHaveBuckets(ClusterMember member) => member.Status is SiloStatus.Active or SiloStatus.ShuttingDown
-        && !member.SiloAddress.Equals(self.SiloAddress) && !losses.SaidGoodbye(member.SiloAddress);
+    private bool MayHaveBuckets(ClusterMember member) => losses.MayHaveBuckets(member) && !member.SiloAddress.Equals(self.SiloAddress);
 
     private async Task<bool> TryTakeAsync(Shard shard, IGrainContext grain, SiloAddress host, TimeSpan patience)
     {

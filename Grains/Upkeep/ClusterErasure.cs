@@ -7,34 +7,56 @@ using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
+using Throttle.Grains.Shards;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Upkeep;
 
 /// <summary>Erases a customer from a cluster. It searches the silos and the store, and lets the owner of each record delete it.</summary>
 internal sealed class ClusterErasure(
-    SiloContext context, SiloAgents agents, Func<SiloAddress, ISiloAgent> agentOf, RecordCodec codec, IRecords? records = null, IPeerExchange? region = null)
-    : IErasure
+    SiloContext context, SiloAgents agents, Func<SiloAddress, ISiloAgent> agentOf, HostMembership hosts, HostSearch search, RecordCodec codec,
+    IRecords? records = null, IPeerExchange? region = null) : IErasure
 {
     private const int AtOnce = 32;
+    private const int MostAttempts = 3;
+
+    // A silo can have millions of buckets to search.
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     public async Task<ErasureResult> EraseAsync(CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, bool isDryRun, CancellationToken cancellationToken)
     {
-        try
+        var keys = new HashSet<string>(StringComparer.Ordinal);
+        for (var attempt = 1; ; attempt++)
         {
-            // The silos come first: a bucket that leaves memory during the search has a record by then.
-            var live = await Task.WhenAll(
-                agents.ActiveSilos.Select(silo => agentOf(silo).FindCustomerAsync(customer.Value, customer.Attribute, customer.Former?.Rows))).ConfigureAwait(false);
-            var (keys, pages) = (live.SelectMany(some => some).Where(key => SiloErasure.MayHave(customer, key)).ToHashSet(StringComparer.Ordinal), new List<RawRecord>());
-            await (records is null ? GuessAsync(customer, keys) : SearchAsync(records, customer, keys, pages, cancellationToken)).ConfigureAwait(false);
-            var warning = isDryRun ? null : await EraseAsync(customer, overrides, keys.Where(key => SiloErasure.Has(customer, key)), pages).ConfigureAwait(false);
-            return new([.. keys.Select(SiloErasure.NameOf)], warning);
+            var (members, pages) = (hosts.CurrentSnapshot.Version, new List<RawRecord>());
+            try
+            {
+                // The silos come first: a bucket that leaves memory during the search has a record by then.
+                keys.UnionWith(await SearchSilosAsync(customer, cancellationToken).ConfigureAwait(false));
+                await (records is null ? GuessAsync(customer, keys) : SearchAsync(records, customer, keys, pages, cancellationToken)).ConfigureAwait(false);
+                var own = keys.Where(key => SiloErasure.Has(customer, key));
+                var warning = isDryRun ? null : await EraseAsync(customer, overrides, own, pages).ConfigureAwait(false);
+                return new([.. keys.Select(SiloErasure.NameOf)], warning);
+            }
+            catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+            {
+                // A silo that ends breaks the calls to it. No step does harm twice.
+                if (attempt == MostAttempts || hosts.CurrentSnapshot.Version == members)
+                {
+                    var reason = e is IOException ? FailureReason.Storage : FailureReason.OwnerUnreachable;
+                    throw new FailureException(Failure.TryParse(e.Message) ?? context.Failures.Tell(reason, "An erasure", e));
+                }
+            }
         }
-        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new FailureException(
-                Failure.TryParse(e.Message) ?? context.Failures.Tell(e is IOException ? FailureReason.Storage : FailureReason.OwnerUnreachable, "An erasure", e));
-        }
+    }
+
+    private async Task<IEnumerable<string>> SearchSilosAsync(CustomerKeys customer, CancellationToken cancellationToken)
+    {
+        var (keys, silent) = await search.FindAsync(
+            agent => agent.FindCustomerAsync(customer.Value, customer.Attribute, customer.Former?.Rows), Patience, cancellationToken).ConfigureAwait(false);
+        return silent is [var first, ..]
+            ? throw new SiloUnavailableException($"The silo {first} does not answer, or is still handing its buckets over.")
+            : keys.Where(key => SiloErasure.MayHave(customer, key));
     }
 
     private async Task SearchAsync(IRecords store, CustomerKeys customer, HashSet<string> keys, List<RawRecord> pages, CancellationToken cancellationToken)

@@ -42,6 +42,11 @@ internal interface ISiloAgent : IGrainService
     [Alias("TakePage")]
     Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged);
 
+    /// <summary>Returns the shards whose buckets have moved to or from this silo.</summary>
+    /// <param name="since">The <see cref="ShardMoves.Latest"/> of an earlier answer; <see cref="long.MaxValue"/> in the first call.</param>
+    [Alias("GetMoves")]
+    Task<ShardMoves> GetMovesAsync(long since);
+
     /// <summary>Returns what this silo knows about silos that left.</summary>
     [Alias("GetLosses")]
     Task<LossReport> GetLossesAsync();

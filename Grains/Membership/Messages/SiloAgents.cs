@@ -12,7 +12,7 @@ internal sealed class SiloAgents(
     Func<SiloAddress, ISiloAgent> find, IClusterMembershipService membership, [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time)
     : IRuleVersions
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private Seen? _seen;
 
