@@ -53,7 +53,10 @@ public static class ServeCommand
     /// <param name="engines">Creates the available engines.</param>
     /// <param name="output">Standard output.</param>
     /// <param name="error">Standard error. Each fault is one line.</param>
-    /// <param name="ownsProcess">Whether the process runs nothing but this command. An engine may then change how the process uses its threads.</param>
+    /// <param name="ownsProcess">
+    /// Whether the process runs nothing but this command. An engine may then change how the process uses its threads, and a stop that overruns its time
+    /// ends the process.
+    /// </param>
     public static Command Create(Func<IReadOnlyList<IEngine>> engines, TextWriter output, TextWriter error, bool ownsProcess = false)
     {
         var command = new Command(Name, Help);
@@ -106,7 +109,14 @@ public static class ServeCommand
             Print(builder, output, banner.ToString().TrimEnd());
             output.Flush();
             using var stop = cancellationToken.Register(() => _ = server.StopAsync(CancellationToken.None));
-            await server.WaitForShutdownAsync(CancellationToken.None).ConfigureAwait(false);
+            var stopped = server.WaitForShutdownAsync(CancellationToken.None);
+            if (ownsProcess && !await server.StopsInTimeAsync(stopped).ConfigureAwait(false))
+            {
+                // Disposing of the server would wait for the stop.
+                Environment.Exit(Fail(builder, error, ["The stop took longer than --drain-timeout allows, so it counts as a crash."]));
+            }
+
+            await stopped.ConfigureAwait(false);
             Print(builder, output, "Stopped.");
             return 0;
         }

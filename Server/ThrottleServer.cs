@@ -115,11 +115,24 @@ public sealed partial class ThrottleServer : IAsyncDisposable
     /// <summary>Completes after a signal or <see cref="StopAsync"/> has stopped the server.</summary>
     public async Task WaitForShutdownAsync(CancellationToken cancellationToken = default)
     {
+        await WaitForStoppingAsync(cancellationToken).ConfigureAwait(false);
+        _stopTime!.Allow();
+        await _app!.WaitForShutdownAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for the stop to begin, and then for the task that ends with it.</summary>
+    /// <returns>False if the stop has overrun its time.</returns>
+    internal async Task<bool> StopsInTimeAsync(Task stop)
+    {
+        await WaitForStoppingAsync(CancellationToken.None).ConfigureAwait(false);
+        return await _stopTime!.EndsInTimeAsync(stop, TimeProvider.System).ConfigureAwait(false);
+    }
+
+    private async Task WaitForStoppingAsync(CancellationToken cancellationToken)
+    {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(_app!.Lifetime.ApplicationStopping, cancellationToken);
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, either.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        _stopTime!.Allow();
-        await _app.WaitForShutdownAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Reports the server as not ready, finishes requests in flight, hands buckets over to other silos, and stops.</summary>

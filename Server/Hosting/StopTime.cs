@@ -10,7 +10,20 @@ internal sealed class StopTime(ServerOptions options, IOptions<HostOptions> host
     // About a quarter of the rate in the benchmark "scaling".
     private const double BucketsPerSecond = 2_000;
 
-    /// <summary>Sets the time-out for a stop that is about to begin. The host reads it only once.</summary>
-    public void Allow() => host.Value.ShutdownTimeout = options.DrainDelay
+    // The time to close files and connections after the time-out.
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+
+    private TimeSpan Longest => options.DrainDelay
         + (options.ChosenDrainTimeout ?? options.DrainTimeout + TimeSpan.FromSeconds((instruments?.CountBuckets() ?? 0) / BucketsPerSecond));
+
+    /// <summary>Waits for a stop that has begun. Orleans ignores the time-out for up to two minutes while its membership table is silent.</summary>
+    /// <returns>False if the stop has overrun its time.</returns>
+    public async Task<bool> EndsInTimeAsync(Task stop, TimeProvider time)
+    {
+        await stop.WaitAsync(Longest + Grace, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return stop.IsCompleted;
+    }
+
+    /// <summary>Sets the time-out for a stop that is about to begin. The host reads it only once.</summary>
+    public void Allow() => host.Value.ShutdownTimeout = Longest;
 }

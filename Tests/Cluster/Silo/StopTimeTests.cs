@@ -2,6 +2,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Throttle.Core;
+using Throttle.Core.Time;
+using Throttle.Server.Hosting;
 
 namespace Throttle.Tests.Cluster.Silo;
 
@@ -24,5 +26,21 @@ public sealed class StopTimeTests
         await stopped;
 
         Assert.Equal(seconds, server.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout.TotalSeconds);
+    }
+
+    [Theory]
+    [InlineData(16, true)]
+    [InlineData(17, false)]
+    public async Task Stop_ThatIgnoresItsTimeOut_IsGivenUpFiveSecondsLater(int seconds, bool isInTime)
+    {
+        var (time, stop) = (new VirtualTimeProvider(DateTimeOffset.UnixEpoch), new TaskCompletionSource());
+        var options = new ServerOptions { DrainDelay = TimeSpan.FromSeconds(2), DrainTimeout = TimeSpan.FromSeconds(10) };
+        var waiting = new StopTime(options, Options.Create(new HostOptions())).EndsInTimeAsync(stop.Task, time);
+
+        time.Advance(TimeSpan.FromSeconds(seconds));
+        Assert.Equal(isInTime ? 1 : 0, time.TimerCount);
+        _ = isInTime && stop.TrySetResult();
+
+        Assert.Equal(isInTime, await waiting);
     }
 }
