@@ -337,6 +337,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     [LoggerMessage(10, LogLevel.Warning, "Another activation has changed the stored record of {Bucket}, so this activation ends. Its waiting callers receive a failure")]
     private static partial void LogConflict(ILogger log, Exception reason, GrainId bucket);
 
-    [LoggerMessage(11, LogLevel.Warning, "Storage has lost writes: its record of {Bucket} is older than the last one written. The owner restores it")]
+    [LoggerMessage(
+        11, LogLevel.Warning, "Storage has lost writes, or finished one after the bucket moved: its record of {Bucket} is outdated. The owner restores it")]
     private static partial void LogOlder(ILogger log, GrainId bucket);
 }
