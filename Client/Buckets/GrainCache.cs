@@ -20,6 +20,10 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount, ILocalSilo
     private readonly Lock _gate = new();
     private SetFamilies _known = new(RuleSet.Empty, []);
 
+    // Threads may race for these. That only changes which keys are cached.
+    private int _added;
+    private RecentKeys? _seenOnce;
+
     /// <summary>The number of cached references.</summary>
     public int Count => _recent.Count;
 
@@ -56,7 +60,20 @@ internal sealed class GrainCache(IGrainFactory factory, int maxCount, ILocalSilo
     private KnownBucket Add(in Name name, string owner)
     {
         var bucket = new KnownBucket(_references, _silos, owner, name.Key);
-        return silo?.IsInactiveEverywhere(owner, name.Key) == true ? bucket : _recent.Add(name, bucket);
+        return silo?.IsInactiveEverywhere(owner, name.Key) == true || !IsWorthCaching(name) ? bucket : _recent.Add(name, bucket);
+    }
+
+    /// <summary>Once the cache drops entries, a key must come twice. Keys that never return would otherwise push the busy ones out.</summary>
+    private bool IsWorthCaching(in Name name)
+    {
+        if (_added < maxCount)
+        {
+            _added++;
+            return true;
+        }
+
+        _seenOnce ??= new(Math.Max(1_000, maxCount), TimeSpan.MaxValue);
+        return _seenOnce.IsRepeated(unchecked((uint)name.GetHashCode()), now: 0);
     }
 
     private IBucketGrain Create(in BucketCall call) => call.Rule.Limit is QueueSpec

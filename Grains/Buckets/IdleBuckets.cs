@@ -1,3 +1,4 @@
+using Throttle.Client.Buckets;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;

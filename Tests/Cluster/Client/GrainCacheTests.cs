@@ -68,10 +68,25 @@ public sealed class GrainCacheTests(SharedCluster shared) : IClassFixture<Shared
 
         for (var i = 0; i < 1000; i++)
         {
-            cache.Of(Call(Rules, 0, $"{i}"));
+            cache.Of(Call(Rules, 0, $"{i / 2}"));
             Assert.Same(often, cache.Of(Call(Rules, 0, "often")));
             Assert.InRange(cache.Count, 1, 100);
         }
+    }
+
+    [Fact]
+    public void Find_InAFullCache_KeepsOnlyKeysThatComeTwice()
+    {
+        var cache = new GrainCache(shared.Cluster.Client, 100);
+        FindEachOnce(0);
+        cache.Find(Call(Rules, 0, "twice"));
+        var kept = cache.Find(Call(Rules, 0, "twice"));
+
+        FindEachOnce(1000);
+
+        Assert.Same(kept, cache.Find(Call(Rules, 0, "twice")));
+
+        void FindEachOnce(int first) => Enumerable.Range(first, 1000).ToList().ForEach(key => cache.Find(Call(Rules, 0, $"{key}")));
     }
 
     private static BucketCall Call(RuleSet set, int index, string key) => new(set, index, key, 1);

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Throttle.Grains.Buckets;
+namespace Throttle.Client.Buckets;
 
 /// <summary>Tells a rare key from a busy one by its hash alone. A wrong answer only costs time or memory. Safe for concurrent use.</summary>
 /// <param name="count">About the number of keys to remember, 8 or more. A key replaces the oldest one with a similar hash.</param>
