@@ -46,6 +46,11 @@ internal static class Traffic
             var (memory, durable) = (await servers.StartRedisAsync(isDurable: false), await servers.StartRedisAsync(isDurable: true));
             using var client = await ConnectAsync(server);
             var throttle = client.Services.GetRequiredService<IThrottle>();
+
+            // The processes compile their code, and shards move to the silos that have joined.
+            var asked = 0L;
+            await Ask(server, ClosedLoop.Redis(server.RedisPort, Acquire("two")), () => Warm(Interlocked.Increment(ref asked)))
+                .MeasureAsync(session.Effort.RoundTime * 75);
             foreach (var (traffic, kind, keyOf) in Rows())
             {
                 session.Progress($"{name}, {traffic}");
