@@ -183,8 +183,11 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         if (!await Context.Shards.WaitAsync(Owner, _countedBy, cancellationToken) || !TryBegin())
         {
             Context.Shards.DropStaleEntry(GrainContext.GrainId);
-            Owner.Leave();
             Owner.End();
+
+            // Deactivate cancels this start. On the grain's scheduler, Orleans 10.4 would run the whole end inside that call, and then set the
+            // state back to Deactivating. A message that arrived after that would never be forwarded.
+            await Task.Run(() => Owner.Leave(), CancellationToken.None);
         }
     }
 

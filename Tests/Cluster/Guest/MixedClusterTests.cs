@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Metadata;
 using Orleans.TestingHost;
 using Throttle.Client;
 using Throttle.Core;
@@ -45,6 +47,27 @@ public sealed class MixedClusterTests : IAsyncLifetime
         }
 
         Assert.Equal(first.SiloAddress.ToParsableString(), Assert.Single(await first.ServiceProvider.GetRequiredService<INodes>().GetAsync()).Name);
+    }
+
+    /// <summary>Orleans forwards a late call only from the state Invalid. In any other state, the call would wait until its time-out.</summary>
+    [Fact]
+    public async Task Bucket_StartsOnTheWrongHost_EndsInTheStateThatForwardsLateCalls()
+    {
+        var activations = new ActivationWatcher();
+        await _app.StartAsync();
+        await _app.StartAsync(AddWatchedThrottle);
+        await _app.StartAsync(AddWatchedThrottle);
+
+        await CheckAsync();
+
+        var ended = activations.All.Where(grain => grain.GrainInstance is ITokenBucketGrain && !Has(grain, "Valid")).ToList();
+        Assert.NotEmpty(ended);
+        await Eventually.IsTrueAsync(() => ended.TrueForAll(grain => Has(grain, "Invalid")), "the activations have ended");
+
+        void AddWatchedThrottle(ISiloBuilder silo) =>
+            _app.AddThrottle(silo.ConfigureServices(services => services.AddSingleton<IConfigureGrainContextProvider>(activations)));
+
+        static bool Has(IGrainContext grain, string state) => grain.ToString()!.Contains($"State={state}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -133,6 +156,19 @@ public sealed class MixedClusterTests : IAsyncLifetime
                 Assert.Equal(Capacity - 1, (await grains.GetTokenBucket("api", $"new-{_rounds}-{key}").AcquireAsync()).Remaining);
                 Assert.Equal(0, await grains.GetGrain<IShopGrain>((_rounds * Keys) + key).CountAsync());
             }
+        }
+    }
+
+    private sealed class ActivationWatcher : IConfigureGrainContextProvider, IConfigureGrainContext
+    {
+        public ConcurrentQueue<IGrainContext> All { get; } = new();
+
+        public void Configure(IGrainContext context) => All.Enqueue(context);
+
+        public bool TryGetConfigurator(GrainType grainType, GrainProperties properties, out IConfigureGrainContext configurator)
+        {
+            configurator = this;
+            return true;
         }
     }
 
