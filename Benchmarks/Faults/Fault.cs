@@ -63,11 +63,8 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
         new("power", "a silo's machine loses power", cluster => CutAsync(cluster)),
         new("client", "the same, asked by a .NET client", cluster => CutAsync(cluster)) { AsksAsClient = true },
         new("pause", "a silo is paused (SIGSTOP), and goes on", cluster => Do(cluster.Silos[2].Freeze)) { HealAsync = cluster => Do(cluster.Silos[2].Thaw) },
-        new("peers", "a silo is cut off from the other silos", cluster => CutAsync(cluster, Others(cluster))) { MemoryBeyond = 3 * LoadKey.PerSecond },
-        new("alone", "a silo is cut off from the other silos and from Redis", cluster => CutAsync(cluster, [.. Others(cluster), cluster.Storage.Machine.Address]))
-        {
-            MemoryBeyond = 3 * LoadKey.PerSecond,
-        },
+        OfPartition("peers", "a silo is cut off from the other silos", Others),
+        OfPartition("alone", "a silo is cut off from the other silos and from Redis", OthersAndStore),
         new("blind", "a silo is cut off from Redis for a while", cluster => CutAsync(cluster, cluster.Storage.Machine.Address)) { HealAsync = HealSiloAsync },
         new("callers", "a silo is cut off from the callers", cluster => CutAsync(cluster, PrivateNetwork.OwnAddress)),
         new("redis-crash", "Redis crashes, and starts again later", cluster => cluster.Storage.CrashAsync()) { HealAsync = cluster => cluster.Storage.StartAsync() },
@@ -87,6 +84,8 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
         OfFailover("redis-moved", "Redis becomes a replica, and its name moves", StoreLayout.Named, cluster => cluster.Failover!.MoveAsync(isPlanned: true)),
         OfFailover("redis-power", "Redis loses power, and its name moves", StoreLayout.Named, cluster => cluster.Failover!.MoveAsync(isPlanned: false)),
         new("postgres-silo", "PostgreSQL: a silo crashes (`kill -9`)", cluster => cluster.Silos[2].CrashAsync()),
+        OfPartition("postgres-peers", "PostgreSQL: a silo is cut off from the other silos", Others),
+        OfPartition("postgres-alone", "a silo is cut off from the other silos and from PostgreSQL", OthersAndStore),
         new("postgres-crash", "PostgreSQL crashes, and starts again later", cluster => cluster.Storage.AbortAsync()) { HealAsync = cluster => cluster.Storage.StartAsync() },
         new("postgres-cut", "PostgreSQL is cut off for a while", cluster => cluster.Storage.Machine.CutAsync()) { HealAsync = cluster => cluster.Storage.Machine.HealAsync() },
         new("postgres-empty", "PostgreSQL crashes and starts empty, while a silo restarts", cluster => cluster.Storage.AbortAsync())
@@ -143,6 +142,9 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
     private static Fault OfFailover(string name, string what, StoreLayout layout, Func<FaultCluster, Task> hurt) =>
         new(name, what, hurt) { Layout = layout, MayLose = "the lag", PersistedBeyond = LoadKey.Capacity };
 
+    private static Fault OfPartition(string name, string what, Func<FaultCluster, IPAddress[]> lost) =>
+        new(name, what, cluster => CutAsync(cluster, lost(cluster))) { MemoryBeyond = 3 * LoadKey.PerSecond };
+
     private static async Task StopTwoAsync(FaultCluster cluster)
     {
         var first = cluster.Silos[1].StopAsync();
@@ -164,6 +166,8 @@ internal sealed record Fault(string Name, string Event, Func<FaultCluster, Task>
     private static Task HealSiloAsync(FaultCluster cluster) => cluster.Silos[2].Machine.HealAsync();
 
     private static IPAddress[] Others(FaultCluster cluster) => [.. cluster.Silos.Take(2).Select(silo => silo.Machine.Address)];
+
+    private static IPAddress[] OthersAndStore(FaultCluster cluster) => [.. Others(cluster), cluster.Storage.Machine.Address];
 
     private static Task Do(Action action)
     {
