@@ -49,8 +49,8 @@ internal static class LongTail
             using TrafficServers plain = new(), tail = new() { Options = ["--long-tail"] };
             var all = await StartAsync(plain, tail, servers => servers.StartThreeAsync(), kind, keyOf);
 
-            // Three processes compile their code, and shards move to the silos that have joined.
-            await Task.WhenAll(all[..^1].Select(asked => asked.Contender().MeasureAsync(session.Effort.RoundTime * 20)));
+            // Each cluster compiles its code for a minute of the whole machine, and shards move to the silos that have joined.
+            await Task.WhenAll(all[..^1].Select(asked => asked.Contender().MeasureAsync(session.Effort.RoundTime * 60)));
             await MeasureAsync(session, name, all, rates);
         }
     }
