@@ -126,6 +126,22 @@ rules:
     match: { purged: { present: true } }
     key: [purged]
     limit: { algorithm: credits, max: 1000, initial: 500 }
+  - id: named
+    only-by-name: true
+    key: [named]
+    limit: { algorithm: fixed-window, limit: 70, window: 1d }
+  - id: edited
+    match: { edited: { present: true } }
+    key: [edited]
+    limit: { algorithm: fixed-window, limit: 800, calendar: month }
+  - id: fast
+    match: { fast: { present: true } }
+    key: [fast]
+    limit: { algorithm: fixed-window, limit: 10, window: 1s }
+  - id: bulk
+    match: { bulk: { present: true } }
+    key: [bulk]
+    limit: { algorithm: queue, capacity: 40, drain: 1/h, max-age: 2d }
   - id: removed
     match: { path: /removed }
     limit: { algorithm: gcra, burst: 90, rate: 3/s }
