@@ -23,13 +23,10 @@ internal sealed partial class ClusterFormat(
     public const int Ledger = 2;
 
     /// <summary>
-    /// Adds refunds that end a request, the calls that hold a repeated request, marks of records that earlier limits have left, pauses, and
-    /// rules that apply only by name.
+    /// Adds refunds that end a request, the calls that hold a repeated request, marks of records that earlier limits have left, pauses,
+    /// rules that apply only by name, and shards.
     /// </summary>
     public const int RequestLife = 3;
-
-    /// <summary>The same format also adds shards.</summary>
-    public const int Shards = RequestLife;
 
     /// <summary>The newest format that this version reads.</summary>
     public const int Latest = RequestLife;
@@ -55,9 +52,6 @@ internal sealed partial class ClusterFormat(
         var isCurrent = ReferenceEquals(seen.Manifest, manifests.Current) && ReferenceEquals(seen.Members, membership?.CurrentSnapshot);
         return format <= (isCurrent ? seen.Format : Look(manifests));
     }
-
-    /// <summary>Whether some silo is known not to read this format. <see cref="Has"/> is also false while the format of a silo is unknown.</summary>
-    public bool Lacks(int format) => !Has(format) && manifests!.Current.Silos.Any(silo => !silo.Key.IsClient && FormatOf(silo.Value) < format);
 
     /// <summary>Looks at every change of the cluster, so that the format is known when the first question comes while a silo is stopping.</summary>
     public async Task FollowAsync(CancellationToken cancellationToken)

@@ -106,7 +106,6 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<IStorageProbe, StorageProbe>();
         services.TryAddSingleton<QueueMemory>();
         services.TryAddSingleton<BucketContext>();
-        services.TryAddSingleton<ShardArrival>();
         services.TryAddSingleton<IBucketList, ClusterBucketList>();
         services.TryAddSingleton<SiloReports>();
         services.TryAddSingleton<INodes>(CreateOverHosts<ClusterNodes>);

@@ -13,6 +13,7 @@ using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
+using Throttle.Grains.Shards;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
@@ -35,7 +36,7 @@ internal sealed class BucketContext(
 
     public ClusterLosses Losses { get; } = losses;
 
-    public ShardArrival Shards => field ??= services.GetRequiredService<ShardArrival>();
+    public ShardDirectory Shards => field ??= services.GetRequiredService<ShardDirectory>();
 
     public HandOver HandOver { get; } = handOver;
 

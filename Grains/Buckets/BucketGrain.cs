@@ -2,7 +2,6 @@ using Orleans.Concurrency;
 using Orleans.Placement;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
-using Throttle.Grains.Ownership;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
@@ -11,19 +10,13 @@ namespace Throttle.Grains.Buckets;
 /// <remarks>
 /// <para>Reentrant, because calls stay open while their callers wait. No code awaits between reading the bucket and taking permits.</para>
 /// <para>A <see cref="TokenBucketGrain"/> starts on the silo of its key's shard, and leaves a row if it must end. A queue is placed by Orleans' hash,
-/// and Orleans migrates it. So it does with every bucket while the cluster has a silo of version 0.2.0.</para>
+/// and Orleans migrates it.</para>
 /// </remarks>
 [Reentrant]
 [HashBasedPlacement]
 [CollectionAgeLimit(Minutes = 2)]
-internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IBucketGrain, IErasableGrain, IDisposable
+internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, IDisposable
 {
-    private const string MigrationKey = "throttle.bucket";
-    private const string StoppingKey = "throttle.stopping";
-
-    // The stopping silo whose handover counts this bucket: another one until the activation has started, and this one at its end.
-    private SiloAddress? _countedBy;
-
     protected BucketGrain(BucketContext context, bool isQueue)
     {
         GrainContext = context.Silo.Current.GrainContext;
@@ -98,7 +91,7 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         // After an error or a second activation, the state in memory may be wrong. After a kill, there is no time to store it.
         var isSound = code is not (DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation);
         var isTrusted = isSound && !cancellationToken.IsCancellationRequested;
-        var hasShard = Owner.Tenancy.Shard is { State: not ShardState.ByKey };
+        var hasShard = Owner.Tenancy.Shard is not null;
         try
         {
             await OnEndAsync(isTrusted, code);
@@ -110,31 +103,9 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
             Owner.Tenancy.End(isIdle, mustKeep: isSound && hasShard && (durable.Storage is null || mustMove));
         }
 
-        if (isTrusted && !hasShard)
+        if (isTrusted)
         {
-            Migrate(code);
-        }
-    }
-
-    public virtual void OnDehydrate(IDehydrationContext dehydrationContext)
-    {
-        if (BucketLoader.Pack(Owner) is { } moved)
-        {
-            dehydrationContext.TryAddValue(MigrationKey, moved);
-            if (_countedBy is not null)
-            {
-                dehydrationContext.TryAddValue(StoppingKey, _countedBy);
-                Context.HandOver.CountPacked();
-            }
-        }
-    }
-
-    public virtual void OnRehydrate(IRehydrationContext rehydrationContext)
-    {
-        if (rehydrationContext.TryGetValue<MovedBucket>(MigrationKey, out var moved))
-        {
-            BucketLoader.Arrive(Owner, moved!);
-            rehydrationContext.TryGetValue(StoppingKey, out _countedBy);
+            OnStored(code);
         }
     }
 
@@ -144,14 +115,24 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
         if (Owner.State != OwnerState.Ended)
         {
             Owner.End();
-            Owner.Tenancy.End(isIdle: false, mustKeep: Owner.Tenancy.Shard is { State: not ShardState.ByKey });
+            Owner.Tenancy.End(isIdle: false, mustKeep: Owner.Tenancy.Shard is not null);
         }
+    }
+
+    /// <summary>Called when the activation has taken its key.</summary>
+    protected virtual void OnBegin()
+    {
     }
 
     /// <summary>Called when the activation ends, before the bucket is stored.</summary>
     /// <param name="isTrusted">Whether the state in memory may be stored.</param>
     /// <param name="reason">The reason for the end.</param>
     protected virtual Task OnEndAsync(bool isTrusted, DeactivationReasonCode reason) => Task.CompletedTask;
+
+    /// <summary>Called after the last write of an activation, if its state in memory can be trusted.</summary>
+    protected virtual void OnStored(DeactivationReasonCode reason)
+    {
+    }
 
     /// <inheritdoc cref="OpenCall.Begin"/>
     protected OpenCall Admit(int factor = 1) => OpenCall.Begin(Owner, factor);
@@ -170,46 +151,21 @@ internal abstract class BucketGrain : IGrainBase, IGrainMigrationParticipant, IB
             Owner.Tenancy.TakeRoom();
         }
 
-        if (Interlocked.Exchange(ref _countedBy, null) is { } stopping)
-        {
-            Context.HandOver.CountArrival(stopping);
-        }
-
+        OnBegin();
         return true;
     }
 
     private async Task BeginLaterAsync(CancellationToken cancellationToken)
     {
-        if (!await Context.Shards.WaitAsync(Owner, _countedBy, cancellationToken) || !TryBegin())
+        await Context.Shards.WaitForOpeningAsync(Owner.Tenancy.Shard!, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        if (cancellationToken.IsCancellationRequested || !TryBegin())
         {
-            Context.Shards.DropStaleEntry(GrainContext.GrainId);
             Owner.End();
 
             // Deactivate cancels this start. On the grain's scheduler, Orleans 10.4 would run the whole end inside that call, and then set the
             // state back to Deactivating. A message that arrived after that would never be forwarded.
             await Task.Run(() => Owner.Leave(), CancellationToken.None);
-        }
-    }
-
-    private void Migrate(DeactivationReasonCode code)
-    {
-        var durable = Owner.Durable;
-
-        // Work in memory also moves while its rule is gone, and so is its bucket.
-        if ((!Owner.HasWork && durable.Bucket?.IsFresh(Owner.Now) != false) || (durable.Storage is not null && code == DeactivationReasonCode.ActivationIdle))
-        {
-            return;
-        }
-
-        if (durable is { Bucket: not null, Storage: null } && code == DeactivationReasonCode.ShuttingDown)
-        {
-            _countedBy = Context.HandOver.Self;
-            Context.HandOver.CountLeaving();
-        }
-
-        if (Context.Silo.HasOtherSilos)
-        {
-            this.MigrateOnIdle();
         }
     }
 }

@@ -13,15 +13,14 @@ namespace Throttle.Grains.Buckets;
 /// which to start, when it is enqueued. The timer only wakes the grain: the time alone decides which item is due.
 /// </summary>
 [GrainType("throttle-leaky-bucket")]
-internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
+internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainMigrationParticipant
 {
-    private const string WorkMigrationKey = "throttle.work";
-
     // The longest wait for a current delivery at the end of the activation. It is real time, because the delivery runs code of the user.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly DurableWork _work;
     private readonly WorkSlots _slots;
+    private readonly QueueMigration _migration;
     private readonly CancellationTokenSource _stopping = new();
 
     // New work that storage may not have yet, with the last call that stores it.
@@ -31,7 +30,12 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
     private bool _hasExpiry;
 
     public LeakyBucketGrain(BucketContext context)
-        : base(context, isQueue: true) => (_work, _slots) = (Owner.Work!, new(Owner));
+        : base(context, isQueue: true)
+    {
+        _work = Owner.Work!;
+        _slots = new(Owner);
+        _migration = new(Owner);
+    }
 
     private long Now => Owner.Now;
 
@@ -136,24 +140,13 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain
         return reply ?? Reply(WorkOutcome.Full);
     }
 
-    public override void OnDehydrate(IDehydrationContext dehydrationContext)
-    {
-        base.OnDehydrate(dehydrationContext);
-        if (_work.Pack() is { } work)
-        {
-            // The new silo activates the grain because of this entry.
-            dehydrationContext.TryAddValue(WorkMigrationKey, work);
-        }
-    }
+    public void OnDehydrate(IDehydrationContext dehydrationContext) => _migration.Pack(dehydrationContext);
 
-    public override void OnRehydrate(IRehydrationContext rehydrationContext)
-    {
-        base.OnRehydrate(rehydrationContext);
-        if (rehydrationContext.TryGetValue<WorkRecord>(WorkMigrationKey, out var work))
-        {
-            _work.Arrive(work!);
-        }
-    }
+    public void OnRehydrate(IRehydrationContext rehydrationContext) => _migration.Unpack(rehydrationContext);
+
+    protected override void OnBegin() => _migration.CountArrival();
+
+    protected override void OnStored(DeactivationReasonCode reason) => _migration.MoveIfNeeded(this, reason);
 
     protected override async Task OnEndAsync(bool isTrusted, DeactivationReasonCode reason)
     {

@@ -54,7 +54,7 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
         var row = new SleepingBucket(terms, presumed ?? Bucket.Create(rule.Limit, now), now);
 
         // The caller may lock other buckets, so none is dropped here.
-        if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(call.Key, row.StateBytes)) && shard.TryAdd(table, call.Key, row, isRegistered: false))
+        if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(call.Key, row.StateBytes)) && shard.TryAdd(table, call.Key, row))
         {
             return row;
         }

@@ -1,15 +1,13 @@
-using Orleans.Runtime.Placement;
 using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;
 
 /// <summary>Drops the rows of buckets that are full again, and wakes those that need their grain.</summary>
-internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycleParticipant<ISiloLifecycle>
 {
     private const int WokenTogether = 256;
 
@@ -31,13 +29,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, ILocalSiloD
     // If full rows could stay again as soon as there are few, most new ones would live long enough for the collector to copy them twice.
     private long _crowdedUntil;
 
-    public void Participate(ISiloLifecycle lifecycle)
-    {
-        lifecycle.Subscribe(nameof(RowSweep), ServiceLifecycleStage.Active, StartAsync);
-
-        // In this stage, new activations go to other silos.
-        lifecycle.Subscribe(nameof(RowSweep), ServiceLifecycleStage.GrainDeactivation, _ => Task.CompletedTask, PassRecordsOnAsync);
-    }
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(RowSweep), ServiceLifecycleStage.Active, StartAsync);
 
     /// <summary>Checks some rows of each table.</summary>
     public Task SweepAsync()
@@ -59,12 +51,9 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, ILocalSiloD
         return WakeAsync(due, silo.Draining);
     }
 
-    /// <summary>Starts the grain of a bucket, on this silo unless it has an activation elsewhere.</summary>
-    public async Task ActivateAsync(string grainKey)
-    {
-        RequestContext.Set(IPlacementDirector.PlacementHintKey, self.SiloAddress);
+    /// <summary>Starts the grain of a bucket.</summary>
+    public async Task ActivateAsync(string grainKey) =>
         await _references.Create(grainKey).LeaveAsync(Guid.Empty, CancellationToken.None).ConfigureAwait(false);
-    }
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
@@ -81,22 +70,6 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, ILocalSiloD
         }
     }
 
-    /// <summary>Lets other silos load the buckets whose records only a grain can delete, unless these move with their shards.</summary>
-    private Task PassRecordsOnAsync(CancellationToken cancellationToken)
-    {
-        var rows =
-            from table in owned.Tables
-            where table.Asleep > 0
-            from entry in table.Buckets
-            where entry.Value is StoredRow { WakeAt: not Ticks.Never }
-            select new Row(table, entry.Key, entry.Value);
-        return owned.Shards.IsInUse ? Task.CompletedTask : WakeAsync(rows.TakeWhile(_ => silo.HasOtherSilos), cancellationToken);
-    }
-
-    /// <summary>Without an open shard, only an activation keeps other silos from getting the key.</summary>
-    private bool NeedsGrain(Row row, long now) => row.Bucket.Room > 0 && (row.Bucket.WakeAt <= now
-        || (row.Bucket is SleepingBucket && owned.Shards.HasRegisteredKeys && owned.Shards.Of(row.Table.Owner, row.Key).State == ShardState.ByKey));
-
     private void Sweep(BucketTable table, List<Row> due)
     {
         var hand = _hands.TryGetValue(table, out var known) ? known : _hands[table] = table.Entries.GetEnumerator();
@@ -110,7 +83,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, ILocalSiloD
             }
 
             var (key, bucket) = hand.Current;
-            if (NeedsGrain(new(table, key, bucket), now))
+            if (bucket.Room > 0 && bucket.WakeAt <= now)
             {
                 due.Add(new(table, key, bucket));
             }
@@ -171,27 +144,15 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned, ILocalSiloD
         {
             await ActivateAsync(row.GrainKey).ConfigureAwait(false);
         }
-        else if (!await TryLoadAsync(row.GrainKey).ConfigureAwait(false))
+        else if (BucketGrainKey.IsInline(row.GrainKey))
         {
-            return;
+            await _references.Create(row.GrainKey).AskAsync(InlineCalls.Look, CancellationToken.None).ConfigureAwait(false);
         }
-
-        lock (row.Bucket)
+        else
         {
-            // If such a row is still here, another silo has the grain. That silo has read the record, or has begun a new bucket.
-            if (owned.Shards.Of(row.Table.Owner, row.Key).State == ShardState.ByKey)
-            {
-                row.Table.TryReplace(row.Key, row.Bucket, null);
-            }
+            var grain = _references.Create(row.GrainKey);
+            await grain.RunAsync(Load, silo.Rules.Current.Version, cancellationToken: CancellationToken.None).ConfigureAwait(false);
         }
-    }
-
-    private async Task<bool> TryLoadAsync(string grainKey)
-    {
-        var grain = _references.Create(grainKey);
-        return BucketGrainKey.IsInline(grainKey)
-            ? (await grain.AskAsync(InlineCalls.Look, CancellationToken.None).ConfigureAwait(false)).Error is null
-            : (await grain.RunAsync(Load, silo.Rules.Current.Version, cancellationToken: CancellationToken.None).ConfigureAwait(false)).Error is null;
     }
 
     private readonly record struct Row(BucketTable Table, string Key, OwnedBucket Bucket)

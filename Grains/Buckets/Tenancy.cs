@@ -30,8 +30,6 @@ internal sealed class Tenancy(BucketOwner owner)
 
     private string Key => owner.Key.Name.Key;
 
-    private bool IsRegistered => owner.Activation.RegisteredAt != MembershipVersion.MinValue;
-
     /// <summary>Takes the key for an activation that has started.</summary>
     /// <returns>The owner for the grain to use: this one, or the one that has the key already. Null if the shard does not admit the key.</returns>
     public BucketOwner? TryBegin()
@@ -45,7 +43,7 @@ internal sealed class Tenancy(BucketOwner owner)
         OwnedBucket? previous;
         do
         {
-            if (Shard?.Admits(IsRegistered) == false)
+            if (Shard?.AdmitsKeys == false)
             {
                 return null;
             }
@@ -130,7 +128,7 @@ internal sealed class Tenancy(BucketOwner owner)
     {
         if (previous is null)
         {
-            return Shard?.TryAdd(_table!, Key, owner.Direct, IsRegistered) ?? _table!.Entries.TryAdd(Key, owner.Direct);
+            return Shard?.TryAdd(_table!, Key, owner.Direct) ?? _table!.Entries.TryAdd(Key, owner.Direct);
         }
 
         if (!previous.IsAsleep)
@@ -157,7 +155,7 @@ internal sealed class Tenancy(BucketOwner owner)
         {
             BucketLoader.Arrive(owner, moved.Bucket);
         }
-        else if (owner.Durable.Arrived is null)
+        else
         {
             // The record counts even if the key's limit is now kept in memory.
             owner.Durable.MoveToStorage();
@@ -227,7 +225,7 @@ internal sealed class Tenancy(BucketOwner owner)
         var kept = durable.Storage is null ? fullAfter : Math.Min(fullAfter, durable.TimeToKeep(now, level, isInUse: false));
         var needsGrain = durable.Storage is not null && !Context.IsStoreSwept && fullAfter != Ticks.Never;
 
-        // Orleans may still migrate the activation, which must not bring a second copy.
+        // The row must have the only copy.
         durable.Forget();
         return moved.Own is not null || !isExact
             ? new(moved, level.Remaining, now, needsGrain: true)

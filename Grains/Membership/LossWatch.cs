@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
-using Throttle.Client;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Membership;
@@ -17,7 +16,6 @@ internal sealed partial class LossWatch(
     OwnedBuckets owned,
     SiloAgents agents,
     FirstHost first,
-    ClusterFormat format,
     ClockWatch clock,
     IClusterMembershipService membership,
     IMembershipTable table,
@@ -58,7 +56,7 @@ internal sealed partial class LossWatch(
         var asked = Others();
         var reports = await agents.AskAsync<LossReport>(
             agents.FindHosts(), async agent => await agent.GetLossesAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
-        ChooseShards(reports);
+        RequireShards(reports);
         var rows = await table.ReadAllAsync(_stopping.Token).ConfigureAwait(false);
 
         // Silent silos make the questions take seconds. A silo that has become active meanwhile has the cluster's time.
@@ -76,13 +74,14 @@ internal sealed partial class LossWatch(
         }
     }
 
-    /// <summary>Follows the hosts that answer. If none does, shards are the safe side, because their openings wait for every host.</summary>
-    private void ChooseShards(LossReport?[] reports)
+    /// <summary>Refuses hosts that still give each key an entry in Orleans' directory. A silent host is safe, because openings wait for it.</summary>
+    private static void RequireShards(LossReport?[] reports)
     {
-        var answers = reports.OfType<LossReport>().ToArray();
-        if (format.Lacks(ClusterFormat.Shards) || (answers.Length > 0 && !Array.Exists(answers, report => report.UsesShards)))
+        if (Array.Exists(reports, report => report is { UsesShards: false }))
         {
-            owned.Shards.StartByKey();
+            throw new OrleansConfigurationException(
+                "The cluster has not switched to format 3, which this silo needs. Upgrade all silos to 0.3.0, wait until they log that the cluster "
+                + "switches to shards, and start this silo again. Or stop all silos, and then start this one, which opens their data.");
         }
     }
 
@@ -101,9 +100,7 @@ internal sealed partial class LossWatch(
             losses.HearGoodbye(silo);
         }
 
-        // The last host may be stopping. Without shards, it then has no silo to which it could hand its buckets over.
-        var latest = report.UsesShards && owned.Shards.IsInUse ? report.LossAgeWithShards : Others().Length == 0 ? TimeSpan.Zero : report.LatestLossAge;
-        if (latest is { } age)
+        if (report.LossAgeWithShards is { } age)
         {
             losses.Learn(age);
         }
@@ -185,7 +182,7 @@ internal sealed partial class LossWatch(
             cancellationToken).ConfigureAwait(false);
     }
 
-    private long CountInShards() => owned.Shards.IsInUse ? owned.Count + owned.Shards.All.Sum(shard => shard.Parcel.Length) : 0;
+    private long CountInShards() => owned.Count + owned.Shards.All.Sum(shard => shard.Parcel.Length);
 
     private SiloAddress[] Others() => [.. agents.ActiveSilos.Where(silo => !silo.Equals(self.SiloAddress))];
 

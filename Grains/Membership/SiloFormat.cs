@@ -8,8 +8,6 @@ namespace Throttle.Grains.Membership;
 /// <summary>Names the newest format that this silo reads in its grain manifest; see <see cref="ClusterFormat"/>.</summary>
 internal sealed class SiloFormat(int format) : IGrainPropertiesProvider
 {
-    public int Format => format;
-
     public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
     {
         if (grainClass == typeof(RuleGrain))

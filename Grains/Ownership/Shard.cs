@@ -28,6 +28,9 @@ internal sealed class Shard(int number, OwnedBuckets owned)
 
     public ShardState State => _state;
 
+    /// <summary>Whether a key may get an owner on this silo.</summary>
+    public bool AdmitsKeys => _state == ShardState.Open;
+
     /// <summary>The activation of the shard's grain on this silo, which is also the id of its opening; null if there is none.</summary>
     public IGrainContext? Grain => _grain;
 
@@ -72,15 +75,12 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    /// <param name="isRegistered">Whether the key has an activation with an entry in Orleans' grain directory.</param>
-    public bool Admits(bool isRegistered) => _state is var state && (state == ShardState.Open || (state == ShardState.ByKey && isRegistered));
-
     /// <summary>Gives a key its first entry, if the state admits it, and the key has none.</summary>
-    public bool TryAdd(BucketTable table, string key, OwnedBucket bucket, bool isRegistered)
+    public bool TryAdd(BucketTable table, string key, OwnedBucket bucket)
     {
         lock (_adding)
         {
-            if (!Admits(isRegistered))
+            if (!AdmitsKeys)
             {
                 return false;
             }
@@ -116,7 +116,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    /// <summary>Agrees to an opening, and registers no further key.</summary>
+    /// <summary>Agrees to an opening.</summary>
     /// <param name="grain">The grain that opens the shard; null if it is on another silo.</param>
     /// <returns>Whether the opener must take pages; null if this silo has another activation of the grain.</returns>
     public bool? Consent(IGrainContext? grain)
@@ -128,17 +128,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return null;
             }
 
-            CloseIf(ShardState.ByKey);
             return _state == ShardState.Open || HasBuckets;
-        }
-    }
-
-    /// <summary>Admits no further key, unless some are here. The silo stops, and would have to hand them over.</summary>
-    public void CloseIfUnused()
-    {
-        lock (_adding)
-        {
-            _state = _state == ShardState.ByKey && !_hasKeys ? ShardState.Closed : _state;
         }
     }
 
@@ -151,7 +141,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         lock (_gate)
         {
             ending = null;
-            if (_grain is not null || _state == ShardState.ByKey)
+            if (_grain is not null)
             {
                 return null;
             }
@@ -215,29 +205,11 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    /// <summary>Drops all buckets, as a crash would, and leaves the keys to Orleans' grain directory.</summary>
-    /// <returns>False while owners have not ended yet.</returns>
-    public bool TryFallBack()
-    {
-        lock (_gate)
-        {
-            _grain?.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "The cluster uses no shards."), CancellationToken.None);
-            _grain = null;
-            if (_state != ShardState.ByKey && Drain() is null)
-            {
-                (_parcel, _leaving, _state) = (null, null, ShardState.ByKey);
-                Signal();
-            }
-
-            return _state == ShardState.ByKey;
-        }
-    }
-
-    private void CloseIf(ShardState state)
+    private void Close()
     {
         lock (_adding)
         {
-            _state = _state == state ? ShardState.Closed : _state;
+            _state = ShardState.Closed;
         }
     }
 
@@ -245,7 +217,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     /// <returns>Completes when these owners have ended; null if there are none.</returns>
     private Task? Drain()
     {
-        CloseIf(ShardState.Open);
+        Close();
         _leaving ??= _hasKeys ? owned.KeysIn(number) : [];
         var (ending, now) = (new List<Task>(), owned.Clock.Now);
         _leaving.RemoveAll(entry => TryPack(entry.Table, entry.Key, now, ending));

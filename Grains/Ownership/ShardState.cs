@@ -8,7 +8,4 @@ internal enum ShardState : byte
 
     /// <summary>All, with or without an activation.</summary>
     Open,
-
-    /// <summary>Those whose activation has an entry in Orleans' grain directory, which is all that a silo of version 0.2.0 knows.</summary>
-    ByKey,
 }

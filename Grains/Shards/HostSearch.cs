@@ -1,4 +1,3 @@
-using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
@@ -56,13 +55,10 @@ internal sealed class HostSearch(SiloContext silo, SiloAgents agents, HostMember
     private async Task<ShardMoves?[]> AskRoundAsync(
         SiloAddress[] asked, Func<ISiloAgent, Task<string[]>> find, HashSet<string> keys, TimeSpan patience, CancellationToken cancellationToken)
     {
-        var hasShards = silo.Format.Has(ClusterFormat.Shards);
-        var before = await AskEachAsync(asked, (agent, _) => GetMovesAsync(agent, long.MaxValue)).ConfigureAwait(false);
+        var before = await AskEachAsync(asked, (agent, _) => agent.GetMovesAsync(long.MaxValue)).ConfigureAwait(false);
         var found = await AskEachAsync(before, (agent, _) => find(agent)).ConfigureAwait(false);
         keys.UnionWith(found.SelectMany(some => some ?? []));
-        return await AskEachAsync(found, (agent, i) => GetMovesAsync(agent, before[i]!.Latest)).ConfigureAwait(false);
-
-        Task<ShardMoves> GetMovesAsync(ISiloAgent agent, long since) => hasShards ? agent.GetMovesAsync(since) : Task.FromResult(new ShardMoves(0, [], 0));
+        return await AskEachAsync(found, (agent, i) => agent.GetMovesAsync(before[i]!.Latest)).ConfigureAwait(false);
 
         Task<T?[]> AskEachAsync<T>(IReadOnlyList<object?> previous, Func<ISiloAgent, int, Task<T>> ask)
             where T : class => Task.WhenAll(asked.Select((host, i) => previous[i] is null

@@ -4,8 +4,10 @@ namespace Throttle.Grains.Shards;
 [Alias("throttle.IShardGrain")]
 internal interface IShardGrain : IGrainWithIntegerKey
 {
-    /// <summary>Returns the silo on which the shard is open or opening; null if that silo uses no shards.</summary>
-    /// <param name="isByKey">Whether the caller still registers the shard's keys one by one. An open shard then collects its buckets again.</param>
+    /// <summary>Returns the silo on which the shard is open or opening; null only from a silo of 0.3.0 that has not switched to shards.</summary>
+    /// <param name="isByKey">
+    /// Whether the caller runs 0.3.0, and has not finished its switch to shards. An open shard then collects its buckets again.
+    /// </param>
     [Alias("Locate")]
     Task<SiloAddress?> LocateAsync(bool isByKey);
 }

@@ -5,10 +5,10 @@ using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Shards;
 
-/// <summary>Brings shards to their homes, a few at a time: after a join, a crash or an upgrade, and before this silo stops.</summary>
+/// <summary>Brings shards to their homes, a few at a time: after a join or a crash, and before this silo stops.</summary>
 /// <remarks>It only ends grains and calls them. Each new activation takes its buckets by itself, so a step that fails loses nothing.</remarks>
 internal sealed partial class Rebalancer(
-    SiloContext silo, OwnedBuckets owned, ShardHost host, ShardHomes homes, ShardDirectory directory, SiloAgents agents, HostMembership hosts,
+    SiloContext silo, OwnedBuckets owned, ShardHomes homes, ShardDirectory directory, SiloAgents agents, HostMembership hosts,
     IStorageProbe storage, ILocalSiloDetails self, ILogger<Rebalancer> log) : ILifecycleParticipant<ISiloLifecycle>
 {
     // Calls to a moving shard wait for it, so a step must be short.
@@ -17,7 +17,6 @@ internal sealed partial class Rebalancer(
     private const int MostEnds = 3;
 
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan FormatPause = TimeSpan.FromSeconds(1);
 
     public void Participate(ISiloLifecycle lifecycle)
     {
@@ -36,17 +35,7 @@ internal sealed partial class Rebalancer(
     private Task StartAsync(CancellationToken cancellationToken)
     {
         WatchMembersAsync().Ignore();
-        WatchFormatAsync().Ignore();
         return Task.CompletedTask;
-    }
-
-    private async Task WatchFormatAsync()
-    {
-        while (true)
-        {
-            await host.FallBackIfNeededAsync(silo.Draining).ConfigureAwait(false);
-            await Task.Delay(FormatPause, silo.RealTime, silo.Draining).ConfigureAwait(false);
-        }
     }
 
     private async Task WatchMembersAsync()
@@ -55,12 +44,12 @@ internal sealed partial class Rebalancer(
         {
             var version = hosts.CurrentSnapshot.Version;
             await Task.Delay(silo.Options.RebalanceInterval, silo.RealTime, silo.Draining).ConfigureAwait(false);
-            var (silos, maySwitch) = (homes.Staying, IsSettled(version) && await MaySwitchAsync(version).ConfigureAwait(false));
-            if (owned.Shards.IsInUse && IsSettled(version))
+            var silos = homes.Staying;
+            if (IsSettled(version))
             {
                 // Each silo begins with its own shards. Meanwhile the openings of the others tell it where the rest are.
                 var ordered = owned.Shards.All.OrderBy(shard => shard.Grain is null && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress));
-                await BringHomeAsync(ordered.Where(shard => IsStray(shard, silos, maySwitch)), () => IsSettled(version)).ConfigureAwait(false);
+                await BringHomeAsync(ordered.Where(shard => IsStray(shard, silos)), () => IsSettled(version)).ConfigureAwait(false);
             }
         }
     }
@@ -69,38 +58,19 @@ internal sealed partial class Rebalancer(
         hosts.CurrentSnapshot.Version == version && owned.IsOpen && homes.Staying is var staying
         && staying.Contains(self.SiloAddress) && staying.Length == agents.ActiveSilos.Length;
 
-    /// <summary>Whether shards may replace the entries for each key. A silo that is joining or stopping may be an old one.</summary>
-    private async Task<bool> MaySwitchAsync(MembershipVersion version)
-    {
-        if (!owned.Shards.All.Any(shard => shard.State == ShardState.ByKey)
-            || hosts.CurrentSnapshot.Members.Values.Any(member => member.Status is not (SiloStatus.Active or SiloStatus.Dead))
-            || !silo.Format.Has(ClusterFormat.Shards)
-            || !host.TryUseShards())
-        {
-            return false;
-        }
-
-        // In this order, a joining silo either is in the table that this one reads, or hears from it that the cluster uses shards.
-        var reading = hosts.Refresh(default, silo.Draining).AsTask().WaitAsync(LongestStep, silo.RealTime, silo.Draining);
-        await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return reading.IsCompletedSuccessfully && IsSettled(version);
-    }
-
     /// <summary>Unused shards open ahead of their first key, because a silent host would hold up their opening.</summary>
-    private bool IsStray(Shard shard, SiloAddress[] silos, bool maySwitch)
+    private bool IsStray(Shard shard, SiloAddress[] silos)
     {
         if (!silo.Options.OpensUnusedShards && !shard.HasBuckets && !directory.WasFound(shard))
         {
             return false;
         }
 
-        return shard.State == ShardState.ByKey ? maySwitch
-            : (shard.State == ShardState.Closed && shard.HasBuckets) || !ShardHomes.HomeOf(shard.Number, silos).Equals(directory.Find(shard));
+        return (shard.State == ShardState.Closed && shard.HasBuckets) || !ShardHomes.HomeOf(shard.Number, silos).Equals(directory.Find(shard));
     }
 
     private async Task HandOverAsync(CancellationToken cancellationToken)
     {
-        var usesShards = owned.Shards.BeginStop();
         homes.Exclude(self.SiloAddress);
         for (var pass = 1; !cancellationToken.IsCancellationRequested; pass++)
         {
@@ -120,7 +90,7 @@ internal sealed partial class Rebalancer(
             await directory.PauseAsync(pass, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        bool MayGoOn() => usesShards && owned.Shards.IsInUse && owned.IsOpen && homes.Staying.Length > 0 && !cancellationToken.IsCancellationRequested;
+        bool MayGoOn() => owned.IsOpen && homes.Staying.Length > 0 && !cancellationToken.IsCancellationRequested;
     }
 
     private async Task BringHomeAsync(IEnumerable<Shard> strays, Func<bool> mayGoOn)

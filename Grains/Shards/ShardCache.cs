@@ -52,6 +52,5 @@ internal sealed class ShardCache(IServiceProvider services, IOptions<GrainDirect
 
     public void Dispose() => DisposeAsync().AsTask().Ignore();
 
-    private Shard? ShardOf(GrainId grain) =>
-        grain.Type.Equals(BucketPlacement.Buckets) && Hosted.Of(grain) is { State: not ShardState.ByKey } shard ? shard : null;
+    private Shard? ShardOf(GrainId grain) => grain.Type.Equals(BucketPlacement.Buckets) ? Hosted.Of(grain) : null;
 }

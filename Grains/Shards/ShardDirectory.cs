@@ -25,12 +25,12 @@ internal sealed class ShardDirectory(
     private readonly SiloAddress?[] _hosts = new SiloAddress[ShardNumber.Count];
     private readonly Task?[] _locating = new Task[ShardNumber.Count];
 
-    /// <summary>Returns the active silo on which a shard is open or opening; null if that is not known, or if its keys are registered one by one.</summary>
+    /// <summary>Returns the active silo on which a shard is open or opening; null if that is not known.</summary>
     public SiloAddress? Find(Shard shard)
     {
-        if (shard.State != ShardState.Closed)
+        if (shard.State == ShardState.Open)
         {
-            return shard.State == ShardState.Open ? self.SiloAddress : null;
+            return self.SiloAddress;
         }
 
         var host = shard.Grain is not null ? self.SiloAddress : _hosts[shard.Number] is { } known && !known.Equals(self.SiloAddress) ? known : null;
@@ -56,12 +56,11 @@ internal sealed class ShardDirectory(
     }
 
     /// <summary>Like <see cref="Find"/>, but asks until the silo is known.</summary>
-    /// <returns>Null if the shard's keys are registered one by one.</returns>
     /// <exception cref="SiloUnavailableException">No silo has taken the shard in time.</exception>
-    public async Task<SiloAddress?> SearchAsync(Shard shard)
+    public async Task<SiloAddress> SearchAsync(Shard shard)
     {
         var began = time.GetTimestamp();
-        for (var failed = 0; shard.State != ShardState.ByKey; failed++)
+        for (var failed = 0; ; failed++)
         {
             if (Find(shard) is { } host)
             {
@@ -75,8 +74,6 @@ internal sealed class ShardDirectory(
 
             await (failed % 2 == 0 ? LocateAsync(shard) : PauseAsync((failed + 1) / 2, CancellationToken.None)).ConfigureAwait(false);
         }
-
-        return null;
     }
 
     /// <summary>Waits while the shard opens on this silo. If it does not, the call that has come here shows that some silo's entry is wrong.</summary>
@@ -111,7 +108,7 @@ internal sealed class ShardDirectory(
         // The call is for all keys of the shard, and must not take one caller's placement hint.
         RequestContext.Clear();
         var before = _hosts[shard.Number];
-        var host = await grains.GetGrain<IShardGrain>(shard.Number).LocateAsync(shard.State == ShardState.ByKey).ConfigureAwait(false);
+        var host = await grains.GetGrain<IShardGrain>(shard.Number).LocateAsync(isByKey: false).ConfigureAwait(false);
 
         // An opening that has asked this silo meanwhile is newer than the answer.
         Interlocked.CompareExchange(ref _hosts[shard.Number], host, before);

@@ -7,7 +7,7 @@ namespace Throttle.Grains.Shards;
 /// <remarks>It has no state and never migrates, because Orleans drops the state of a migration that fails. Each activation collects the buckets.</remarks>
 [GrainType("throttle-shard")]
 [Immovable]
-internal sealed class ShardGrain(IGrainContext grainContext, SiloContext silo, OwnedBuckets owned, ShardHost host, ShardOpener opener, ILocalSiloDetails self)
+internal sealed class ShardGrain(IGrainContext grainContext, SiloContext silo, OwnedBuckets owned, ShardOpener opener, ILocalSiloDetails self)
     : IGrainBase, IShardGrain, IDisposable
 {
     // Without an activation, a stale entry in another silo's cache could move the shard.
@@ -20,24 +20,14 @@ internal sealed class ShardGrain(IGrainContext grainContext, SiloContext silo, O
 
     public Task OnActivateAsync(CancellationToken token)
     {
-        if (host.TryUseShards())
-        {
-            silo.Runtime.DelayDeactivation(grainContext, Lifetime);
-            _shard.Begin(grainContext);
-            _opening = _shard.State == ShardState.Open ? Task.CompletedTask : opener.OpenAsync(_shard, grainContext);
-        }
-
+        silo.Runtime.DelayDeactivation(grainContext, Lifetime);
+        _shard.Begin(grainContext);
+        _opening = _shard.State == ShardState.Open ? Task.CompletedTask : opener.OpenAsync(_shard, grainContext);
         return Task.CompletedTask;
     }
 
     public Task<SiloAddress?> LocateAsync(bool isByKey)
     {
-        if (_shard.Grain != grainContext)
-        {
-            grainContext.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "The silo uses no shards."), CancellationToken.None);
-            return Task.FromResult<SiloAddress?>(null);
-        }
-
         if (isByKey && _opening.IsCompleted)
         {
             _opening = opener.OpenAsync(_shard, grainContext);

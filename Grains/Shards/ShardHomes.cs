@@ -33,7 +33,7 @@ internal sealed class ShardHomes(SiloAgents agents)
         return home;
     }
 
-    /// <summary>Places a grain of a shard on the shard's home, unless the call names a silo. A stopping one is chosen only if all stop.</summary>
+    /// <summary>Places the grain of a shard on the shard's home, unless the call names a silo. A stopping one is chosen only if all stop.</summary>
     public SiloAddress Choose(int shard, PlacementTarget target, IPlacementContext context)
     {
         var silos = context.GetCompatibleSilos(target);

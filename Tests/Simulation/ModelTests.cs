@@ -11,8 +11,6 @@ public sealed class ModelTests
     [InlineData("shards", "CUTS=1 MOVES=1")]
     [InlineData("shards", "TWINS=1 MOVES=1 MISHAPS=1")]
     [InlineData("shards", "JOINS=1 MOVES=2")]
-    [InlineData("shards", "OLD=1 STOPS=1 CRASHES=1 MOVES=1")]
-    [InlineData("shards", "OLD=1 JOINS=1 MOVES=1 MISHAPS=1")]
     [InlineData("quota", "WITHOUT=0")]
     public async Task Model_WithAllGuards_HasOneOwnerAndEnds(string model, string events)
     {
@@ -32,11 +30,6 @@ public sealed class ModelTests
     [InlineData("shards", "JOINS=1 MOVES=2", "CatchUp")]
     [InlineData("shards", "CUTS=1", "Fence")]
     [InlineData("shards", "STOPS=1", "GoodbyeWhenEmpty")]
-    [InlineData("shards", "OLD=1", "ConsentFirst")]
-    [InlineData("shards", "OLD=1 STOPS=1", "NoConsentWhileMigrating")]
-    [InlineData("shards", "OLD=1 CRASHES=1", "LiveSender")]
-    [InlineData("shards", "OLD=1 JOINS=1", "FallBack")]
-    [InlineData("shards", "OLD=1 JOINS=1", "LossForOldSilo")]
     [InlineData("quota", "", "GrainAfterFailure")]
     [InlineData("quota", "", "ExactWrite")]
     [InlineData("quota", "", "UnstoredStateMoves")]

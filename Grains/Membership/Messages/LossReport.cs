@@ -12,6 +12,7 @@ internal sealed record LossReport(
 {
     /// <summary>
     /// Whether the silo uses shards. <see cref="LatestLossAge"/> is then zero, because a silo that does not must take all buckets for lost.
+    /// Every report must say so: a joining silo of 0.3.0 would otherwise start without shards, and a later one would refuse to start.
     /// </summary>
     [Id(3)]
     public bool UsesShards { get; init; }

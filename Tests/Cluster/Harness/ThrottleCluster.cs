@@ -241,7 +241,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
     public Task PlaceAsync(InProcessSiloHandle silo, string ruleId, string key = "") => Eventually.IsTrueAsync(
         async () =>
         {
-            if (Bucket(ruleId, key) is ITokenBucketGrain && OwnedOf(silo).Shards.IsInUse)
+            if (Bucket(ruleId, key) is ITokenBucketGrain)
             {
                 await MoveShardAsync(silo, ruleId, key);
             }
@@ -346,7 +346,6 @@ public sealed class ThrottleCluster : IAsyncDisposable
             silo.Services.AddSingleton(processor);
         }
 
-        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, OldSiloStart>();
         setup.Services(silo.Services);
         silo.AddThrottleGrains(options =>
         {

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Runtime.GrainDirectory;
 using Orleans.TestingHost;
-using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Core;
 using Throttle.Core.Rules;
@@ -26,7 +25,6 @@ public sealed class HandoverTests
     private static readonly Rule Daily = LimitBy.FixedWindow("daily", Limit, "1d", "user") with { OnError = OnError.Deny };
 
     private readonly CallCount _calls = new();
-    private int _format = ClusterFormat.Latest;
 
     [Fact]
     public async Task Acquire_NewKeysOfOpenShards_NeedNoMessageToTheDirectory()
@@ -67,70 +65,19 @@ public sealed class HandoverTests
         await AssertExactAsync(cluster, load);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Upgrade_UnderLoad_SwitchesToShardsAndKeepsEveryCount(bool hasOwnCache)
+    [Fact]
+    public async Task Move_UnderLoadWithTheApplicationsOwnCache_KeepsEveryCount()
     {
-        _format = ClusterFormat.Ledger;
-        await using var cluster = await StartAsync(1, services: services => _ = hasOwnCache
-            ? services.AddSingleton(provider => GrainDirectoryCacheFactory.CreateGrainDirectoryCache(provider, new() { CacheSize = 1_000 }))
-            : services);
-        _format = ClusterFormat.Latest;
-        var (old, first, second) = (cluster.Silos[0], await cluster.Host.StartAdditionalSiloAsync(), await cluster.Host.StartAdditionalSiloAsync());
-        await using var load = new Load([cluster.ThrottleOf(first), cluster.ThrottleOf(second)], callersEach: 2, Keys, callsAPause: 20);
+        await using var cluster = await StartAsync(2, services: services =>
+            services.AddSingleton(provider => GrainDirectoryCacheFactory.CreateGrainDirectoryCache(provider, new() { CacheSize = 1_000 })));
+        await using var load = new Load([.. cluster.Silos.Select(silo => cluster.ThrottleOf(silo))], callersEach: 2, Keys, callsAPause: 20);
         await load.AnsweredMoreAsync(4 * Keys);
-        Assert.Equal(0, OpenOn(first) + OpenOn(second));
 
-        await cluster.Host.StopSiloAsync(old);
-        await Eventually.IsTrueAsync(() => OpenOn(first) + OpenOn(second) == Keys, "the shard of each key is open");
-        await cluster.MoveShardAsync(first, Memory.Id, "0");
-        await cluster.MoveShardAsync(second, Memory.Id, "0");
+        await cluster.MoveShardAsync(cluster.Silos[0], Memory.Id, "0");
+        await cluster.MoveShardAsync(cluster.Silos[1], Memory.Id, "0");
         await load.AnsweredMoreAsync(4 * Keys);
 
         await AssertExactAsync(cluster, load);
-    }
-
-    /// <summary>Orleans recovers the entries of a lost silo only from activations that name its directory.</summary>
-    [Fact]
-    public async Task Crash_BeforeTheUpgradeEnds_KeepsTheEntriesOfNewSilos()
-    {
-        _format = ClusterFormat.Ledger;
-        await using var cluster = await StartAsync(2);
-        await cluster.UseAsync(Memory);
-        _format = ClusterFormat.Latest;
-        var (victim, upgraded) = (cluster.Silos[1], await cluster.Host.StartAdditionalSiloAsync());
-        for (var key = 0; key < 60; key++)
-        {
-            await cluster.PlaceAsync(upgraded, Memory.Id, $"{key}");
-            await cluster.ThrottleOf(upgraded).AcquireAsync([("user", $"{key}")]);
-        }
-
-        await cluster.KillAsync(victim);
-
-        cluster.Silos[0].ServiceProvider.GetRequiredService<IGrainDirectoryCache>().Clear();
-        await AssertRemainingAsync(cluster.ThrottleOf(cluster.Silos[0]), Limit - 2, keys: 60);
-    }
-
-    [Fact]
-    public async Task Join_OfAnOldSiloAfterTheUpgrade_CountsAsACrashUntilItLeaves()
-    {
-        await using var cluster = await StartAsync(2);
-        var upgraded = cluster.Silos.ToArray();
-        await AssertRemainingAsync(cluster.Throttle, Limit - 1);
-
-        _format = ClusterFormat.Ledger;
-        var old = await cluster.Host.StartAdditionalSiloAsync();
-        await Eventually.IsTrueAsync(
-            () => upgraded.All(silo => silo.Owned().Shards.All.All(shard => shard.State == ShardState.ByKey)), "all shards are given up");
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(6));
-
-        // A tenth has refilled since the loss. The quota has lost nothing.
-        await AssertEachAsync(cluster.ThrottleOf(old), [(Limit / 10) - 1, Limit - 2]);
-        await AssertEachAsync(cluster.ThrottleOf(upgraded[0]), [(Limit / 10) - 2, Limit - 3]);
-        await cluster.Host.StopSiloAsync(old);
-        await Eventually.IsTrueAsync(() => upgraded.Sum(OpenOn) == Keys, "the shard of each key is open again");
-        await AssertEachAsync(cluster.ThrottleOf(upgraded[1]), [(Limit / 10) - 3, Limit - 4]);
     }
 
     [Fact]
@@ -179,14 +126,11 @@ public sealed class HandoverTests
     private static int OpenOn(InProcessSiloHandle silo) =>
         Enumerable.Range(0, Keys).Count(key => silo.Owned().Shards.Of(Memory.Id, $"{key}").State == ShardState.Open);
 
-    private static Task<IReadOnlyList<Decision>> AskEachAsync(IThrottle throttle, int keys) =>
-        throttle.ReserveEachAsync([.. Enumerable.Range(0, keys).Select(key => new ThrottleRequest([("user", $"{key}")]))]).AsTask();
+    private static Task<IReadOnlyList<Decision>> AskEachAsync(IThrottle throttle) =>
+        throttle.ReserveEachAsync([.. Enumerable.Range(0, Keys).Select(key => new ThrottleRequest([("user", $"{key}")]))]).AsTask();
 
-    private static async Task AssertRemainingAsync(IThrottle throttle, long remaining, int keys = Keys) => Assert.All(
-        (await AskEachAsync(throttle, keys)).SelectMany(decision => decision.Rules), rule => Assert.Equal((remaining, null), (rule.Limiter.Remaining, rule.Error)));
-
-    private static async Task AssertEachAsync(IThrottle throttle, long[] remaining) =>
-        Assert.All(await AskEachAsync(throttle, Keys), decision => Assert.Equal(remaining, decision.Rules.Select(rule => rule.Limiter.Remaining)));
+    private static async Task AssertRemainingAsync(IThrottle throttle, long remaining) => Assert.All(
+        (await AskEachAsync(throttle)).SelectMany(decision => decision.Rules), rule => Assert.Equal((remaining, null), (rule.Limiter.Remaining, rule.Error)));
 
     /// <summary>Only a call that was under way when its silo ended may be charged twice.</summary>
     private async Task AssertExactAsync(ThrottleCluster cluster, Load load)
@@ -211,7 +155,7 @@ public sealed class HandoverTests
             Rules = [Memory with { Prefetch = Prefetch.Off }, Daily with { Prefetch = Prefetch.Off }],
             Services = all =>
             {
-                all.AddSingleton(new SiloFormat(_format)).AddSingleton<IOutgoingGrainCallFilter>(_calls);
+                all.AddSingleton<IOutgoingGrainCallFilter>(_calls);
                 services?.Invoke(all);
             },
             Buckets = options =>

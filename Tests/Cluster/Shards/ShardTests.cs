@@ -28,7 +28,7 @@ public sealed class ShardTests
     {
         shard.TryTakePage(0, out _);
 
-        Assert.False(shard.TryAdd(owned.TableOf("other"), "2", Row(), isRegistered: true));
+        Assert.False(shard.TryAdd(owned.TableOf("other"), "2", Row()));
         Assert.Equal(["slow/2"], owned.GrainKeys);
     });
 
@@ -72,7 +72,7 @@ public sealed class ShardTests
     {
         for (var rule = 0; rule < 4_999; rule++)
         {
-            Assert.True(shard.TryAdd(owned.TableOf($"rule-{rule}"), "2", Row(), isRegistered: false));
+            Assert.True(shard.TryAdd(owned.TableOf($"rule-{rule}"), "2", Row()));
         }
 
         var sizes = new List<int>();
@@ -93,7 +93,7 @@ public sealed class ShardTests
     {
         var owned = bench.Owner.Context.Owned;
         var shard = owned.Shards.Of(Slow.Id, "2");
-        Assert.True(shard.TryAdd(owned.TableOf(Slow.Id), "2", Row(), isRegistered: false));
+        Assert.True(shard.TryAdd(owned.TableOf(Slow.Id), "2", Row()));
         test(owned, shard);
         return Task.CompletedTask;
     });

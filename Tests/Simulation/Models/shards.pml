@@ -2,7 +2,7 @@
  * The opening, closing and handover of one shard with one key, on three silos. docs/shards.md describes the protocol.
  *
  * Safety: each grant is made on the key's latest state, or on a bucket that starts empty because the silo knows of a loss. The manual states a
- * bound for a silo that was declared dead and for one of 0.2.0 that joins late, so their grants are not checked, but the overlap must end.
+ * bound for a silo that was declared dead, so its grants are not checked, but the overlap must end.
  * Progress: there is no cycle, and in every final state each stop has ended and the key has one owner.
  *
  * A call is one step unless it is lost or late. ModelTests sets the numbers below, and removes each guard with -DWITHOUT=guard.
@@ -29,9 +29,6 @@
 #ifndef JOINS
 #define JOINS 0      /* 1: the third silo joins later */
 #endif
-#ifndef OLD
-#define OLD 0        /* 1: the third silo runs 0.2.0. It joins later, or else the cluster begins without shards */
-#endif
 
 #define LiveRefusal 1
 #define OpeningId 2
@@ -39,14 +36,9 @@
 #define CheckAtStart 4
 #define Acknowledgement 5
 #define SendWaitersAway 6
-#define FallBack 7
-#define CatchUp 8
-#define Fence 9
-#define GoodbyeWhenEmpty 10
-#define ConsentFirst 11
-#define NoConsentWhileMigrating 12
-#define LossForOldSilo 13
-#define LiveSender 14
+#define CatchUp 7
+#define Fence 8
+#define GoodbyeWhenEmpty 9
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -64,7 +56,6 @@
 
 #define Closed 0
 #define Open 1
-#define ByKey 2
 
 #define NoGrain 0
 #define Asking 1
@@ -79,11 +70,8 @@ typedef Silo {
     unsigned status : 2;        /* in the membership table */
     unsigned view : 6;          /* the table as this silo has read it */
     bit runs;
-    bit stops;
     bit saidGoodbye;
-    bit usesShards;
-    bit presumesLoss;
-    unsigned shard : 2;
+    bit shard;
     unsigned grain : 2;
     unsigned toAsk : 3;
     unsigned holders : 3;
@@ -91,7 +79,6 @@ typedef Silo {
     bit isStarting;             /* an activation exists, and has not taken the key yet */
     bit hasWaiter;
     bit drains;
-    bit isRegistered;           /* the activation has an entry in Orleans' directory */
     unsigned entry : 2;
     unsigned value : 3;         /* the grants that the entry knows of */
     unsigned parcel : 3;
@@ -103,35 +90,26 @@ Silo s[N];
 byte grants;
 byte moves = MOVES, mishaps = MISHAPS, stops = STOPS, crashes = CRASHES, cuts = CUTS, twins = TWINS;
 
-/* One late request, one late answer, and one activation that Orleans migrates. */
+/* One late request and one late answer. */
 byte requestFrom = Nobody, requestTo, requestAcknowledges;
 bit requestTakes;
 byte answerTo = Nobody, answerValue;
-byte migratingTo = Nobody, migratingFrom, migratingValue;
 
 #define Table (s[0].status | s[1].status << 2 | s[2].status << 4)
 #define Sees(h, x) (s[h].view >> 2 * x & 3)
 #define IsHost(status) (status == Active || status == ShuttingDown)
 #define IsMember(h) (s[h].runs && IsHost(s[h].status))
-#define IsOld(h) (OLD && h == 2)
-#define SeesOld(h) (OLD && IsHost(Sees(h, 2)))
 #define SeesLoss(h, x) (Sees(h, x) == Dead && !s[x].saidGoodbye)
-#define KnowsLoss(h) (s[h].presumesLoss || SeesLoss(h, 0) || SeesLoss(h, 1) || SeesLoss(h, 2))
+#define KnowsLoss(h) (SeesLoss(h, 0) || SeesLoss(h, 1) || SeesLoss(h, 2))
 #define HostBit(h, x) ((x != h && IsHost(Sees(h, x))) << x)
 #define First(set) (set & 1 -> 0 : (set & 2 -> 1 : 2))
 #define Holds(h) (s[h].entry != NoEntry || s[h].parcel != Nothing)
 #define HasGrain(h) (s[h].grain != NoGrain && s[h].status != Dead)
 #define Grains (HasGrain(0) + HasGrain(1) + HasGrain(2))
-#define IsRegistered(h) (s[h].isRegistered && s[h].status != Dead)
-#define IsUnregistered(h) (!IsRegistered(h) && (s[h].runs || !IsHost(s[h].status)))
-#define MayRegister(h) (IsUnregistered(0) && IsUnregistered(1) && IsUnregistered(2) && migratingTo == Nobody && s[h].view == Table)
-#define IsOverlapStated (OLD && JOINS && s[2].status != Absent && (s[0].usesShards || s[1].usesShards))
 #define Answers(h) (s[h].runs && (s[h].shard == Open || s[h].entry == Awake))
 
-#define IsMigrating(h) (s[h].stops && !s[h].usesShards && Has(NoConsentWhileMigrating))
-#define Listens(h, from) (s[h].runs && !IsOld(h) && !SeesOld(h) && Sees(h, from) != Dead && !IsMigrating(h) \
-    && (s[h].grain == NoGrain || !Has(LiveRefusal)))
-#define Takes(h, x) (s[h].holders != 0 && x == First(s[h].holders) && (s[h].grain == Taking || !Has(ConsentFirst)) && Listens(x, h))
+#define Listens(h, from) (s[h].runs && Sees(h, from) != Dead && (s[h].grain == NoGrain || !Has(LiveRefusal)))
+#define Takes(h, x) (s[h].holders != 0 && x == First(s[h].holders) && s[h].grain == Taking && Listens(x, h))
 #define KnowsAsker(h, from) (Sees(h, 0) >= Sees(from, 0) && Sees(h, 1) >= Sees(from, 1) && Sees(h, 2) >= Sees(from, 2) || !Has(CatchUp))
 
 inline beginRound(h) {
@@ -146,11 +124,6 @@ inline endGrain(h) {
     s[h].toAsk = 0;
     s[h].holders = 0;
     s[h].toAcknowledge = 0
-}
-
-inline consent(h) {
-    s[h].shard = (s[h].shard == ByKey -> Closed : s[h].shard);
-    s[h].usesShards = 1
 }
 
 inline close(h) {
@@ -174,8 +147,8 @@ inline numberPage(h) {
 
 inline vanish(h) {
     endGrain(h);
-    s[h].runs = 0; s[h].view = 0; s[h].shard = Closed; s[h].usesShards = 0; s[h].isStarting = 0; s[h].hasWaiter = 0;
-    s[h].drains = 0; s[h].isRegistered = 0; s[h].entry = NoEntry; s[h].value = 0; s[h].parcel = Nothing; s[h].page = 0; s[h].pages = 0
+    s[h].runs = 0; s[h].view = 0; s[h].shard = Closed; s[h].isStarting = 0; s[h].hasWaiter = 0;
+    s[h].drains = 0; s[h].entry = NoEntry; s[h].value = 0; s[h].parcel = Nothing; s[h].page = 0; s[h].pages = 0
 }
 
 inline takeKey(h) {
@@ -189,9 +162,8 @@ inline takeKey(h) {
 /* What silo h and silo x can do to each other. */
 inline between(h, x) {
     if
-    /* The opener asks each host for its consent. A host that consents registers no further key. */
+    /* The opener asks each host for its consent. */
     :: d_step { s[h].grain == Asking && s[h].toAsk & 1 << x && (h == x || Listens(x, h) && KnowsAsker(x, h)) ->
-        consent(x);
         s[h].toAsk = s[h].toAsk & ~(1 << x);
         s[h].holders = s[h].holders | (h != x && (s[x].shard == Open || Holds(x))) << x }
     :: d_step { (s[h].toAsk | s[h].holders) & 1 << x && h != x && Sees(h, x) == Dead -> beginRound(h) }
@@ -221,10 +193,6 @@ inline between(h, x) {
         mishaps--;
         requestFrom = h; requestTo = x; requestTakes = s[h].grain == Taking; requestAcknowledges = s[h].toAcknowledge;
         beginRound(h) }
-
-    /* Without shards, a stopping silo lets Orleans migrate its activation. The target does not stop meanwhile. */
-    :: d_step { s[h].runs && s[h].status == ShuttingDown && !s[h].usesShards && s[h].entry == Awake && s[x].status == Active ->
-        migratingTo = x; migratingFrom = h; migratingValue = s[h].value; s[h].entry = NoEntry; s[h].value = 0; s[h].isRegistered = 0 }
     fi
 }
 
@@ -239,34 +207,30 @@ inline calls(h) {
         :: s[h].shard == Open || !Has(CheckAtStart) -> takeKey(h)
         :: else
         fi }
-    :: d_step { s[h].runs && s[h].status == Active && s[h].shard == ByKey && MayRegister(h) && grants < MostGrants -> takeKey(h); s[h].isRegistered = 1 }
 
     /* A grant. A caller may stay, and wait for more. */
-    :: s[h].entry == Awake && IsMember(h) && grants < MostGrants && !IsOverlapStated;
-        assert(s[h].value == grants || OLD && JOINS && KnowsLoss(h));
+    :: s[h].entry == Awake && IsMember(h) && grants < MostGrants;
+        assert(s[h].value == grants);
         grants++;
         s[h].value = grants;
         s[h].hasWaiter = s[h].shard == Open;
         if
-        :: s[h].shard == Open -> s[h].entry = Row; s[h].hasWaiter = 0; s[h].isRegistered = 0
+        :: s[h].shard == Open -> s[h].entry = Row; s[h].hasWaiter = 0
         :: skip
         fi
-    :: d_step { s[h].entry == Awake && IsMember(h) && IsOld(h) && IsOverlapStated && s[h].value != grants && !KnowsLoss(h) -> assert(false) }
 
     /* The closing. Orleans ends an activation only after its open calls. */
     :: d_step { s[h].drains && s[h].hasWaiter && Has(SendWaitersAway) -> s[h].hasWaiter = 0 }
     :: d_step { s[h].drains && !s[h].hasWaiter ->
-        s[h].parcel = s[h].value; s[h].entry = NoEntry; s[h].value = 0; s[h].drains = 0; s[h].isRegistered = 0 }
+        s[h].parcel = s[h].value; s[h].entry = NoEntry; s[h].value = 0; s[h].drains = 0 }
     fi
 }
 
 inline shardGrain(h) {
     if
     /* Orleans places the grain on any active silo. An earlier page must not count as delivered, because it may come back in this opening. */
-    :: s[h].runs && s[h].status == Active && !IsOld(h) && !SeesOld(h) && s[h].grain == NoGrain && (s[h].usesShards || !s[h].stops) &&
-            (Grains == 0 || twins > 0);
+    :: s[h].runs && s[h].status == Active && s[h].grain == NoGrain && (Grains == 0 || twins > 0);
         twins = twins - (Grains > 0);
-        s[h].usesShards = 1;
         s[h].page = 0;
         if
         :: s[h].shard == Open -> s[h].grain = Serving
@@ -295,17 +259,11 @@ inline membership(h) {
         :: else
         fi }
 
-    /* A silo of 0.2.0 reads the report of a silo with shards as a loss. That silo drops its buckets when it sees the old one. */
-    :: d_step { s[h].status == Absent ->
-        s[h].runs = 1; s[h].status = Active; s[h].view = Table; s[h].usesShards = !IsOld(h); s[h].shard = (IsOld(h) -> ByKey : Closed);
-        s[h].presumesLoss = IsOld(h) && Has(LossForOldSilo) }
-    :: d_step { s[h].runs && s[h].usesShards && SeesOld(h) && Has(FallBack) ->
-        vanish(h); s[h].runs = 1; s[h].view = Table; s[h].shard = ByKey; s[h].presumesLoss = 1 }
+    :: d_step { s[h].status == Absent -> s[h].runs = 1; s[h].status = Active; s[h].view = Table }
 
-    /* The silo of 0.2.0 always stops in an upgrade. A stop that runs out of time is a crash. */
-    :: d_step { s[h].runs && s[h].status == Active && migratingTo != h && (stops > 0 && !IsOld(h) || IsOld(h) && !JOINS) ->
-        stops = stops - !IsOld(h); s[h].stops = 1; s[h].status = ShuttingDown; s[h].view = Table }
-    :: d_step { s[h].runs && s[h].status == ShuttingDown && s[h].grain == NoGrain && !s[h].isStarting && (migratingTo == Nobody || migratingFrom != h) &&
+    /* A stop that runs out of time is a crash. */
+    :: d_step { s[h].runs && s[h].status == Active && stops > 0 -> stops--; s[h].status = ShuttingDown; s[h].view = Table }
+    :: d_step { s[h].runs && s[h].status == ShuttingDown && s[h].grain == NoGrain && !s[h].isStarting &&
             (!Holds(h) || !Has(GoodbyeWhenEmpty) || s[0].status != Active && s[1].status != Active && s[2].status != Active) ->
         s[h].saidGoodbye = !Holds(h) || !Has(GoodbyeWhenEmpty); vanish(h); s[h].status = Dead }
     :: d_step { IsMember(h) && crashes > 0 -> crashes--; vanish(h) }
@@ -318,8 +276,7 @@ inline network() {
     if
     :: d_step { requestFrom != Nobody ->
         if
-        :: Listens(requestTo, requestFrom) && !requestTakes -> consent(requestTo)
-        :: Listens(requestTo, requestFrom) && requestTakes && s[requestTo].shard != ByKey -> close(requestTo); acknowledge(requestTo, requestAcknowledges)
+        :: Listens(requestTo, requestFrom) && requestTakes -> close(requestTo); acknowledge(requestTo, requestAcknowledges)
         :: else
         fi;
         requestFrom = Nobody; requestTo = 0; requestTakes = 0; requestAcknowledges = 0 }
@@ -329,24 +286,10 @@ inline network() {
         :: else
         fi;
         answerTo = Nobody; answerValue = 0 }
-
-    /* An activation that arrives in a closed shard joins the parcel, unless the shard may have opened without its sender. */
-    :: d_step { migratingTo != Nobody ->
-        if
-        :: !s[migratingTo].runs
-        :: else ->
-            if
-            :: s[migratingTo].shard == Closed && (Sees(migratingTo, migratingFrom) != Dead || !Has(LiveSender)) -> s[migratingTo].parcel = migratingValue
-            :: s[migratingTo].shard != Closed && s[migratingTo].entry == NoEntry ->
-                s[migratingTo].entry = Awake; s[migratingTo].value = migratingValue; s[migratingTo].isRegistered = 1
-            :: else
-            fi
-        fi;
-        migratingTo = Nobody; migratingFrom = 0; migratingValue = 0 }
     fi
 }
 
-#define Serves(h) (IsMember(h) && s[h].status == Active && (s[h].shard == Open && s[h].grain == Serving || s[h].shard == ByKey && SeesOld(h)))
+#define Serves(h) (IsMember(h) && s[h].status == Active && s[h].shard == Open && s[h].grain == Serving)
 
 init {
     byte i;
@@ -354,9 +297,7 @@ init {
         for (i : 0 .. N - 1) {
             s[i].parcel = Nothing;
             s[i].runs = i < 2 || !JOINS;
-            s[i].status = (s[i].runs -> Active : Absent);
-            s[i].usesShards = s[i].runs && (!OLD || JOINS);
-            s[i].shard = (OLD && !JOINS -> ByKey : Closed)
+            s[i].status = (s[i].runs -> Active : Absent)
         }
         for (i : 0 .. N - 1) {
             s[i].view = (s[i].runs -> Table : 0)

@@ -43,7 +43,7 @@ internal sealed class Agent(
 
     public Task<ShardMoves> GetMovesAsync(long since) => Task.FromResult(shards.GetMoves(since));
 
-    public Task<LossReport> GetLossesAsync() => Task.FromResult(buckets.Shards.IsInUse ? losses.Report().WithShards() : losses.Report());
+    public Task<LossReport> GetLossesAsync() => Task.FromResult(losses.Report().WithShards());
 
     public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
 

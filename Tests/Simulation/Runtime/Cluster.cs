@@ -42,9 +42,6 @@ internal sealed class Cluster
 
     public SiloMode Mode { get; init; }
 
-    /// <summary>Whether the cluster begins as at the end of a rolling upgrade, when it still registers its keys one by one.</summary>
-    public bool BeginsByKey { get; init; }
-
     /// <summary>Whether the application has its own directory cache, which knows no shards.</summary>
     public bool HasPlainCache { get; init; }
 
@@ -126,11 +123,6 @@ internal sealed class Cluster
         {
             var slowest = _silos.Values.Min(earlier => earlier.Clock.OffsetTicks - earlier.Clock.StoppedTicks);
             ColdStarts.Add(new(silo, silo.Clock.OffsetTicks - slowest, [.. Alive], [Timeline.Now]));
-        }
-
-        if (BeginsByKey && _silos.Values.All(earlier => !earlier.Get<OwnedBuckets>().Shards.IsInUse))
-        {
-            silo.Get<OwnedBuckets>().Shards.StartByKey();
         }
 
         _silos.Add(silo.Address, silo);

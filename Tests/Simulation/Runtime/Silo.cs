@@ -145,7 +145,7 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
     {
         var activation = new Activation(this, grain);
 
-        var usesDirectory = !Cluster.IsForEachSilo(grain) && Get<BucketPlacement>().UsesDirectory(activation.Address);
+        var usesDirectory = !grain.Type.Equals(BucketPlacement.Buckets);
         if (!Cluster.IsForEachSilo(grain) && (!Members.Active.Contains(Address) || (usesDirectory && !TryRegister(activation, previous))))
         {
             return null;

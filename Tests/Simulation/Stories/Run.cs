@@ -24,7 +24,6 @@ internal sealed class Run
             Regions = story.Regions,
             IsByMessage = story.IsByMessage,
             Mode = story.Mode,
-            BeginsByKey = story.BeginsByKey,
             HasPlainCache = story.HasPlainCache,
             MaxQueuedBytes = story.MaxQueuedBytes,
         };

@@ -36,9 +36,6 @@ internal sealed record Story(ulong Seed, RuleSet Rules, string[] Regions, Limite
 
     public SiloMode Mode { get; init; }
 
-    /// <inheritdoc cref="Cluster.BeginsByKey"/>
-    public bool BeginsByKey { get; init; }
-
     /// <inheritdoc cref="Cluster.HasPlainCache"/>
     public bool HasPlainCache { get; init; }
 

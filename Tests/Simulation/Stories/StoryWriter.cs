@@ -86,7 +86,6 @@ internal sealed class StoryWriter
             [.. writer._steps.OrderBy(step => step.At)])
         {
             Mode = mode,
-            BeginsByKey = fate.Happens("begins by key", 250),
             HasPlainCache = fate.Happens("plain cache", 300),
             FirstSilos = writer._firstSilos,
             MaxQueuedBytes = hasBacklog && fate.Happens("little memory", 400) ? fate.Between("memory", 100_000, 300_000) : null,
