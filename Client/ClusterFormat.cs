@@ -19,17 +19,11 @@ internal sealed partial class ClusterFormat(
     /// <summary>The format of version 0.1.0, whose silos cannot share a cluster with this version.</summary>
     public const int First = 1;
 
-    /// <summary>Adds resting limits, pages of ids, receipts and the secrets of holds, with their operations and rule fields.</summary>
-    public const int Ledger = 2;
-
-    /// <summary>
-    /// Adds refunds that end a request, the calls that hold a repeated request, marks of records that earlier limits have left, pauses,
-    /// rules that apply only by name, and shards.
-    /// </summary>
-    public const int RequestLife = 3;
+    /// <summary>The format of the last release, which every silo of the cluster reads. docs/upgrading.md lists the formats.</summary>
+    public const int Oldest = 3;
 
     /// <summary>The newest format that this version reads.</summary>
-    public const int Latest = RequestLife;
+    public const int Latest = 3;
 
     /// <summary>The property of the rule grain in which a silo names its format.</summary>
     public const string Property = "throttle-format";
@@ -38,7 +32,7 @@ internal sealed partial class ClusterFormat(
     public static readonly GrainType RuleGrain = GrainType.Create("throttle-rules");
 
     private readonly Lock _looking = new();
-    private volatile Seen _seen = new(null, null, Ledger);
+    private volatile Seen _seen = new(null, null, Oldest);
 
     /// <summary>Whether every silo reads this format.</summary>
     public bool Has(int format)

@@ -10,7 +10,7 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>Work queues in a cluster, where each queue is a grain. The processors of the owner's silo do the work.</summary>
-internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules rules, IGrainFactory grains, ClusterFormat format) : IWorkQueues
+internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules rules, IGrainFactory grains) : IWorkQueues
 {
     private readonly ClusterBuckets _buckets = throttle.Buckets;
     private readonly StartingThrottle _starting = throttle.Starting;
@@ -73,9 +73,7 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
         var rule = WorkQueueException.CheckRule(rules.Current, ruleId);
         try
         {
-            return format.Has(ClusterFormat.RequestLife)
-                ? await grains.GetGrain<IDeadLetterGrain>(rule.BucketsId).ListKeysAsync(after).WaitAsync(cancellationToken).ConfigureAwait(false)
-                : throw new FailureException(Failure.Of(FailureReason.Upgrading));
+            return await grains.GetGrain<IDeadLetterGrain>(rule.BucketsId).ListKeysAsync(after).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {

@@ -1,6 +1,6 @@
 namespace Throttle.Grains.Interfaces;
 
-/// <summary>Finds the queues of a rule that have dead letters. Its key is the id under which the rule keeps its buckets. Version 0.2.0 lacks it.</summary>
+/// <summary>Finds the queues of a rule that have dead letters. Its key is the id under which the rule keeps its buckets.</summary>
 [Alias("throttle.IDeadLetterGrain")]
 internal interface IDeadLetterGrain : IGrainWithStringKey
 {

@@ -87,7 +87,7 @@ public sealed record WorkReply
         _ => WorkAnswer.Failed(Failure.Parse(Reason)),
     };
 
-    /// <summary>Returns the exception for <see cref="WorkOutcome.NoProcessor"/>. A silo of version 0.2.0 gives no reason.</summary>
+    /// <summary>Returns the exception for <see cref="WorkOutcome.NoProcessor"/>.</summary>
     internal static WorkQueueException NoProcessor(string? reason, string ruleId) =>
         reason is null ? WorkQueueException.NoProcessor(ruleId) : new(WorkQueueFault.NoProcessor, reason);
 

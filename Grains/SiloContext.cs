@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Storage;
-using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Client.Rules;
 using Throttle.Core.Failures;
@@ -32,8 +31,6 @@ internal sealed partial class SiloContext(
     public const string StorageName = ThrottleProviders.Storage;
 
     public ClusterRules Rules { get; } = rules;
-
-    public ClusterFormat Format { get; } = services.GetRequiredService<ClusterFormat>();
 
     public MonotonicClock Clock { get; } = clock;
 

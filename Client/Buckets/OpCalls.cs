@@ -2,7 +2,6 @@ using Throttle.Client.Rules;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
-using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
@@ -10,23 +9,16 @@ using Throttle.Grains.Interfaces.Operations;
 namespace Throttle.Client.Buckets;
 
 /// <summary>Sends operations to the grains of buckets, one message for each. Safe for concurrent use.</summary>
-internal sealed class OpCalls(ClusterRules rules, ClusterFormat format, GrainCalls calls)
+internal sealed class OpCalls(ClusterRules rules, GrainCalls calls)
 {
     // Bounds the memory and the messages that an outage causes.
     private const int MaxRepeating = 10_000;
 
     private int _repeating;
 
-    /// <summary>Runs an operation, in the newest format that all silos read.</summary>
-    public ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
-    {
-        if ((format.Has(ClusterFormat.RequestLife) ? op : OpRows.InSecondFormat(op)) is not { } readable)
-        {
-            return CancelInsteadAsync(bucket, call, op, cancellationToken);
-        }
-
-        return op is WithdrawOp ? WithdrawAsync(bucket, call, readable) : SendAsync(bucket, call, readable, cancellationToken);
-    }
+    /// <summary>Runs an operation. A withdrawal cannot be cancelled.</summary>
+    public ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
+        op is WithdrawOp ? WithdrawAsync(bucket, call, op) : SendAsync(bucket, call, op, cancellationToken);
 
     /// <summary>Updates the rules of this process after a bucket has reported that it has others.</summary>
     /// <returns>Whether the caller's rules are no longer in force, so that it should match its request again.</returns>
@@ -43,21 +35,6 @@ internal sealed class OpCalls(ClusterRules rules, ClusterFormat format, GrainCal
         {
             rules.Expect(rulesVersion);
         }
-    }
-
-    /// <summary>Stands in for the operations that silos of version 0.2.0 lack. They can only cancel a whole request.</summary>
-    private async ValueTask<Answer<TResult>> CancelInsteadAsync<TResult>(
-        KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
-    {
-        if ((op is WithdrawOp { IsFirstCall: true } withdraw ? withdraw.Id : (op as RefundOp)?.Request) is not { } request)
-        {
-            return Answer<TResult>.Failed(Failure.Of(FailureReason.Upgrading));
-        }
-
-        var settled = await SendAsync(bucket, call, new SettleOp(request, Units: 0), cancellationToken).ConfigureAwait(false);
-        var returned = settled.Value.Returned;
-        object result = op is WithdrawOp ? returned : new RefundResult(OnceOutcome.New, returned > 0, returned);
-        return settled.IsAnswered ? new((TResult)result) : settled.Without<TResult>();
     }
 
     private async ValueTask<Answer<TResult>> WithdrawAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)

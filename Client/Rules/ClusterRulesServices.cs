@@ -24,10 +24,7 @@ public static class ClusterRulesServices
             provider.GetRequiredService<IGrainFactory>(),
             provider.GetRequiredService<IOptions<ClusterRulesOptions>>().Value,
             provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Messaging),
-            provider.GetRequiredService<ILogger<ClusterRules>>())
-        {
-            Gate = new(provider.GetRequiredService<ClusterFormat>()),
-        });
+            provider.GetRequiredService<ILogger<ClusterRules>>()));
         services.TryAddSingleton<IRules>(provider => provider.GetRequiredService<ClusterRules>());
         return services;
     }

@@ -35,8 +35,7 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
     /// <summary>Withdraws the call from a bucket, if that has granted it.</summary>
     /// <returns>The permits that came back.</returns>
     public async Task<long> WithdrawAsync(BucketCall call, WithdrawCause cause) => Granted?.Find(call.Rule.BucketsId, call.Key) is { } grant
-        ? (await buckets.RunAsync(call, new WithdrawOp(request.Id, grant.Call, cause) { IsFirstCall = !grant.IsRepeated }, CancellationToken.None)
-            .ConfigureAwait(false)).Value
+        ? (await buckets.RunAsync(call, new WithdrawOp(request.Id, grant.Call, cause), CancellationToken.None).ConfigureAwait(false)).Value
         : 0;
 
     /// <summary>Whether an answer was lost, or another copy of the message could still be granted after a refusal.</summary>

@@ -206,16 +206,6 @@ internal static class OpRows
             : throw new ArgumentException($"{op.GetType().Name} does not go over the wire: {nameof(OpRows)} has no row for it.", nameof(op));
     }
 
-    /// <summary>Returns an operation without the parts that version 0.2.0 cannot read; null if it would then mean something else.</summary>
-    public static IBucketOp<TResult>? InSecondFormat<TResult>(IBucketOp<TResult> op) => (IBucketOp<TResult>?)(op switch
-    {
-        AcquireOnceOp once => once with { IsWithdrawable = false },
-        WithdrawOp withdraw => withdraw.Cause == WithdrawCause.Refused ? null : withdraw with { Cause = WithdrawCause.NotSaid },
-        RefundOp refund => refund.NeedsRequest ? null : refund with { Request = default },
-        PauseOp => null,
-        _ => (object)op,
-    });
-
     /// <summary>Returns the row with this name.</summary>
     /// <exception cref="FormatException">There is none.</exception>
     public static OpRow Named(string name) => ByName.TryGetValue(name, out var row)

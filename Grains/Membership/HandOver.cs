@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Throttle.Client;
 
 namespace Throttle.Grains.Membership;
 
@@ -9,7 +8,7 @@ namespace Throttle.Grains.Membership;
 /// silo hands over. And it hands over only when no silo that has announced its stop can be chosen any more. Silos that stop together therefore hand
 /// over together, and one that hands over waits for nobody.
 /// </remarks>
-internal sealed class HandOver(HostMembership members, SiloAgents agents, ClusterFormat format, ILocalSiloDetails self, ContactClock? clock = null)
+internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocalSiloDetails self, ContactClock? clock = null)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -24,9 +23,6 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, Cluste
     private int _packed;
 
     public SiloAddress Self => self.SiloAddress;
-
-    // A silo of an earlier release neither announces its stop nor counts arrivals.
-    private bool IsKnownToAll => format.Has(ClusterFormat.RequestLife);
 
     private IEnumerable<SiloAddress> Others => members.CurrentSnapshot.Members.Values
         .Where(member => !member.SiloAddress.Equals(Self) && member.Status is SiloStatus.Active or SiloStatus.ShuttingDown).Select(member => member.SiloAddress).Order();
@@ -70,7 +66,7 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, Cluste
     /// <summary>Ends the handover, and returns the number of buckets that no other silo confirms.</summary>
     public async Task<int> EndAsync(CancellationToken cancellationToken)
     {
-        var arrived = _packed == 0 || !IsKnownToAll ? _packed : (await Task.WhenAll(Others.Select(
+        var arrived = _packed == 0 ? 0 : (await Task.WhenAll(Others.Select(
             silo => AskAsync<int>(silo, async agent => await agent.CountArrivalsAsync(Self).ConfigureAwait(false), cancellationToken))).ConfigureAwait(false)).Sum();
         lock (_gate)
         {
@@ -82,7 +78,7 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, Cluste
 
     private bool IsGone(SiloAddress silo) => members.CurrentSnapshot.GetSiloStatus(silo) is SiloStatus.Stopping or SiloStatus.Dead;
 
-    private Task AnnounceAsync(CancellationToken cancellationToken) => Task.WhenAll((IsKnownToAll ? Others : []).Select(async silo =>
+    private Task AnnounceAsync(CancellationToken cancellationToken) => Task.WhenAll(Others.Select(async silo =>
     {
         while (await AskAsync<bool>(silo, async agent => await agent.AnnounceStopAsync(Self).ConfigureAwait(false), cancellationToken).ConfigureAwait(false) == true)
         {

@@ -67,7 +67,7 @@ internal sealed class WorkPages(SiloContext context, GrainId owner)
         }
     }
 
-    /// <summary>Puts the waiting items of the queue into its record. Without pages, the record has the form that version 0.2.0 reads.</summary>
+    /// <summary>Puts the waiting items of the queue into its record.</summary>
     public void Fill(WorkRecord record, WorkQueue queue)
     {
         var unpaged = Follow(queue);

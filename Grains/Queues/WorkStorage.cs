@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Throttle.Client;
 using Throttle.Core.Failures;
 using Throttle.Core.Queues;
 using Throttle.Grains.Storage;
@@ -118,8 +117,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
 
     private async Task WriteRecordAsync()
     {
-        var isPaged = Silo.Format.Has(ClusterFormat.RequestLife);
-        if (isPaged && _isDirty && !_isClearing && owner.Work is { } paged)
+        if (_isDirty && !_isClearing && owner.Work is { } paged)
         {
             await _pages.WriteAsync(paged, Silo.Clock.Now);
         }
@@ -143,7 +141,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         }
         else if (wasDirty)
         {
-            var record = RecordOf(work, isPaged, now);
+            var record = RecordOf(work, now);
             await Record.WriteAsync(record);
             _mayExpire = record is { Items: [], Failed: [] };
         }
@@ -155,21 +153,12 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         _pages.Store.DeleteDropped();
     }
 
-    /// <summary>Returns the next record. Unless it is paged, it has the form that version 0.2.0 reads.</summary>
-    private WorkRecord RecordOf(WorkQueue work, bool isPaged, long now)
+    private WorkRecord RecordOf(WorkQueue work, long now)
     {
-        var record = WorkRecord.From(isPaged ? work.SaveEnded() : work.Save());
+        var record = WorkRecord.From(work.SaveEnded());
         (record.Writer, record.Sequence, record.WrittenAt) = (Writer, ++_sequence, now);
-        if (isPaged)
-        {
-            record.SlotRuns = [.. work.SlotRuns.SelectMany(run => new[] { run.First, run.Count })];
-            _pages.Fill(record, work);
-        }
-        else
-        {
-            _pages.DropAll();
-        }
-
+        record.SlotRuns = [.. work.SlotRuns.SelectMany(run => new[] { run.First, run.Count })];
+        _pages.Fill(record, work);
         return record;
     }
 

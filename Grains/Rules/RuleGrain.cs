@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
-using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Failures;
@@ -36,7 +35,6 @@ internal sealed partial class RuleGrain(
     private readonly SemaphoreSlim _editing = new(1);
     private readonly StoredRuleHistory _history = new(context.Storage, grainContext.GrainId);
     private readonly StoredOverrides _overrides = new(context.Storage, grainContext.GrainId);
-    private readonly RuleGate _gate = new(context.Format);
     private RuleSetWire _current = None;
     private RuleVersionRecord? _latest;
     private long? _floor;
@@ -127,10 +125,7 @@ internal sealed partial class RuleGrain(
             }
 
             var set = next(Math.Max(_current.Version, _floor ??= await ReadFloorAsync()) + 1);
-            Pass(() => _gate.Check(set));
-            var storedUntil = context.Format.Has(ClusterFormat.RequestLife)
-                ? LeftRecords.After(_current.StoredUntil, _current.Rules.Select(rule => rule.ToRule()), set, context.Clock.Now)
-                : _current.StoredUntil;
+            var storedUntil = LeftRecords.After(_current.StoredUntil, _current.Rules.Select(rule => rule.ToRule()), set, context.Clock.Now);
             await PutInForceAsync(_current.Follow(set) with { StoredUntil = storedUntil }, set, note);
             return new(IsConflict: false, _current);
         }
@@ -146,13 +141,8 @@ internal sealed partial class RuleGrain(
     {
         var isStored = context.Rules.Current is var set && set.Version == _current.Version && set.IndexOfBuckets(rule) is >= 0 and var index
             && set.Rules[index].IsPersisted();
-        var isMarked = !isStored && context.Format.Has(ClusterFormat.RequestLife);
-        var before = await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, isMarked, context.Clock.Now));
-        if (context.Format.Has(ClusterFormat.RequestLife))
-        {
-            await rollout.AwaitOverridesAsync(await _overrides.GetVersionAsync());
-        }
-
+        var before = await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, isMarked: !isStored, context.Clock.Now));
+        await rollout.AwaitOverridesAsync(await _overrides.GetVersionAsync());
         return before;
     }
 
@@ -186,19 +176,6 @@ internal sealed partial class RuleGrain(
         _editing.Dispose();
         _history.Dispose();
         _overrides.Dispose();
-    }
-
-    /// <summary>Reports a refusal of the gate with an exception that every caller can deserialize.</summary>
-    private static void Pass(Action edit)
-    {
-        try
-        {
-            edit();
-        }
-        catch (InvalidRulesException e)
-        {
-            throw new ArgumentException(e.Message, nameof(edit));
-        }
     }
 
     private static RuleSet Check(RuleWire[] rules, long version)

@@ -32,7 +32,7 @@ internal sealed class RuleRollout(
         }
     }
 
-    /// <summary>The same for a version of the overrides. Every silo must have the format <see cref="Client.ClusterFormat.RequestLife"/>.</summary>
+    /// <summary>The same for a version of the overrides.</summary>
     public async Task AwaitOverridesAsync(long version)
     {
         using var patience = NewPatience();

@@ -1,4 +1,3 @@
-using Throttle.Client;
 using Throttle.Core.Audit;
 using Throttle.Core.Failures;
 using Throttle.Core.Regions;
@@ -97,8 +96,7 @@ internal sealed class ClusterErasure(
         // The counts for regions go first, from the silos and then from the grain to which these report. A late charge would bring a bucket back.
         var (grains, value, attribute, former) = (context.Grains, customer.Value, customer.Attribute, customer.Former?.Rows);
         await Task.WhenAll(agents.ActiveSilos.Select(silo => agentOf(silo).ForgetCustomerAsync(value, attribute, former))).ConfigureAwait(false);
-        var isUpgrading = !context.Format.Has(ClusterFormat.RequestLife);
-        if (region is not null && !isUpgrading)
+        if (region is not null)
         {
             await EraseFromAsync(grains.GetGrain<IRegionGrain>(IRegionGrain.Key), former).ConfigureAwait(false);
         }
@@ -117,7 +115,6 @@ internal sealed class ClusterErasure(
         await (records?.DeleteAllAsync(pages) ?? Task.CompletedTask).ConfigureAwait(false);
         return records is not null && !await records.ScrubAsync().ConfigureAwait(false)
             ? "Another program reads the database, so its log file still has the erased bytes. The server removes them within about a minute after that read."
-            : isUpgrading ? "Silos of an earlier release may have missed keys of removed rules, and counts for other regions. Repeat the erasure after the upgrade."
             : null;
 
         Task EraseFromAsync(IAddressable grain, string[][]? formerKeys) => grain.AsReference<IErasableGrain>().EraseAsync(value, attribute, formerKeys);

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Throttle.Client;
 using Throttle.Core.Engine;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
@@ -104,7 +103,7 @@ internal sealed partial class RecordSweep(
     private async Task ListOldDeadLettersAsync(IReadOnlyList<RawRecord> page)
     {
         var rules = context.Rules.Current;
-        foreach (var raw in page.Where(raw => raw.Name.State == RecordNames.Work && context.Format.Has(ClusterFormat.RequestLife)))
+        foreach (var raw in page.Where(raw => raw.Name.State == RecordNames.Work))
         {
             if (codec.Read(raw) is WorkRecord work && work.HasUnlistedDeadLetters() && WakePass.IsDraining(rules, BucketGrainKey.Parse(raw.Name.Key).RuleId))
             {

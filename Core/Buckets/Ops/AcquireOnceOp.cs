@@ -11,7 +11,7 @@ namespace Throttle.Core.Buckets.Ops;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AcquireOnceOp(RequestNote Request, long Permits, long MaxWaitTicks = 0, Grant? Given = null) : IBucketOp<OnceAnswer>
 {
-    /// <summary>Whether the bucket must remember this call even if it only repeats the request; see <see cref="RequestCalls"/>. It needs format 3.</summary>
+    /// <summary>Whether the bucket must remember this call even if it only repeats the request; see <see cref="RequestCalls"/>.</summary>
     internal bool IsWithdrawable { get; init; }
 
     /// <inheritdoc/>

@@ -9,9 +9,6 @@ namespace Throttle.Core.Buckets.Ops;
 /// <param name="Cause">The reason.</param>
 internal sealed record WithdrawOp(Guid Id, long Call, WithdrawCause Cause = WithdrawCause.NotSaid) : IBucketOp<long>
 {
-    /// <summary>Whether the caller knows that this call began the request, so that it may also cancel the whole request. This is not sent.</summary>
-    public bool IsFirstCall { get; init; }
-
     public bool IsRepeatable => true;
 
     public long Run<TState>(ref BucketRef<TState> bucket)

@@ -4,7 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Orleans.Storage;
-using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
@@ -49,9 +48,9 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
             .AddSingleton(Fake.Of<IGrainContextAccessor>(_ => throw new NotSupportedException()))
             .AddSingleton(services => new ThrottleInstruments(services))
             .AddSingleton(workLog, services => ActivatorUtilities.CreateInstance(services, workLog, NullLogger.Instance, Time))
-            .AddSingleton<ClusterFormat>().AddSingleton<SiloDrain>().AddSingleton<SiloContext>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
+            .AddSingleton<SiloDrain>().AddSingleton<SiloContext>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
             .AddSingleton<QueueMemory>().AddSingleton<BucketRoom>().AddSingleton<OwnedBuckets>().AddSingleton<IdleBuckets>()
-            .AddSingleton(services => ActivatorUtilities.CreateInstance<BucketContext>(services, new HandOver(null!, null!, null!, null!)))
+            .AddSingleton(services => ActivatorUtilities.CreateInstance<BucketContext>(services, new HandOver(null!, null!, null!)))
             .BuildServiceProvider();
         Owner = new(_services.GetRequiredService<BucketContext>(), this, isQueue: false);
         Owner.Tenancy.TryBegin();

@@ -1,14 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.Client;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains;
-using Throttle.Grains.Membership;
 using Throttle.Grains.Queues;
-using Throttle.Grains.Storage;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Queues;
@@ -75,22 +72,6 @@ public sealed class WorkPagesTests
         }
 
         Assert.InRange((cluster.Storage.BytesWritten - before) / 100, 1, 2 * WorkPages.PageBytes);
-    }
-
-    [Fact]
-    public async Task Queue_BesideASiloOfTheLastRelease_IsOneRecordThatItReads()
-    {
-        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Services = services => services.AddSingleton(new SiloFormat(ClusterFormat.Ledger)) });
-        var (context, owner) = (cluster.Silos[0].ServiceProvider.GetRequiredService<SiloContext>(), new Owner("old"));
-        var storage = new WorkStorage(context, owner);
-        await storage.ReadAsync();
-        Assert.All(Enumerable.Range(0, 10), _ => Assert.True(owner.Enqueue(20_000)));
-        storage.Touch();
-
-        await storage.SaveAsync();
-
-        var record = await new RecordStore<WorkRecord>(cluster.Storage, "work", owner.GrainId, (_, _) => false).ReadAsync();
-        Assert.Equal((10, 10, null), (record!.Items.Length, record.Slots.Length, record.Pages));
     }
 
     private sealed class Owner(string key) : IStoredWork, IWorkSlots

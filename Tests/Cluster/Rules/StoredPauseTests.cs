@@ -1,14 +1,10 @@
-using Microsoft.Extensions.DependencyInjection;
-using Throttle.Client;
 using Throttle.Core;
-using Throttle.Core.Failures;
 using Throttle.Core.Rules;
-using Throttle.Grains.Membership;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Rules;
 
-/// <summary>Pauses with migrations, crashes and old silos.</summary>
+/// <summary>Pauses with moves and crashes.</summary>
 public sealed class StoredPauseTests
 {
     private static readonly TimeSpan Ban = TimeSpan.FromSeconds(30);
@@ -67,18 +63,5 @@ public sealed class StoredPauseTests
             Assert.Equal(Ban, (await throttle.AcquireAsync(Call with { Rule = "calls" })).RetryAfter);
             Assert.Equal(Ban, (await throttle.AcquireAsync(Call with { Rule = "day" })).RetryAfter);
         }
-    }
-
-    [Fact]
-    public async Task Pause_WithAnOldSilo_ReportsTheUpgradeAndCallsGoOn()
-    {
-        await using var cluster = await ThrottleCluster.StartAsync(
-            new() { Silos = 1, Rules = [Rate], Services = services => services.AddSingleton(new SiloFormat(ClusterFormat.Ledger)) });
-        var throttle = cluster.ThrottleOf(cluster.Silos[0]);
-
-        Assert.Equal(FailureReason.Upgrading, (await throttle.PauseAsync(Call, Ban)).Error?.Reason);
-
-        await using var permit = await throttle.PermitAsync(Call);
-        Assert.Equal(PermitOutcome.Started, await permit.StartAsync());
     }
 }

@@ -152,11 +152,6 @@ public sealed class PackedOperationTests
             var wire = OpWire.From(op);
             Assert.Equal(packed, $"{wire.Name} {Show(wire.Numbers, wire.Texts)}".TrimEnd());
             Assert.Equal(op, wire.ToOp().Op);
-            if (OpRows.InSecondFormat(op) is { } older && OpWire.From(older) is var old)
-            {
-                Assert.Contains($"{old.Name} {Show(old.Numbers, old.Texts)}".TrimEnd(), SecondPins.Select(pin => pin.Packed));
-            }
-
             Assert.NotEmpty(results);
             foreach (var result in results)
             {
