@@ -5,7 +5,7 @@ using Throttle.Remote;
 namespace Throttle.Benchmarks.Released.Upgrade;
 
 /// <summary>Replaces the silos one by one under load, and checks the counts. Then it stops all silos, and checks what they stored.</summary>
-internal sealed class RollingUpgrade(Member[] silos, Clients clients, Webhook webhook, string newProgram)
+internal sealed class RollingUpgrade(Member[] silos, Clients clients, Webhook webhook, string oldProgram, string newProgram)
 {
     public const int SiloCount = 3;
 
@@ -37,7 +37,7 @@ internal sealed class RollingUpgrade(Member[] silos, Clients clients, Webhook we
         {
             await Task.WhenAll(silos.Select(silo => silo.StartAsync(oldProgram)));
             await using var clients = await Clients.ConnectAsync(storage, silos);
-            return await new RollingUpgrade(silos, clients, webhook, newProgram).RunAsync();
+            return await new RollingUpgrade(silos, clients, webhook, oldProgram, newProgram).RunAsync();
         }
         finally
         {
@@ -74,6 +74,14 @@ internal sealed class RollingUpgrade(Member[] silos, Clients clients, Webhook we
             await StageAsync(SiloCount - done - 1, done);
             await silo.StartAsync(newProgram);
             await StageAsync(SiloCount - done - 1, done + 1);
+            if (done == 0)
+            {
+                // A silo of the last release may restart at any time, and must then join the mixed cluster.
+                await silos[^1].StopAsync();
+                await StageAsync(SiloCount - 2, 1);
+                await silos[^1].StartAsync(oldProgram);
+                await StageAsync(SiloCount - 1, 1);
+            }
         }
 
         // The cluster changes to a new format some seconds after the last silo has joined.
