@@ -3,7 +3,7 @@ using System.Text;
 namespace Throttle.Tests.Fuzz;
 
 /// <summary>
-/// Every promise holds for the inputs of each corpus, and for some changed ones. <c>Benchmarks/Fuzz</c> looks for more, for as long as you like.
+/// Every promise holds for the inputs of each corpus, and for some changed ones. The fuzzer looks for more, for as long as you like.
 /// </summary>
 public sealed class CorpusTests
 {

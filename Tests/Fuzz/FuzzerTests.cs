@@ -1,20 +1,22 @@
 namespace Throttle.Tests.Fuzz;
 
-/// <summary>The search of <c>Benchmarks/Fuzz</c>, as a process.</summary>
+/// <summary>The fuzzer, as a process.</summary>
 public sealed class FuzzerTests
 {
-    [FuzzerFact]
+    private static readonly string Fuzzer = typeof(FuzzerTests).Assembly.Location;
+
+    [Fact]
     public async Task Run_FaultBehindFourSteps_IsFoundShrunkAndSeenAgain()
     {
         using var folder = new TempFolder();
-        var search = await TestProcess.RunAsync("dotnet", FuzzerFactAttribute.Program, "maze", "--seed", "1", "--runs", "200000", "--time", "1h", "--folder", folder.Root);
+        var search = await TestProcess.RunAsync("dotnet", Fuzzer, "maze", "--seed", "1", "--runs", "200000", "--time", "1h", "--folder", folder.Root);
         Assert.Equal(1, search.ExitCode);
         Assert.Contains("This is the exit of the maze.", search.Output, StringComparison.Ordinal);
 
         var found = Assert.Single(Directory.GetFiles(folder.PathOf("maze/failed")));
         Assert.Equal("exit", await File.ReadAllTextAsync(found));
 
-        var replay = await TestProcess.RunAsync("dotnet", FuzzerFactAttribute.Program, "replay", "maze", found);
+        var replay = await TestProcess.RunAsync("dotnet", Fuzzer, "replay", "maze", found);
         Assert.Equal(1, replay.ExitCode);
         Assert.Contains("This is the exit of the maze.", replay.Output, StringComparison.Ordinal);
     }

@@ -126,7 +126,7 @@ internal sealed class SeedRunner(TextWriter output)
     }
 
     private void ShowCommand(ulong seed, IEnumerable<int> steps) => output.WriteLine(
-        "  Run it again: dotnet run -c Checked --project Benchmarks/Simulation -- "
+        "  Run it again: dotnet run -c Checked --project Tests/Simulation -- "
         + $"{(IsBook ? "--book " : "")}--seeds {seed} {(IsByMessage ? "--by-message " : "")}"
         + $"{(Mode == SiloMode.Awake ? "" : $"--mode {Mode} ")}--only {string.Join(' ', steps)}");
 

@@ -9,18 +9,9 @@ internal sealed class MazeTarget() : FuzzTarget("maze", "a hidden fault, to test
 
     protected override bool Read(byte[] input)
     {
-        if (input.Length > 3 && input[0] == 'e')
+        if (Maze.LeadsOut(input))
         {
-            if (input[1] == 'x')
-            {
-                if (input[2] == 'i')
-                {
-                    if (input[3] == 't')
-                    {
-                        throw new BrokenPromiseException("This is the exit of the maze.");
-                    }
-                }
-            }
+            throw new BrokenPromiseException("This is the exit of the maze.");
         }
 
         return true;

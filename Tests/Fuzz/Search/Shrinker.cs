@@ -1,4 +1,4 @@
-namespace Throttle.Benchmarks.Fuzz;
+namespace Throttle.Tests.Fuzz.Search;
 
 /// <summary>Makes inputs smaller.</summary>
 internal static class Shrinker

@@ -1,9 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using Throttle.Testing;
-using Throttle.Tests.Fuzz;
 
-namespace Throttle.Benchmarks.Fuzz;
+namespace Throttle.Tests.Fuzz.Search;
 
 /// <summary>Gives one parser input after input. Those that reach new code are kept, and changed further.</summary>
 internal sealed class Worker

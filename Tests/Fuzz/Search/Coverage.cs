@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using SharpFuzz.Common;
 
-namespace Throttle.Benchmarks.Fuzz;
+namespace Throttle.Tests.Fuzz.Search;
 
 /// <summary>
 /// The parts of the product's code that inputs have reached. Instrumented code counts each step from one branch to the next in a map, which

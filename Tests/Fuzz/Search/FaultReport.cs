@@ -1,6 +1,4 @@
-using Throttle.Tests.Fuzz;
-
-namespace Throttle.Benchmarks.Fuzz;
+namespace Throttle.Tests.Fuzz.Search;
 
 /// <summary>Says what is wrong, and how to see it again.</summary>
 internal static class FaultReport
@@ -10,5 +8,5 @@ internal static class FaultReport
     /// <param name="path">The file with the input.</param>
     /// <param name="fault">What is wrong.</param>
     public static void Print(FuzzTarget target, string path, string fault) => Console.WriteLine(
-        $"{target.Name} breaks a promise with '{path}':\n{fault}\nRun it again: dotnet run -c Release --project Benchmarks/Fuzz -- replay {target.Name} '{path}'\n");
+        $"{target.Name} breaks a promise with '{path}':\n{fault}\nRun it again: dotnet run -c Release --project Tests/Fuzz -- replay {target.Name} '{path}'\n");
 }

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace Throttle.Benchmarks.Fuzz;
+namespace Throttle.Tests.Fuzz.Search;
 
 /// <summary>The inputs that earlier runs have found for one target.</summary>
 internal sealed class InputFolder

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using Throttle.Tests.Fuzz;
 
-namespace Throttle.Benchmarks.Fuzz;
+namespace Throttle.Tests.Fuzz.Search;
 
 /// <summary>
 /// Runs one target in a process of its own, which is started again when an input ends it or never comes back.

@@ -1,9 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using Throttle.Core.Time;
-using Throttle.Tests.Fuzz;
 
-namespace Throttle.Benchmarks.Fuzz;
+namespace Throttle.Tests.Fuzz.Search;
 
 /// <summary>The command that gives the product's parsers inputs that nobody has thought of.</summary>
 internal static class FuzzCommand

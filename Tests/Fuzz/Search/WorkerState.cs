@@ -1,6 +1,6 @@
 using System.IO.MemoryMappedFiles;
 
-namespace Throttle.Benchmarks.Fuzz;
+namespace Throttle.Tests.Fuzz.Search;
 
 /// <summary>Keeps the current input of a worker in a file. So the input is not lost if it ends or stops the whole process.</summary>
 internal sealed class WorkerState : IDisposable

@@ -1,6 +1,6 @@
 using SharpFuzz;
 
-namespace Throttle.Benchmarks.Fuzz;
+namespace Throttle.Tests.Fuzz.Search;
 
 /// <summary>A copy of this program in which the product's code counts its branches. What users run is never changed.</summary>
 internal static class InstrumentedProgram
@@ -31,7 +31,7 @@ internal static class InstrumentedProgram
         }
 
         // The only instrumented test is the maze. It shows that coverage guides the search.
-        Fuzzer.Instrument(Path.Combine(folder, "Throttle.Tests.Fuzz.dll"), type => type.EndsWith(".MazeTarget", StringComparison.Ordinal), Options.Value);
+        Fuzzer.Instrument(Path.Combine(folder, "Throttle.Tests.Shared.dll"), type => type == typeof(Maze).FullName, Options.Value);
         return Path.Combine(folder, $"{typeof(InstrumentedProgram).Assembly.GetName().Name}.dll");
     }
 }

@@ -1,3 +1,0 @@
-using Throttle.Benchmarks.Fuzz;
-
-return FuzzCommand.Run(args);

@@ -1,3 +1,0 @@
-using Throttle.Tests.Simulation;
-
-return SimulationCommand.Run(args);

@@ -1,0 +1,3 @@
+using Throttle.Tests.Fuzz.Search;
+
+return FuzzCommand.Run(args);
