@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Throttle.Benchmarks.Faults;
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
 using Throttle.Benchmarks.Scenarios;
@@ -73,21 +72,5 @@ var memory = new Command(Memory.Command, "Print the memory that one bucket takes
 memory.Hidden = true;
 memory.SetAction((parsed, _) => Memory.PrintAsync(parsed.GetValue(what)!, parsed.GetValue(count)));
 root.Add(memory);
-var name = new Argument<string>("name");
-name.AcceptOnlyFromAmong([.. Fault.All.Select(each => each.Name), Reliability.FullLoadName]);
-var seconds = new Argument<int>("seconds");
-var fault = new Command(Reliability.Command, "Cause one fault in a cluster of this machine, and print what it did as JSON.") { name, seconds };
-fault.Hidden = true;
-fault.SetAction(async (parsed, _) => Console.Write(await Reliability.MeasureAsync(parsed.GetValue(name)!, TimeSpan.FromSeconds(parsed.GetValue(seconds)))));
-root.Add(fault);
-var faultHere = new Command(Reliability.InnerCommand, "As 'fault', in the network of this process.") { name, seconds };
-faultHere.Hidden = true;
-faultHere.SetAction((parsed, _) => Reliability.PrintAsync(parsed.GetValue(name)!, TimeSpan.FromSeconds(parsed.GetValue(seconds))));
-root.Add(faultHere);
-var kills = new Argument<int>("kills");
-var kill = new Command(Kills.Command, "Kill one server so many times, and print what became of its load as JSON.") { kills };
-kill.Hidden = true;
-kill.SetAction((parsed, _) => Kills.PrintAsync(parsed.GetValue(kills)));
-root.Add(kill);
 
 return await root.Parse(args).InvokeAsync();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Programs;
 

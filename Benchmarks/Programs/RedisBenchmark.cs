@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Throttle.Benchmarks.Measuring;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Programs;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Throttle.Testing;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Programs;
 

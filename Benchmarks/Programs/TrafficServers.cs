@@ -1,23 +1,13 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Throttle.Testing;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Programs;
 
-/// <summary>Starts servers that keep their data on disk, with rules as users write them. The attribute <c>t</c> chooses the rules.</summary>
+/// <summary>Starts servers that keep their data on disk, with <see cref="TrafficRules"/>.</summary>
 internal sealed class TrafficServers : IDisposable
 {
-    public const string Rules = """
-        version: 1
-        rules:
-          - { id: one, match: { t: [one, two] }, key: [user], limit: { algorithm: token-bucket, capacity: 10000000, refill: 10000000/m } }
-          - { id: two, match: { t: two }, key: [user], limit: { algorithm: token-bucket, capacity: 20000000, refill: 20000000/m } }
-          - { id: burst, match: { t: api }, key: [user], limit: { algorithm: token-bucket, capacity: 2000, refill: 1000/s } }
-          - { id: daily, match: { t: api }, key: [user], limit: { algorithm: fixed-window, limit: 10000, calendar: day } }
-          - { id: budget, match: { t: hold }, key: [user], limit: { algorithm: fixed-window, limit: 1000000000, calendar: day } }
-          - { id: slow, match: { t: slow }, key: [user], limit: { algorithm: token-bucket, capacity: 1000, refill: 1/d }, durability: memory }
-        """;
-
     private static readonly HttpClient Http = new();
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("throttle-traffic-");
@@ -59,7 +49,7 @@ internal sealed class TrafficServers : IDisposable
     public async Task<RunningServer> StartAsync(RunningServer? redis, params string[] variables)
     {
         var (server, rules) = (RunningServer.OnFreePorts() with { GatewayPort = FreePorts.Take() }, Path.Combine(NewFolder(), "rules.yaml"));
-        await File.WriteAllTextAsync(rules, Rules);
+        await File.WriteAllTextAsync(rules, TrafficRules.Yaml);
         string[] store = redis is null
             ? ["--data", Path.Combine(_folder.FullName, "data")]
             : ["--redis", $"127.0.0.1:{redis.RedisPort}", "--silo-port", $"{FreePorts.Take()}", "--advertised-address", "127.0.0.1"];

@@ -6,6 +6,7 @@ using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
 using Throttle.Server.Envoy.Protocol;
 using Throttle.Testing;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 

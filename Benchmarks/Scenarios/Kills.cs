@@ -1,16 +1,12 @@
 using System.Globalization;
-using System.Text.Json;
-using Throttle.Benchmarks.Kills;
 using Throttle.Benchmarks.Measuring;
+using Throttle.Tests.Harness.Kills;
 
 namespace Throttle.Benchmarks.Scenarios;
 
 /// <summary>Kills servers that run alone, and compares what they granted, kept and delivered with what they had acknowledged.</summary>
 internal static class Kills
 {
-    /// <summary>The command that kills one server, and prints the figures as JSON.</summary>
-    public const string Command = "kill";
-
     private const int MostKillsOfOne = 25;
 
     public static async Task RunAsync(Session session)
@@ -29,9 +25,6 @@ internal static class Kills
         });
         Show(session, figures);
     }
-
-    /// <summary>Kills one server, and prints the figures as JSON.</summary>
-    public static async Task PrintAsync(int kills) => Console.WriteLine(JsonSerializer.Serialize(await KilledServer.RunAsync(kills, seed: kills)));
 
     private static void Show(Session session, KillFigures figures)
     {

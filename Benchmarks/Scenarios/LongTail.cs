@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 
@@ -75,8 +76,8 @@ internal static class LongTail
         var redis = await plain.StartRedisAsync(isDurable: kind == "api");
         return
         [
-            new(await start(plain), Traffic.Acquire(kind), keyOf),
-            new(await start(tail), Traffic.Acquire(kind), keyOf),
+            new(await start(plain), TrafficRules.Acquire(kind), keyOf),
+            new(await start(tail), TrafficRules.Acquire(kind), keyOf),
             new(redis, await Traffic.LuaAsync(redis, kind), keyOf),
         ];
     }
@@ -101,7 +102,7 @@ internal static class LongTail
         var columns = new List<string[]>();
         foreach (var asked in all)
         {
-            var requests = Scaling.Each(750_000);
+            var requests = ClosedLoop.Each(750_000);
             await ClosedLoop.Redis(asked.Server.RedisPort, asked.Command).RunAsync(() => requests() is null ? null : asked.Next());
             using var process = Process.GetProcessById(asked.Server.Processes[0]);
             var resident = $"{process.WorkingSet64 / 1e6:N0}";
@@ -122,7 +123,7 @@ internal static class LongTail
         const int Sample = 100_000;
         using var servers = new TrafficServers { Options = options };
         var (server, figures, watch) = (await servers.StartAsync(redis: null), new List<(string, double)>(), Stopwatch.StartNew());
-        await ClosedLoop.Redis(server.RedisPort, Traffic.Acquire("api")).RunAsync(Scattered(step: 1));
+        await ClosedLoop.Redis(server.RedisPort, TrafficRules.Acquire("api")).RunAsync(Scattered(step: 1));
         Add("new keys/s", keys / watch.Elapsed.TotalSeconds);
         Add($"wrong counts of {Sample:N0} keys that are asked again", await CountWrongAsync(used: 2, pipeline: 16));
         Add("answers by `on-error`", await TrafficServers.UndecidedAsync(server));
@@ -149,7 +150,7 @@ internal static class LongTail
 
         Func<long?> Scattered(long step)
         {
-            var next = Scaling.Each(keys, step);
+            var next = ClosedLoop.Each(keys, step);
             return () => next() is { } number ? Scatter(number) : null;
         }
 

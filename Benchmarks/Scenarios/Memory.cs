@@ -4,6 +4,9 @@ using Throttle.Benchmarks.Grains;
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
 using Throttle.Grains.Interfaces;
+using Throttle.Tests.Harness;
+using Throttle.Tests.Harness.Memory;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 
@@ -21,9 +24,6 @@ internal static class Memory
     private const string Grain = "TokenBucketGrain";
     private const string Persisted = "TokenBucketGrain-persisted";
     private const string EmptyGrain = "empty-grain";
-    private const string Row = "sleeping-row";
-    private const string FirstRequest = "first-request";
-    private const string WithLongTail = "-long-tail";
 
     public static async Task RunAsync(Session session)
     {
@@ -42,9 +42,11 @@ internal static class Memory
         }
 
         var rare = session.AddTable("Bytes for a rare key, with `--data`", "By default", "With `--long-tail`");
-        foreach (var (name, what) in ((string, string)[])[("kept by a sleeping token bucket", Row), ("allocated by a first API request", FirstRequest)])
+        foreach (var (name, what) in ((string, string)[])[("kept by a sleeping token bucket", KeyCosts.Row), ("allocated by a first API request", KeyCosts.FirstRequest)])
         {
-            rare.Rows.Add([name, $"{await MeasureAsync(what, 200_000):N0}", $"{await MeasureAsync(what + WithLongTail, 200_000):N0}"]);
+            var byDefault = await HarnessCommand.CountKeyCostAsync(what, 200_000);
+            var withLongTail = await HarnessCommand.CountKeyCostAsync(what + KeyCosts.WithLongTail, 200_000);
+            rare.Rows.Add([name, $"{byDefault:N0}", $"{withLongTail:N0}"]);
         }
     }
 
@@ -59,10 +61,8 @@ internal static class Memory
             Persisted => await ActivateAsync(
                 count, (grains, key) => grains.GetGrain<ITokenBucketGrain>(key).AcquireAsync().AsTask(), BenchmarkCluster.PersistedRuleId, ForgetfulStorage.AddTo),
             EmptyGrain => await ActivateAsync(count, (grains, key) => grains.GetGrain<IEmptyGrain>(key).DoAsync().AsTask()),
-            Row or Row + WithLongTail => await KeyCosts.KeptAsync(count, isLongTail: what != Row),
-            FirstRequest or FirstRequest + WithLongTail => await KeyCosts.AllocatedAsync(count, isLongTail: what != FirstRequest),
             _ => throw new ArgumentException(
-                $"'{what}' is unknown; use {Ours}, {Theirs}, {Grain}, {Persisted}, {EmptyGrain}, {Row} or {FirstRequest}.", nameof(what)),
+                $"'{what}' is unknown; use {Ours}, {Theirs}, {Grain}, {Persisted} or {EmptyGrain}.", nameof(what)),
         };
         Console.WriteLine((bytes / (double)count).ToString(CultureInfo.InvariantCulture));
     }
@@ -72,9 +72,9 @@ internal static class Memory
     private static long KeepLocal<TLimiter>(int count, TLimiter limiter, Func<TLimiter, string, bool> take)
     {
         var keys = Loops.Keys(count);
-        var before = Heap();
+        var before = KeyCosts.Heap();
         Array.ForEach(keys, key => Loops.Must(take(limiter, key)));
-        var bytes = Heap() - before;
+        var bytes = KeyCosts.Heap() - before;
         GC.KeepAlive(limiter);
         GC.KeepAlive(keys);
         return bytes;
@@ -91,16 +91,9 @@ internal static class Memory
         foreach (var some in keys.Chunk(First))
         {
             await Task.WhenAll(some.Select(key => callAsync(grains, key)));
-            before = before == 0 ? Heap() : before;
+            before = before == 0 ? KeyCosts.Heap() : before;
         }
 
-        return Heap() - before;
-    }
-
-    public static long Heap()
-    {
-        GC.Collect();
-        GC.WaitForPendingFinalizers();
-        return GC.GetTotalMemory(forceFullCollection: true);
+        return KeyCosts.Heap() - before;
     }
 }

@@ -1,5 +1,6 @@
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
-using Throttle.Benchmarks.Faults;
 using Throttle.Benchmarks.Measuring;
-using Throttle.Benchmarks.Programs;
 using Throttle.Testing;
+using Throttle.Tests.Harness;
+using Throttle.Tests.Harness.Faults;
 
 namespace Throttle.Benchmarks.Scenarios;
 
@@ -13,15 +13,6 @@ namespace Throttle.Benchmarks.Scenarios;
 /// </summary>
 internal static class Reliability
 {
-    /// <summary>The command that causes one fault in a network of its own.</summary>
-    public const string Command = "fault";
-
-    /// <summary>The command that causes one fault in the network of its process.</summary>
-    public const string InnerCommand = "fault-here";
-
-    /// <summary>The name of the run in which nothing fails, but all processors are busy.</summary>
-    public const string FullLoadName = "full-load";
-
     public static async Task RunAsync(Session session)
     {
         if ((await PrivateNetwork.FindObstacleAsync() ?? PostgresServer.Missing?.TrimEnd('.')) is { } obstacle)
@@ -48,24 +39,12 @@ internal static class Reliability
         }
 
         session.Progress("all processors are busy");
-        var busy = await MeasureAsync<FullLoadFigures>(FullLoadName, session.Effort.BusyTime);
+        var busy = await MeasureAsync<FullLoadFigures>(HarnessCommand.FullLoadName, session.Effort.BusyTime);
         session.AddTable("All processors are busy for", "Requests/s", "Not answered by a bucket", "Silos declared dead").Rows.Add(
             [FormattableString.Invariant($"{busy.Seconds / 60:0.#} min"), Whole(busy.PerSecond), Whole(busy.Failed), Whole(busy.Lost)]);
     }
 
-    /// <summary>Causes a fault in a network of its own, and returns the figures as JSON.</summary>
-    /// <param name="name">The name of the fault, or <see cref="FullLoadName"/>.</param>
-    /// <param name="time">The time that the fault lasts.</param>
-    public static Task<string> MeasureAsync(string name, TimeSpan time) => InstalledPrograms.RunAsync(
-        PrivateNetwork.Command[0],
-        [.. PrivateNetwork.Command[1..], .. OwnProcess.Command, InnerCommand, name, ServerProcess.Text((int)time.TotalSeconds)]);
-
-    /// <summary>Causes a fault in the network of this process, which <see cref="PrivateNetwork.Command"/> must have started, and prints the figures.</summary>
-    public static async Task PrintAsync(string name, TimeSpan time) => Console.WriteLine(string.Equals(name, FullLoadName, StringComparison.Ordinal)
-        ? JsonSerializer.Serialize(await FullLoad.RunAsync(time))
-        : JsonSerializer.Serialize(await Fault.All.Single(fault => string.Equals(fault.Name, name, StringComparison.Ordinal)).RunAsync(time)));
-
-    private static async Task<T> MeasureAsync<T>(string name, TimeSpan time) => JsonSerializer.Deserialize<T>(await MeasureAsync(name, time))!;
+    private static async Task<T> MeasureAsync<T>(string name, TimeSpan time) => JsonSerializer.Deserialize<T>(await HarnessCommand.CauseFaultAsync(name, time))!;
 
     private static string[] Cells(FaultFigures figures) =>
     [

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Diagnostics;
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 
@@ -17,11 +18,11 @@ internal static class Scaling
         // In a container, .NET limits its heap to three quarters of the memory.
         var server = await servers.StartAsync(redis: null, "DOTNET_GCTotalPhysicalMemory=0x40000000", "DOTNET_GCHeapHardLimit=0x30000000");
         var (start, wrong) = (Stopwatch.GetTimestamp(), 0);
-        await ClosedLoop.Redis(server.RedisPort, Traffic.Acquire("api")).RunAsync(Each(keys));
+        await ClosedLoop.Redis(server.RedisPort, TrafficRules.Acquire("api")).RunAsync(ClosedLoop.Each(keys));
         var rate = keys / Stopwatch.GetElapsedTime(start).TotalSeconds;
         var check = ClosedLoop.Redis(server.RedisPort, "THROTTLE.ACQUIRE", "daily", ClosedLoop.Key);
         check.OnAnswer = (_, answer) => Interlocked.Add(ref wrong, RemainingOf(answer) == 9_998 ? 0 : 1);
-        await check.RunAsync(Each(keys, step: keys / 20_000));
+        await check.RunAsync(ClosedLoop.Each(keys, step: keys / 20_000));
         using var process = Process.GetProcessById(server.Processes[0]);
         table.Rows.Add([$"{keys:N0}", "1 GiB", $"{rate:N0}", $"{await TrafficServers.UndecidedAsync(server):N0}", $"{wrong:N0}", $"{process.PeakWorkingSet64 >> 20:N0} MiB"]);
     }
@@ -34,7 +35,7 @@ internal static class Scaling
         var redis = await servers.StartRedisAsync(isDurable: true);
         List<RunningServer> silos = [await servers.StartAsync(redis)];
         var (failed, wrong, next, doubtful) = (0, 0, 0L, new int[taken.Length]);
-        await Load(silos[0], 8).RunAsync(Each(taken.Length));
+        await Load(silos[0], 8).RunAsync(ClosedLoop.Each(taken.Length));
         await StepAsync("two silos join", silos[0], async () =>
         {
             silos.AddRange(await servers.StartAsync(redis), await servers.StartAsync(redis));
@@ -44,7 +45,7 @@ internal static class Scaling
         await StepAsync("silo 2 stops", silos[0], () => StopAsync(1));
         silos.Add(await servers.StartAsync(redis));
         await StepAsync("silo 1 stops just after another has joined, and hands it all keys", silos[1], () => StopAsync(0));
-        await Load(silos[0], 8).RunAsync(Each(taken.Length));
+        await Load(silos[0], 8).RunAsync(ClosedLoop.Each(taken.Length));
         table.Notes.Add($"Afterwards, all {taken.Length:N0} keys were asked again. In the whole run, {failed:N0} requests failed, and {wrong:N0} answers had a wrong count.");
 
         Task<double[]> CountAsync() => Task.WhenAll(silos.Select(silo => TrafficServers.MetricAsync(silo, "throttle_buckets{")));
@@ -65,7 +66,7 @@ internal static class Scaling
 
         ClosedLoop Load(RunningServer silo, int connections)
         {
-            var load = ClosedLoop.Redis(silo.RedisPort, Traffic.Acquire("slow"));
+            var load = ClosedLoop.Redis(silo.RedisPort, TrafficRules.Acquire("slow"));
             load.Connections = connections;
             load.OnAnswer = (key, answer) =>
             {
@@ -97,12 +98,6 @@ internal static class Scaling
             table.Rows.Add([name, $"{Stopwatch.GetElapsedTime(start).TotalSeconds:N0}", $"{requests:N0}", $"{failed - before:N0}", string.Join("; ", (await CountAsync()).Select(count => $"{count:N0}"))]);
             session.Progress(string.Join(" | ", table.Rows[^1]));
         }
-    }
-
-    public static Func<long?> Each(long keys, long step = 1)
-    {
-        var last = -step;
-        return () => Interlocked.Add(ref last, step) is var key && key < keys ? key : null;
     }
 
     public static long RemainingOf(ReadOnlySpan<byte> answer)

@@ -5,6 +5,7 @@ using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
 using Throttle.Client;
 using Throttle.Core;
+using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 
@@ -49,7 +50,7 @@ internal static class Traffic
 
             // The processes compile their code, and shards move to the silos that have joined.
             var asked = 0L;
-            await Ask(server, ClosedLoop.Redis(server.RedisPort, Acquire("two")), () => Warm(Interlocked.Increment(ref asked)))
+            await Ask(server, ClosedLoop.Redis(server.RedisPort, TrafficRules.Acquire("two")), () => Warm(Interlocked.Increment(ref asked)))
                 .MeasureAsync(session.Effort.RoundTime * 75);
             foreach (var (traffic, kind, keyOf) in Rows())
             {
@@ -59,7 +60,7 @@ internal static class Traffic
                 {
                     others.Rows.Add([
                         name,
-                        .. await TimeAsync(session, server.RedisPort, Acquire("api")),
+                        .. await TimeAsync(session, server.RedisPort, TrafficRules.Acquire("api")),
                         .. await TimeAsync(session, durable.RedisPort, await LuaAsync(durable, "api")),
                         await HoldAsync(session, server, throttle),
                     ]);
@@ -69,8 +70,6 @@ internal static class Traffic
             await client.StopAsync();
         }
     }
-
-    public static string[] Acquire(string kind) => ["THROTTLE.ACQUIRE", "ATTR", "t", kind, "user", ClosedLoop.Key];
 
     public static async Task<string[]> LuaAsync(RunningServer redis, string kind) =>
         ["EVALSHA", (await InstalledPrograms.RunAsync("redis-cli", "-p", $"{redis.RedisPort}", "script", "load", Script)).Trim(), "1", ClosedLoop.Key, kind == "one" ? "1" : "2"];
@@ -103,7 +102,7 @@ internal static class Traffic
     {
         var (ours, theirs, writes) = (0L, 0L, await TrafficServers.WritesAsync(server));
         var figures = await session.MeasureAsync([
-            Ask(server, ClosedLoop.Redis(server.RedisPort, Acquire(kind)), Next),
+            Ask(server, ClosedLoop.Redis(server.RedisPort, TrafficRules.Acquire(kind)), Next),
             Ask(redis, ClosedLoop.Redis(redis.RedisPort, await LuaAsync(redis, kind)), () => keyOf(Interlocked.Increment(ref theirs))),
             Ask(server, ClosedLoop.Http(server.HttpPort, $$$"""{"attributes":{"t":"{{{kind}}}","user":"{{{ClosedLoop.Key}}}"}}"""), Next),
             Loops.ByCallers("", 100, async _ => (await throttle.AcquireAsync([("t", kind), ("user", $"{Next():D12}")])).Rules.All(rule => rule.Error is null) ? 1 : 0, [.. server.Processes]),

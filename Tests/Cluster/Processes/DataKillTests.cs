@@ -8,7 +8,7 @@ public sealed class DataKillTests
     [UnixFact]
     public async Task ServerWithData_KilledUnderLoad_GrantsNothingTwiceAndLosesNothing()
     {
-        await using var run = TestProcess.Start("dotnet", FaultTests.Benchmarks, "kill", "5");
+        await using var run = TestProcess.Start("dotnet", FaultTests.Harness, "kill", "5");
 
         // The server starts again after each kill. On a busy machine, that takes more than two minutes in all.
         Assert.True(await run.WaitForExitAsync(TimeSpan.FromMinutes(4.5)) == 0, run.Error);

@@ -5,18 +5,19 @@ namespace Throttle.Tests.Cluster.Processes;
 /// <summary>A short form of the measurements in docs/reliability.md.</summary>
 public sealed class FaultTests
 {
-    /// <summary>The program of the benchmarks. Its folder is like that of the tests, …/bin/Release/net10.0/, because both are built in the same way.</summary>
-    internal static string Benchmarks { get; } = Path.Combine(
+    /// <summary>The program of Tests/Harness. Its folder is like that of the tests, …/bin/Release/net10.0/, because both are built in the same way.</summary>
+    internal static string Harness { get; } = Path.Combine(
         Repository.Root,
-        "Benchmarks",
+        "Tests",
+        "Harness",
         "bin",
         Path.GetRelativePath(Path.Combine(AppContext.BaseDirectory, "..", ".."), AppContext.BaseDirectory),
-        "Throttle.Benchmarks.dll");
+        "Throttle.Tests.Harness.dll");
 
     [FaultFact]
     public async Task Silo_CutOffFromEverybody_IsReplacedAndStopsGranting()
     {
-        var run = await TestProcess.RunAsync("dotnet", Benchmarks, "fault", "alone", "13");
+        var run = await TestProcess.RunAsync("dotnet", Harness, "fault", "alone", "13");
 
         Assert.True(run.ExitCode == 0, run.Error);
         var durabilities = JsonDocument.Parse(run.Output).RootElement.EnumerateArray().ToArray();

@@ -12,7 +12,7 @@ public sealed class KeyCostTests
     [InlineData("sleeping-row-long-tail", 40_000, 250)]
     public async Task RareKey_OnAServerWithData_CostsNoMoreBytesThanItsBudget(string what, int keys, int budget)
     {
-        await using var run = TestProcess.Start("dotnet", FaultTests.Benchmarks, "memory-of", what, $"{keys}");
+        await using var run = TestProcess.Start("dotnet", FaultTests.Harness, "key-cost", what, $"{keys}");
 
         Assert.True(await run.WaitForExitAsync() == 0, run.Error);
         Assert.InRange(double.Parse(run.Output.TrimEnd().Split('\n')[^1], CultureInfo.InvariantCulture), budget / 2, budget);

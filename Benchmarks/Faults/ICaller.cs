@@ -1,8 +1,0 @@
-namespace Throttle.Benchmarks.Faults;
-
-/// <summary>Asks a cluster for permits.</summary>
-internal interface ICaller : IAsyncDisposable
-{
-    /// <summary>Asks for one permit.</summary>
-    Task<Outcome> AskAsync(LoadKey key);
-}
