@@ -85,6 +85,15 @@ public sealed class ArchitectureTests
         Assert.True(open.Count == 0, $"{folder} has a circle among {string.Join(", ", open.Order(StringComparer.Ordinal))}.");
     }
 
+    [Fact]
+    public void Sources_ThatProjectsLink_AreInShared()
+    {
+        var linked = ProjectFiles.Shipped.SelectMany(folder => ProjectFiles.Items(folder, "Compile")).ToList();
+
+        Assert.NotEmpty(linked);
+        Assert.All(linked, pattern => Assert.StartsWith("../Shared/", pattern, StringComparison.Ordinal));
+    }
+
     private static Dictionary<string, HashSet<string>> UsesOf(string folder)
     {
         var uses = new Dictionary<string, HashSet<string>>(StringComparer.Ordinal);
@@ -108,7 +117,11 @@ public sealed class ArchitectureTests
         return uses;
     }
 
-    private static IEnumerable<string> SourcesOf(string folder) =>
-        Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.cs", SearchOption.AllDirectories)
+    private static IEnumerable<string> SourcesOf(string folder)
+    {
+        var linked = ProjectFiles.Items(folder, "Compile").Select(pattern => Path.GetDirectoryName(pattern)!);
+        return linked.Append(".")
+            .SelectMany(part => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder, part), "*.cs", SearchOption.AllDirectories))
             .Where(file => !file.Contains($"{Path.DirectorySeparatorChar}obj{Path.DirectorySeparatorChar}", StringComparison.Ordinal));
+    }
 }
