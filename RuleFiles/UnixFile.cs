@@ -1,59 +1,85 @@
-using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
 namespace Throttle.Server.RuleFiles;
 
 /// <summary>
 /// Determines the type of a file before it is opened, because opening a pipe waits for a writer, and reading some devices never ends. This
-/// works on Linux. On other systems, every path counts as a regular file.
+/// works on Linux and macOS. On other systems, every path counts as a regular file.
 /// </summary>
 public static class UnixFile
 {
     // The layout of Linux' struct statx is the same on every processor.
     private const int StatxBytes = 256;
     private const int ModeAt = 28;
-    private const int MajorAt = 128;
-    private const int MinorAt = 132;
+    private const int DeviceAt = 128;
     private const int CurrentFolder = -100;
     private const uint TypeAndMode = 3;
     private const int TypeMask = 0xF000;
     private const int Pipe = 0x1000;
     private const int CharacterDevice = 0x2000;
-    private const uint MemoryDevices = 1;
+
+    // The struct stat of macOS with 64-bit inodes. It is smaller than statx.
+    private const int MacModeAt = 4;
+    private const int MacDeviceAt = 24;
+
+    private static readonly string[] EndlessDevices = ["/dev/zero", "/dev/full", "/dev/random", "/dev/urandom"];
 
     /// <summary>Whether a path is a pipe, directly or through symbolic links. False if the path does not exist.</summary>
-    public static bool IsPipe(string path) => TryStat(path, out var type, out _) && type == Pipe;
+    public static bool IsPipe(string path) => Stat(path) is { Type: Pipe };
 
     /// <summary>Whether a path is a device that never ends, such as <c>/dev/zero</c>, <c>/dev/full</c> and <c>/dev/random</c>.</summary>
     public static bool IsEndless(string path) =>
-        TryStat(path, out var type, out var device) && type == CharacterDevice && device is { Major: MemoryDevices, Minor: 5 or 7 or 8 or 9 };
+        Stat(path) is { Type: CharacterDevice } file && Array.Exists(EndlessDevices, device => Stat(device) == file);
 
-    private static bool TryStat(string path, out int type, out (uint Major, uint Minor) device)
+    private static (int Type, ulong Device)? Stat(string path)
     {
-        (type, device) = (0, default);
-        if (!OperatingSystem.IsLinux())
+        if (OperatingSystem.IsLinux())
         {
-            return false;
+            return StatOnLinux(path);
         }
 
+        return OperatingSystem.IsMacOS() ? StatOnMac(path) : null;
+    }
+
+    private static (int Type, ulong Device)? StatOnLinux(string path)
+    {
         var buffer = new byte[StatxBytes];
         try
         {
             if (Statx(CurrentFolder, path, 0, TypeAndMode, buffer) != 0)
             {
-                return false;
+                return null;
             }
         }
         catch (EntryPointNotFoundException)
         {
             // The C library is older than 2018 and does not have this function.
-            return false;
+            return null;
         }
 
-        type = BinaryPrimitives.ReadUInt16LittleEndian(buffer.AsSpan(ModeAt)) & TypeMask;
-        device = (BinaryPrimitives.ReadUInt32LittleEndian(buffer.AsSpan(MajorAt)), BinaryPrimitives.ReadUInt32LittleEndian(buffer.AsSpan(MinorAt)));
-        return true;
+        return (BitConverter.ToUInt16(buffer, ModeAt) & TypeMask, BitConverter.ToUInt64(buffer, DeviceAt));
     }
+
+    private static (int Type, ulong Device)? StatOnMac(string path)
+    {
+        var buffer = new byte[StatxBytes];
+        var isIntel = RuntimeInformation.ProcessArchitecture == Architecture.X64;
+        var result = isIntel ? IntelMacStat(path, buffer) : ArmMacStat(path, buffer);
+        if (result != 0)
+        {
+            return null;
+        }
+
+        return (BitConverter.ToUInt16(buffer, MacModeAt) & TypeMask, BitConverter.ToUInt32(buffer, MacDeviceAt));
+    }
+
+    [DllImport("libc", EntryPoint = "stat$INODE64")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int IntelMacStat([MarshalAs(UnmanagedType.LPUTF8Str)] string path, [Out] byte[] buffer);
+
+    [DllImport("libc", EntryPoint = "stat")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int ArmMacStat([MarshalAs(UnmanagedType.LPUTF8Str)] string path, [Out] byte[] buffer);
 
     [DllImport("libc", EntryPoint = "statx")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

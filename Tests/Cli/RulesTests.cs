@@ -53,9 +53,9 @@ public sealed class RulesTests : IDisposable
     private static string ThisFile([CallerFilePath] string path = "") => path;
 
     [UnixTheory]
-    [InlineData("rules", "validate", "/dev/full")]
+    [InlineData("rules", "validate", "/dev/urandom")]
     [InlineData("rules", "validate", "/dev/zero")]
-    [InlineData("replay", "--rules", "/dev/full", "/dev/null")]
+    [InlineData("replay", "--rules", "/dev/urandom", "/dev/null")]
     public async Task Rules_OfADeviceWithoutEnd_AreTooLong(params string[] args)
     {
         var run = await CommandRun.RunAsync(args);

@@ -118,11 +118,13 @@ public sealed class RuleFileTests : IDisposable
         await using var writer = new FileStream(FilePath, FileMode.Open, FileAccess.Write);
     }
 
+    /// <summary>Only Linux has <c>/dev/full</c>.</summary>
+    public static TheoryData<string> EndlessDevices => OperatingSystem.IsLinux()
+        ? ["/dev/zero", "/dev/random", "/dev/urandom", "/dev/full"]
+        : ["/dev/zero", "/dev/random", "/dev/urandom"];
+
     [UnixTheory]
-    [InlineData("/dev/zero")]
-    [InlineData("/dev/full")]
-    [InlineData("/dev/random")]
-    [InlineData("/dev/urandom")]
+    [MemberData(nameof(EndlessDevices))]
     public async Task Open_DeviceWithoutEnd_SaysSo(string path)
     {
         var error = await Assert.ThrowsAsync<IOException>(() => RuleFile.OpenAsync(path, Unwatched));
