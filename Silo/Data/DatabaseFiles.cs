@@ -70,7 +70,7 @@ internal sealed record DatabaseFiles(string Path)
         var stamp = RandomNumberGenerator.GetInt32(1 << 20, 1 << 30);
         try
         {
-            return Ask(SqliteOpenMode.ReadWrite, $"PRAGMA schema_version = {stamp}; PRAGMA wal_checkpoint(TRUNCATE)") is 0L ? stamp : 0;
+            return Ask(SqliteOpenMode.ReadWrite, $"PRAGMA fullfsync = ON; PRAGMA schema_version = {stamp}; PRAGMA wal_checkpoint(TRUNCATE)") is 0L ? stamp : 0;
         }
         catch (IOException)
         {

@@ -148,6 +148,8 @@ internal sealed class RecordFile : IRecords, IDisposable
             connection.Open();
             if (!isReadOnly)
             {
+                // On macOS, a plain fsync leaves the data in the drive's cache.
+                Ask(connection, "PRAGMA fullfsync = ON");
                 Ask(connection, "PRAGMA journal_mode = WAL");
                 Ask(connection, "PRAGMA synchronous = FULL");
                 Ask(connection, "PRAGMA secure_delete = ON");
