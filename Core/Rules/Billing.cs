@@ -43,7 +43,7 @@ internal static class Billing
         if (billed.TimeZoneBy is { } by && attributes.Find(by) is { Length: > 0 } name)
         {
             zone = BillingCycle.FindZone(name) ?? throw new ArgumentException(
-                $"Rule '{ruleId}': the time zone '{by}' is '{ShownText.Of(name)}'; use an IANA name such as UTC or Europe/Berlin.", nameof(attributes));
+                $"Rule '{ruleId}': the time zone '{by}' is '{ShownText.Of(name)}'; {FixedWindowSpec.ZoneAdvice()}.", nameof(attributes));
         }
 
         return new((int)day, zone);

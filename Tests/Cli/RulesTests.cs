@@ -52,6 +52,23 @@ public sealed class RulesTests : IDisposable
 
     private static string ThisFile([CallerFilePath] string path = "") => path;
 
+    [UnixFact]
+    public async Task Validate_OnAMachineWithoutTimeZones_NamesThePackage()
+    {
+        using var folder = new TempFolder();
+        var rules = folder.Write("rules.yaml", """
+            version: 1
+            rules:
+              - { id: daily, limit: { algorithm: fixed-window, limit: 1, calendar: day, time-zone: Europe/Berlin } }
+            """);
+        var program = typeof(Throttle.Cli.Terminal).Assembly.Location;
+
+        var run = await TestProcess.RunAsync("env", $"TZDIR={folder.Root}", "dotnet", program, "rules", "validate", rules);
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("install the package tzdata", run.Output + run.Error, StringComparison.Ordinal);
+    }
+
     [UnixTheory]
     [InlineData("rules", "validate", "/dev/urandom")]
     [InlineData("rules", "validate", "/dev/zero")]

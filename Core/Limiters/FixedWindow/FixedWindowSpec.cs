@@ -165,6 +165,11 @@ public sealed record FixedWindowSpec(
             && zone.HasIanaId
             && (string.Equals(name, "UTC", StringComparison.Ordinal) || !TimeZoneInfo.TryConvertWindowsIdToIanaId(name, out _));
         return isKnown ? null
-            : $"is '{ShownText.Of(name)}', which this machine does not know; use an IANA name such as UTC or Europe/Berlin";
+            : $"is '{ShownText.Of(name)}', which this machine does not know; {ZoneAdvice()}";
     }
+
+    /// <summary>Says how to mend an unknown time zone. Small images, such as Alpine's, know none but UTC.</summary>
+    internal static string ZoneAdvice() => TimeZoneInfo.TryFindSystemTimeZoneById("Europe/Berlin", out _)
+        ? "use an IANA name such as UTC or Europe/Berlin"
+        : "install the package tzdata, which has the time zones, or use UTC";
 }
