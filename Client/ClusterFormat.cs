@@ -48,13 +48,14 @@ internal sealed partial class ClusterFormat(
     }
 
     /// <summary>Looks at every change of the cluster, so that the format is known when the first question comes while a silo is stopping.</summary>
-    public async Task FollowAsync(CancellationToken cancellationToken)
+    public void Follow(BackgroundLoops loops)
     {
-        await Task.WhenAll(FollowAsync(manifests?.Updates), FollowAsync(membership?.MembershipUpdates)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        loops.Run("The watch for the formats of silos", () => FollowAsync(manifests?.Updates));
+        loops.Run("The watch for the format of the cluster", () => FollowAsync(membership?.MembershipUpdates));
 
         async Task FollowAsync<T>(IAsyncEnumerable<T>? updates)
         {
-            await foreach (var _ in (manifests is null || updates is null ? AsyncEnumerable.Empty<T>() : updates).WithCancellation(cancellationToken).ConfigureAwait(false))
+            await foreach (var _ in (manifests is null || updates is null ? AsyncEnumerable.Empty<T>() : updates).WithCancellation(loops.Stopping).ConfigureAwait(false))
             {
                 Has(Latest);
             }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Storage;
+using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Client.Rules;
 using Throttle.Core.Failures;
@@ -50,6 +51,9 @@ internal sealed partial class SiloContext(
 
     /// <summary>Cancelled when the silo begins to stop.</summary>
     public CancellationToken Draining { get; } = drain.Token;
+
+    /// <summary>Runs loops that end when the silo begins to stop.</summary>
+    public BackgroundLoops Loops { get; } = new(realTime, log, drain.Token);
 
     /// <summary>Whether the cluster has another silo that could take over a bucket.</summary>
     public bool HasOtherSilos => membership.CurrentSnapshot.Members.Values.Any(

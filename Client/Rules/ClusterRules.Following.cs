@@ -89,7 +89,7 @@ public sealed partial class ClusterRules
 
     private async Task<bool> FetchOnceAsync()
     {
-        var isFetched = await TryAsync(PollAsync, _stopping.Token).ConfigureAwait(false);
+        var isFetched = await TryAsync(PollAsync, _loops.Stopping).ConfigureAwait(false);
         if (!isFetched)
         {
             _fetchAgainAt = TimestampAfter(_options.PollInterval);
@@ -133,29 +133,22 @@ public sealed partial class ClusterRules
 
     private async Task FollowAsync(CancellationToken stopping)
     {
-        try
+        var isWatching = true;
+        while (!stopping.IsCancellationRequested)
         {
-            var isWatching = true;
-            while (!stopping.IsCancellationRequested)
+            var watch = TryAsync(WatchAsync, stopping);
+            if (!isWatching)
             {
-                var watch = TryAsync(WatchAsync, stopping);
-                if (!isWatching)
-                {
-                    // Poll until the long poll works again.
-                    await PollUntilAsync(watch, stopping).ConfigureAwait(false);
-                }
-
-                isWatching = await watch.ConfigureAwait(false);
-                if (!isWatching)
-                {
-                    await DelayAsync(_options.PollInterval, stopping).ConfigureAwait(false);
-                    await TryAsync(PollAsync, stopping).ConfigureAwait(false);
-                }
+                // Poll until the long poll works again.
+                await PollUntilAsync(watch, stopping).ConfigureAwait(false);
             }
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // Stopped during the wait.
+
+            isWatching = await watch.ConfigureAwait(false);
+            if (!isWatching)
+            {
+                await DelayAsync(_options.PollInterval, stopping).ConfigureAwait(false);
+                await TryAsync(PollAsync, stopping).ConfigureAwait(false);
+            }
         }
     }
 

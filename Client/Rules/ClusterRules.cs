@@ -26,10 +26,10 @@ public sealed partial class ClusterRules : IRules, IDisposable
     private readonly Random _jitter;
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly BackgroundLoops _loops;
     private volatile Known? _known;
     private long _seenVersion;
-    private Task? _following;
+    private Task? _starting;
 
     /// <summary>Creates the object. The rules are unknown until <see cref="StartAsync"/> has fetched them.</summary>
     /// <param name="grains">The cluster client, or the grain factory of a silo.</param>
@@ -59,6 +59,7 @@ public sealed partial class ClusterRules : IRules, IDisposable
 
         (_grains, _options, _time, _log) = (grains, options, time, log);
         _failures = new((failure, _, thrown) => LogNotReplaced(log, thrown, failure.Id), TimeProvider.System);
+        _loops = new(time, log);
         _jitter = new(options.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue));
     }
 
@@ -102,16 +103,16 @@ public sealed partial class ClusterRules : IRules, IDisposable
     private async Task BeginAsync(RuleSet? seed, TimeSpan patience, CancellationToken cancellationToken)
     {
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (Interlocked.CompareExchange(ref _following, started.Task, null) is not null)
+        if (Interlocked.CompareExchange(ref _starting, started.Task, null) is not null)
         {
             throw new InvalidOperationException("The rules are followed already; start them once.");
         }
 
         try
         {
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _loops.Stopping);
             await FetchFirstAsync(seed is null ? null : RuleSetWire.From(seed) with { Version = 1 }, patience, ending.Token).ConfigureAwait(false);
-            _following = Task.Run(() => FollowAsync(_stopping.Token), CancellationToken.None);
+            _loops.Run("The watch for the cluster's rules", () => Task.Run(() => FollowAsync(_loops.Stopping), CancellationToken.None));
         }
         finally
         {
@@ -122,17 +123,15 @@ public sealed partial class ClusterRules : IRules, IDisposable
     /// <summary>Stops following the rules. The current ones stay in force.</summary>
     public async Task StopAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _loops.CancelAsync().ConfigureAwait(false);
 
-        // The first task may have been the start, which then sets the next one to wait for.
-        for (Task? ended = null; _following is { } following && following != ended; ended = following)
-        {
-            await following.ConfigureAwait(false);
-        }
+        // A start that is under way may still add its loop.
+        await (_starting ?? Task.CompletedTask).ConfigureAwait(false);
+        await _loops.StopAsync().ConfigureAwait(false);
     }
 
     /// <summary>The same as <see cref="StopAsync"/>, without waiting.</summary>
-    public void Dispose() => _stopping.Cancel();
+    public void Dispose() => _loops.Dispose();
 
     /// <inheritdoc/>
     /// <remarks>

@@ -29,7 +29,7 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
     private readonly ILogger _log;
     private readonly SemaphoreSlim _reporting = new(1);
     private readonly string _node;
-    private ITimer? _timer;
+    private BackgroundLoops? _loops;
     private UsageMeter? _meter;
     private UsageSender? _sender;
     private Guid _epoch;
@@ -56,7 +56,8 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
         _sender = new(meter, _node, _clock.Now);
 
         // Real time, because a virtual clock may stand still while decisions are made.
-        _timer = _realTime.CreateTimer(_ => _ = ReportInTurnAsync(), null, Interval, Interval);
+        _loops = new(_realTime, _log);
+        _loops.Repeat("The report of usage", () => Interval, ReportInTurnAsync);
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -64,9 +65,9 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
     /// <summary>Sends the last report, after the last request and before the host leaves the cluster.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (_timer is not null)
+        if (_loops is not null)
         {
-            await _timer.DisposeAsync().ConfigureAwait(false);
+            await _loops.CancelAsync().ConfigureAwait(false);
             await ReportAsync(isEvenIfNothing: false, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -113,7 +114,7 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
         }
     }
 
-    public void Dispose() => _timer?.Dispose();
+    public void Dispose() => _loops?.Dispose();
 
     private Task ReportInTurnAsync() => _reporting.CurrentCount == 0
         ? Task.CompletedTask

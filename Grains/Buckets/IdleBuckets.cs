@@ -29,7 +29,7 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
 
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(IdleBuckets), ServiceLifecycleStage.Active, _ =>
     {
-        WatchAsync().Ignore();
+        silo.Loops.Repeat("The eviction of idle buckets", () => Excess > 0 ? CrowdedPause : Pause, SweepIfOpen);
         return Task.CompletedTask;
     });
 
@@ -93,15 +93,11 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
         }
     }
 
-    private async Task WatchAsync()
+    private void SweepIfOpen()
     {
-        while (true)
+        if (owned.IsOpen)
         {
-            await Task.Delay(Excess > 0 ? CrowdedPause : Pause, silo.RealTime, silo.Draining).ConfigureAwait(false);
-            if (owned.IsOpen)
-            {
-                Sweep();
-            }
+            Sweep();
         }
     }
 }

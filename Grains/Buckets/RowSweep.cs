@@ -57,17 +57,8 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        WatchAsync().Ignore();
+        silo.Loops.Repeat("The sweep of sleeping buckets", () => silo.Clock.Now < _crowdedUntil ? CrowdedPause : Pause, SweepAsync);
         return Task.CompletedTask;
-    }
-
-    private async Task WatchAsync()
-    {
-        while (true)
-        {
-            await Task.Delay(silo.Clock.Now < _crowdedUntil ? CrowdedPause : Pause, silo.RealTime, silo.Draining).ConfigureAwait(false);
-            await SweepAsync().ConfigureAwait(false);
-        }
     }
 
     private void Sweep(BucketTable table, List<Row> due)

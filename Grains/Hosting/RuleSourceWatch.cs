@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Throttle.Client;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 
@@ -14,7 +15,7 @@ internal sealed partial class RuleSourceWatch(
     private static readonly EditNote Note = new("configuration");
 
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-    private Task _following = Task.CompletedTask;
+    private readonly BackgroundLoops _loops = new(context.RealTime, log, context.Draining);
 
     /// <summary>The first rules of a cluster that has none yet.</summary>
     public RuleSet FirstRules => source is null ? context.Options.FirstRules : new(source.Current.Rules);
@@ -31,14 +32,14 @@ internal sealed partial class RuleSourceWatch(
     {
         source!.Changed += OnChanged;
         await ApplyAsync(cancellationToken).ConfigureAwait(false);
-        _following = FollowAsync(context.Draining);
+        _loops.Run("The watch for changed rules", () => FollowAsync(_loops.Stopping));
     }
 
     private async Task StopAsync(CancellationToken cancellationToken)
     {
         source!.Changed -= OnChanged;
         _changes.Writer.TryComplete();
-        await _following.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _loops.StopAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void OnChanged(RuleSet set) => _changes.Writer.TryWrite(true);

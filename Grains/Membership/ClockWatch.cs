@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Throttle.Client;
 using Throttle.Core.Engine;
 using Throttle.Core.Time;
 
@@ -43,13 +44,12 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
     private readonly SiloAgents _agents;
     private readonly MonotonicClock _clock;
     private readonly TimeProvider _time;
-    private readonly TimeProvider _realTime;
     private readonly ILocalSiloDetails _self;
     private readonly BucketGrainOptions _options;
     private readonly ILogger<ClockWatch> _log;
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _watching = Task.CompletedTask;
+    private readonly BackgroundLoops _loops;
     private long _differenceTicks;
+    private long _comparisons;
     private bool _hasClusterTime;
 
     public ClockWatch(
@@ -62,7 +62,8 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
         ThrottleInstruments instruments,
         ILogger<ClockWatch> log)
     {
-        (_agents, _clock, _time, _realTime, _self, _options, _log) = (agents, clock, time, realTime, self, options.Value, log);
+        (_agents, _clock, _time, _self, _options, _log) = (agents, clock, time, self, options.Value, log);
+        _loops = new(realTime, log);
         instruments.Meter.CreateObservableGauge(
             "throttle.clock.difference", () => Difference.TotalSeconds, "s", "How far this machine's clock is ahead of the other silos' clocks.");
     }
@@ -76,10 +77,10 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
     public void Participate(ISiloLifecycle observer)
     {
         observer.Subscribe(nameof(ClockWatch), JoinStage, token => JoinAsync(MostTriesWithoutAnswer, token), _ => Task.CompletedTask);
-        observer.Subscribe(nameof(ClockWatch), ServiceLifecycleStage.Active, Start, StopAsync);
+        observer.Subscribe(nameof(ClockWatch), ServiceLifecycleStage.Active, Start, _ => _loops.StopAsync());
     }
 
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose() => _loops.Dispose();
 
     /// <summary>Returns the time on this silo.</summary>
     public SiloTime Read() => new(_clock.Now, _time.GetUtcNow().UtcTicks);
@@ -152,24 +153,16 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
 
     private Task Start(CancellationToken cancellationToken)
     {
-        _watching = Task.Run(WatchAsync, CancellationToken.None);
+        _loops.Repeat("The comparison of clocks", NextPause, () => Task.Run(() => CompareAsync(_loops.Stopping), _loops.Stopping));
         return Task.CompletedTask;
     }
 
-    private async Task StopAsync(CancellationToken cancellationToken)
+    private TimeSpan NextPause() => _comparisons++ switch
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private async Task WatchAsync()
-    {
-        for (var count = 1; !_stopping.IsCancellationRequested; count = Math.Min(count + 1, FirstComparisons))
-        {
-            await CompareAsync(_stopping.Token).ConfigureAwait(false);
-            await Task.Delay(count < FirstComparisons ? FirstInterval : Interval, _realTime, _stopping.Token).ConfigureAwait(false);
-        }
-    }
+        0 => TimeSpan.Zero,
+        < FirstComparisons => FirstInterval,
+        _ => Interval,
+    };
 
     private async Task<List<Other>> AskAsync(SiloAddress[] silos, CancellationToken cancellationToken)
     {

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Throttle.Client;
 using Throttle.Core.Time;
 using Throttle.Grains.Ownership;
 
@@ -30,8 +31,7 @@ internal sealed partial class ClusterContact(
 
     private readonly TimeSpan _longest = LongestWithout(options.Value);
     private readonly TimeSpan _interval = options.Value.ProbeTimeout;
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _watching = Task.CompletedTask;
+    private readonly BackgroundLoops _loops = new(clock?.Time ?? TimeProvider.System, log);
     private long _lastContact;
     private volatile bool _isLost;
     private volatile bool _isUnlisted;
@@ -49,26 +49,22 @@ internal sealed partial class ClusterContact(
         // From the next stage on, the silo gets buckets, and the others can declare it dead.
         observer.Subscribe(nameof(ClusterContact), ServiceLifecycleStage.BecomeActive - 1, _ =>
         {
-            _watching = WatchAsync();
+            Volatile.Write(ref _lastContact, _time.GetTimestamp());
+            _loops.Run("The check of the contact with the cluster", WatchAsync);
             return Task.CompletedTask;
         });
 
         // Buckets answer until they are handed over, however long that takes.
-        observer.Subscribe(nameof(ClusterContact), ServiceLifecycleStage.GrainDirectoryShutdown - 1, _ => Task.CompletedTask, async _ =>
-        {
-            await _stopping.CancelAsync().ConfigureAwait(false);
-            await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        });
+        observer.Subscribe(nameof(ClusterContact), ServiceLifecycleStage.GrainDirectoryShutdown - 1, _ => Task.CompletedTask, _ => _loops.StopAsync());
     }
 
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose() => _loops.Dispose();
 
     private async Task WatchAsync()
     {
-        Volatile.Write(ref _lastContact, _time.GetTimestamp());
         Update();
         using var timer = new PeriodicTimer(_interval, _time);
-        while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
+        while (await timer.WaitForNextTickAsync(_loops.Stopping).ConfigureAwait(false))
         {
             var start = _time.GetTimestamp();
             if (await IsListReadableAsync().ConfigureAwait(false) || (!_isUnlisted && await IsAnyoneThereAsync().ConfigureAwait(false)))
@@ -104,9 +100,9 @@ internal sealed partial class ClusterContact(
     {
         try
         {
-            return await IsListedAsync().WaitAsync(_interval, _time, _stopping.Token).ConfigureAwait(false);
+            return await IsListedAsync().WaitAsync(_interval, _time, _loops.Stopping).ConfigureAwait(false);
         }
-        catch (Exception) when (!_stopping.IsCancellationRequested)
+        catch (Exception) when (!_loops.Stopping.IsCancellationRequested)
         {
             return false;
         }
@@ -115,10 +111,10 @@ internal sealed partial class ClusterContact(
     private async Task<bool> IsListedAsync()
     {
         // If the list says that this silo is dead, Orleans ends the process.
-        await membership.Refresh(default, _stopping.Token).ConfigureAwait(false);
+        await membership.Refresh(default, _loops.Stopping).ConfigureAwait(false);
 
         // Orleans ignores a list that is older than its own, so only the stored list shows that the store has lost this silo.
-        var isUnlisted = (await table.ReadAllAsync(_stopping.Token).ConfigureAwait(false)).TryGet(self.SiloAddress) is null;
+        var isUnlisted = (await table.ReadAllAsync(_loops.Stopping).ConfigureAwait(false)).TryGet(self.SiloAddress) is null;
         if (isUnlisted && !_isUnlisted)
         {
             LogUnlisted(log);
@@ -133,7 +129,7 @@ internal sealed partial class ClusterContact(
     {
         SiloAddress[] others = [.. agents.ActiveSilos.Where(silo => !silo.Equals(self.SiloAddress))];
         RandomNumberGenerator.Shuffle(others.AsSpan());
-        return others.Length == 0 || await agents.IsAnyAliveAsync(others.Take(MostAsked), _stopping.Token).ConfigureAwait(false);
+        return others.Length == 0 || await agents.IsAnyAliveAsync(others.Take(MostAsked), _loops.Stopping).ConfigureAwait(false);
     }
 
     [LoggerMessage(1, LogLevel.Warning, "This silo has reached neither the list of members nor another silo for {Seconds} s. It grants no permits until it reaches one of them, because others may answer for its buckets")]

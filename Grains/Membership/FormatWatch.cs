@@ -3,11 +3,11 @@ using Throttle.Client;
 namespace Throttle.Grains.Membership;
 
 /// <summary>Keeps the <see cref="ClusterFormat"/> up to date from the time that the silo is a member of its cluster.</summary>
-internal sealed class FormatWatch(ClusterFormat format, SiloDrain drain) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class FormatWatch(ClusterFormat format, SiloContext silo) : ILifecycleParticipant<ISiloLifecycle>
 {
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe<FormatWatch>(ServiceLifecycleStage.Active, _ =>
     {
-        format.FollowAsync(drain.Token).Ignore();
+        format.Follow(silo.Loops);
         return Task.CompletedTask;
     });
 }

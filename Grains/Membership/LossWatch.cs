@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Throttle.Client;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Membership;
@@ -31,8 +32,7 @@ internal sealed partial class LossWatch(
     // By this stage all grains are deactivated, and the grain directory is handed over.
     private const int GoodbyeStage = ServiceLifecycleStage.GrainDirectoryShutdown - 1;
 
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _following = Task.CompletedTask;
+    private readonly BackgroundLoops _loops = new(membershipTime, log);
 
     public void Participate(ISiloLifecycle observer)
     {
@@ -40,7 +40,7 @@ internal sealed partial class LossWatch(
         observer.Subscribe(nameof(LossWatch), GoodbyeStage, _ => Task.CompletedTask, LeaveAsync);
     }
 
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose() => _loops.Dispose();
 
     private async Task JoinAsync(CancellationToken cancellationToken)
     {
@@ -51,13 +51,13 @@ internal sealed partial class LossWatch(
 
         // Note the silos that are dead already, so that a death during the questions to the others is not missed.
         losses.Observe(membership.CurrentSnapshot);
-        _following = FollowAsync();
+        _loops.Run("The watch for lost silos", FollowAsync);
 
         var asked = Others();
         var reports = await agents.AskAsync<LossReport>(
             agents.FindHosts(), async agent => await agent.GetLossesAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
         RequireShards(reports);
-        var rows = await table.ReadAllAsync(_stopping.Token).ConfigureAwait(false);
+        var rows = await table.ReadAllAsync(_loops.Stopping).ConfigureAwait(false);
 
         // Silent silos make the questions take seconds. A silo that has become active meanwhile has the cluster's time.
         await losses.CatchUpAsync(new(rows.Version.Version)).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -132,28 +132,20 @@ internal sealed partial class LossWatch(
 
     private async Task FollowAsync()
     {
-        try
+        await foreach (var snapshot in membership.MembershipUpdates.WithCancellation(_loops.Stopping).ConfigureAwait(false))
         {
-            await foreach (var snapshot in membership.MembershipUpdates.WithCancellation(_stopping.Token).ConfigureAwait(false))
+            losses.Observe(snapshot);
+            if (ClusterLosses.IsLost(snapshot.GetSiloStatus(self.SiloAddress)))
             {
-                losses.Observe(snapshot);
-                if (ClusterLosses.IsLost(snapshot.GetSiloStatus(self.SiloAddress)))
-                {
-                    owned.Close();
-                }
+                owned.Close();
             }
-        }
-        catch (OperationCanceledException)
-        {
-            // The silo has stopped.
         }
     }
 
     private async Task LeaveAsync(CancellationToken cancellationToken)
     {
         owned.Close();
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _following.ConfigureAwait(false);
+        await _loops.StopAsync().ConfigureAwait(false);
 
         // A stop that ran out of time has dropped buckets, so the silo says no goodbye, and the others count it as lost.
         if (cancellationToken.IsCancellationRequested)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
@@ -24,10 +25,8 @@ internal sealed partial class WorkWaker(
     // The pause is in real time, because it is about machines, not about rules.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly BackgroundLoops _loops = new(context.RealTime, log);
     private readonly SemaphoreSlim _changed = new(0);
-    private Task _following = Task.CompletedTask;
-    private Task _waking = Task.CompletedTask;
     private HashSet<string> _draining = [];
 
     public void Participate(ISiloLifecycle observer) =>
@@ -35,7 +34,7 @@ internal sealed partial class WorkWaker(
 
     public void Dispose()
     {
-        _stopping.Dispose();
+        _loops.Dispose();
         _changed.Dispose();
     }
 
@@ -44,8 +43,8 @@ internal sealed partial class WorkWaker(
         rules.Changed += OnRulesChanged;
         HasNewDrainingRule();
         memory.Slept += Notice;
-        _following = FollowAsync();
-        _waking = WakeAsync();
+        _loops.Run("The watch for silos with queues", FollowAsync);
+        _loops.Run("The waking of queues", WakeAsync);
         _changed.Release();
         return Task.CompletedTask;
     }
@@ -54,8 +53,7 @@ internal sealed partial class WorkWaker(
     {
         rules.Changed -= OnRulesChanged;
         memory.Slept -= Notice;
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(_following, _waking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _loops.StopAsync().ConfigureAwait(false);
     }
 
     private void OnRulesChanged(RuleSet set) => Notice();
@@ -63,7 +61,7 @@ internal sealed partial class WorkWaker(
     private void Notice()
     {
         // One pending signal is enough for any number of changes.
-        if (!_stopping.IsCancellationRequested && _changed.CurrentCount == 0)
+        if (!_loops.Stopping.IsCancellationRequested && _changed.CurrentCount == 0)
         {
             _changed.Release();
         }
@@ -73,7 +71,7 @@ internal sealed partial class WorkWaker(
     {
         // Orleans also publishes the members after each sign of life.
         (MembershipVersion Version, SiloAddress[] Hosts) seen = (default, []);
-        await foreach (var members in membership.MembershipUpdates.WithCancellation(_stopping.Token).ConfigureAwait(false))
+        await foreach (var members in membership.MembershipUpdates.WithCancellation(_loops.Stopping).ConfigureAwait(false))
         {
             if (members.Version != seen.Version || !agents.ActiveSilos.SequenceEqual(seen.Hosts))
             {
@@ -88,7 +86,7 @@ internal sealed partial class WorkWaker(
         for (var areAwake = true; ;)
         {
             await PauseAsync(areAwake ? context.Options.WakeInterval : Pause).ConfigureAwait(false);
-            await (memory.HasSleepers ? Task.Delay(QueueMemory.Round, context.RealTime, _stopping.Token) : Task.CompletedTask).ConfigureAwait(false);
+            await (memory.HasSleepers ? Task.Delay(QueueMemory.Round, context.RealTime, _loops.Stopping) : Task.CompletedTask).ConfigureAwait(false);
             var (hasSleepers, hasNewRule) = (memory.TakeSleepers(), HasNewDrainingRule());
             var isOurs = hasSleepers || hasNewRule || !areAwake || (agents.ActiveSilos is [var first, ..] && first.Equals(self.SiloAddress));
             areAwake = !isOurs
@@ -109,18 +107,18 @@ internal sealed partial class WorkWaker(
     private async Task PauseAsync(TimeSpan longest)
     {
         using var pause = new CancellationTokenSource(longest, context.RealTime);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, pause.Token);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(_loops.Stopping, pause.Token);
         await _changed.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopping.Token.ThrowIfCancellationRequested();
+        _loops.Stopping.ThrowIfCancellationRequested();
     }
 
     private async Task<bool> WakeAsync(string part)
     {
         try
         {
-            return await context.Grains.GetGrain<IWorkIndexGrain>(part).WakeAsync().WaitAsync(_stopping.Token).ConfigureAwait(false);
+            return await context.Grains.GetGrain<IWorkIndexGrain>(part).WakeAsync().WaitAsync(_loops.Stopping).ConfigureAwait(false);
         }
-        catch (Exception e) when (!_stopping.IsCancellationRequested)
+        catch (Exception e) when (!_loops.Stopping.IsCancellationRequested)
         {
             // The partition may have been on the lost silo; the next round tries again. A cancellation is such a failure, too: Orleans
             // throws one when an activation takes too long.

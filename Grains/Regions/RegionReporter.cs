@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Threading.Channels;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Regions;
 using Throttle.Core.Time;
@@ -31,11 +32,10 @@ internal sealed partial class RegionReporter(
 
     private readonly OwnCounts _counts = new();
     private readonly SemaphoreSlim _reporting = new(1);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly BackgroundLoops _loops = new(realTime, log);
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly long _incarnation = 1 + RandomNumberGenerator.GetInt32(int.MaxValue);
-    private Task _running = Task.CompletedTask;
-    private ITimer? _sweeping;
+    private bool _isStarted;
     private long _through;
     private long _sent;
 
@@ -50,8 +50,7 @@ internal sealed partial class RegionReporter(
 
     public void Dispose()
     {
-        _sweeping?.Dispose();
-        _stopping.Dispose();
+        _loops.Dispose();
         _reporting.Dispose();
     }
 
@@ -117,8 +116,9 @@ internal sealed partial class RegionReporter(
         if (services.GetService<IPeerExchange>() is not null)
         {
             _counts.Changed = () => _changes.Writer.TryWrite(true);
-            _sweeping = realTime.CreateTimer(_ => Sweep(), null, SweepInterval, SweepInterval);
-            _running = Task.Run(RunAsync, CancellationToken.None);
+            _isStarted = true;
+            _loops.Repeat("The sweep of counts for other regions", () => SweepInterval, Sweep);
+            _loops.Run("The report for other regions", () => Task.Run(RunAsync, _loops.Stopping));
         }
 
         return Task.CompletedTask;
@@ -129,27 +129,18 @@ internal sealed partial class RegionReporter(
     /// </summary>
     private async Task StopAsync(CancellationToken cancellationToken)
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(false);
-        if (_sweeping is not null)
+        await _loops.StopAsync().ConfigureAwait(false);
+        if (_isStarted)
         {
-            await _sweeping.DisposeAsync().ConfigureAwait(false);
             await ReportAsync(isEvenIfNothing: false, cancellationToken).ConfigureAwait(false);
         }
     }
 
     private async Task RunAsync()
     {
-        try
+        while (!_loops.Stopping.IsCancellationRequested)
         {
-            while (!_stopping.IsCancellationRequested)
-            {
-                await PauseAsync(await ReportAsync(isEvenIfNothing: HasShared, _stopping.Token).ConfigureAwait(false)).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            // The silo stops.
+            await PauseAsync(await ReportAsync(isEvenIfNothing: HasShared, _loops.Stopping).ConfigureAwait(false)).ConfigureAwait(false);
         }
     }
 
@@ -158,12 +149,12 @@ internal sealed partial class RegionReporter(
         if (hasReported)
         {
             using var checking = new CancellationTokenSource(CheckInterval, realTime);
-            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, checking.Token);
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(_loops.Stopping, checking.Token);
             Task changed = _changes.Reader.WaitToReadAsync(waiting.Token).AsTask();
             await changed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await Task.Delay(hasReported ? Interval : Interval * 10, realTime, _stopping.Token).ConfigureAwait(false);
+        await Task.Delay(hasReported ? Interval : Interval * 10, realTime, _loops.Stopping).ConfigureAwait(false);
     }
 
     private async Task SendAllAsync(bool isEvenIfNothing, CancellationToken cancellationToken)

@@ -34,23 +34,26 @@ internal sealed partial class Rebalancer(
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        WatchMembersAsync().Ignore();
+        var beforePause = default(MembershipVersion);
+        silo.Loops.Repeat("The rebalancing of shards", NextPause, () => RebalanceAsync(beforePause));
         return Task.CompletedTask;
+
+        TimeSpan NextPause()
+        {
+            beforePause = hosts.CurrentSnapshot.Version;
+            return silo.Options.RebalanceInterval;
+        }
     }
 
-    private async Task WatchMembersAsync()
+    /// <summary>Moves shards for as long as the members stay at this version.</summary>
+    private async Task RebalanceAsync(MembershipVersion version)
     {
-        while (true)
+        var silos = homes.Staying;
+        if (IsSettled(version))
         {
-            var version = hosts.CurrentSnapshot.Version;
-            await Task.Delay(silo.Options.RebalanceInterval, silo.RealTime, silo.Draining).ConfigureAwait(false);
-            var silos = homes.Staying;
-            if (IsSettled(version))
-            {
-                // Each silo begins with its own shards. Meanwhile the openings of the others tell it where the rest are.
-                var ordered = owned.Shards.All.OrderBy(shard => shard.Grain is null && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress));
-                await BringHomeAsync(ordered.Where(shard => IsStray(shard, silos)), () => IsSettled(version)).ConfigureAwait(false);
-            }
+            // Each silo begins with its own shards. Meanwhile the openings of the others tell it where the rest are.
+            var ordered = owned.Shards.All.OrderBy(shard => shard.Grain is null && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress));
+            await BringHomeAsync(ordered.Where(shard => IsStray(shard, silos)), () => IsSettled(version)).ConfigureAwait(false);
         }
     }
 

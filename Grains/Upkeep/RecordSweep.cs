@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Throttle.Client;
 using Throttle.Core.Engine;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
@@ -25,9 +26,8 @@ internal sealed partial class RecordSweep(
     private static readonly TimeSpan RecheckPause = TimeSpan.FromSeconds(10);
 
     private readonly RecordExpiry _expiry = new(records, codec, unreadable.Report);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly BackgroundLoops _loops = new(context.RealTime, log);
     private long _expired;
-    private Task _running = Task.CompletedTask;
 
     // A sweep that has failed continues here, so that an unsteady store is still read to its end.
     private string? _cursor;
@@ -36,7 +36,7 @@ internal sealed partial class RecordSweep(
 
     public void Participate(ISiloLifecycle observer) => observer.Subscribe(nameof(RecordSweep), ServiceLifecycleStage.Active + 1, Start, StopAsync);
 
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose() => _loops.Dispose();
 
     private bool CanSweep(SiloAddress silo) =>
         silo.Equals(self.SiloAddress) || hosts.ActiveHosts.Any(host => host.Silo.Equals(silo) && host.Properties.ContainsKey(ServerStore.Property));
@@ -45,33 +45,30 @@ internal sealed partial class RecordSweep(
     {
         instruments.Meter.CreateObservableCounter("throttle.records.expired", () => Volatile.Read(ref _expired), "{record}", "Stored records that the sweep has deleted.");
         var clock = new SweepClock(records, codec, context.Clock.Now, mark => LogDoubt(log, Ticks.ToInstant(context.Clock.Now), Ticks.ToInstant(mark.Trusted)));
-        _running = Task.WhenAll(RepeatAsync(() => SweepAsync(clock), SweepPause), RepeatAsync(unreadable.RecheckAsync, RecheckPause));
+        Repeat("The sweep of the store", SweepPause, () => SweepAsync(clock));
+        Repeat("The check of unreadable records", RecheckPause, unreadable.RecheckAsync);
         return Task.CompletedTask;
     }
 
-    public async Task StopAsync(CancellationToken cancellationToken)
-    {
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
+    public Task StopAsync(CancellationToken cancellationToken) => _loops.StopAsync();
 
-    private async Task RepeatAsync(Func<Task> run, TimeSpan pause)
+    private void Repeat(string job, TimeSpan pause, Func<Task> run)
     {
-        var stopping = _stopping.Token;
-        for (var wait = FirstPause; ; wait = pause)
+        var nextPause = FirstPause;
+        _loops.Repeat(job, () => nextPause, async () =>
         {
-            await Task.Delay(wait, context.RealTime, stopping).ConfigureAwait(false);
+            nextPause = pause;
             try
             {
-                await run().WaitAsync(stopping).ConfigureAwait(false);
+                await run().WaitAsync(_loops.Stopping).ConfigureAwait(false);
             }
-            catch (Exception e) when (!stopping.IsCancellationRequested)
+            catch (Exception e) when (!_loops.Stopping.IsCancellationRequested)
             {
                 // An outage of the store is reported elsewhere.
                 LogFailed(log, e is IOException ? LogLevel.Debug : LogLevel.Warning, e);
                 _cursor = e is IOException and not ScanInterruptedException ? _cursor : null;
             }
-        }
+        });
     }
 
     private async Task SweepAsync(SweepClock clock)
@@ -80,7 +77,7 @@ internal sealed partial class RecordSweep(
         {
             if (markedAt is null || context.RealTime.GetElapsedTime(markedAt.Value) > SweepPause)
             {
-                (trusted, markedAt) = (await clock.AdvanceAsync(context.Clock.Now, _stopping.Token).ConfigureAwait(false), context.RealTime.GetTimestamp());
+                (trusted, markedAt) = (await clock.AdvanceAsync(context.Clock.Now, _loops.Stopping).ConfigureAwait(false), context.RealTime.GetTimestamp());
             }
 
             var began = context.RealTime.GetTimestamp();
@@ -95,7 +92,7 @@ internal sealed partial class RecordSweep(
             }
 
             var rest = context.RealTime.GetElapsedTime(began) * (deleted * 10 > page.Records.Count ? 1 : RestFactor);
-            await Task.Delay(rest < LongestRest ? rest : LongestRest, context.RealTime, _stopping.Token).ConfigureAwait(false);
+            await Task.Delay(rest < LongestRest ? rest : LongestRest, context.RealTime, _loops.Stopping).ConfigureAwait(false);
         }
     }
 
@@ -107,7 +104,7 @@ internal sealed partial class RecordSweep(
         {
             if (codec.Read(raw) is WorkRecord work && work.HasUnlistedDeadLetters() && WakePass.IsDraining(rules, BucketGrainKey.Parse(raw.Name.Key).RuleId))
             {
-                await ((Task)QueueCall.WakeAsync(context, raw.Name.Key, _stopping.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await ((Task)QueueCall.WakeAsync(context, raw.Name.Key, _loops.Stopping)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

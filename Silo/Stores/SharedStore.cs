@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Silo.Stores;
@@ -32,6 +33,11 @@ internal abstract class SharedStore(StoreAddress address, IMemberRows members) :
 
     /// <summary>Describes the settings of the store that put data at risk, without its address; null if there are none.</summary>
     public virtual Task<string?> FindRiskAsync() => Task.FromResult<string?>(null);
+
+    /// <summary>Sets the log for failures of the connection's background loops. A server connects before it has a log.</summary>
+    public virtual void LogTo(ILogger log)
+    {
+    }
 
     public abstract ValueTask DisposeAsync();
 }

@@ -1,36 +1,30 @@
 using Microsoft.Extensions.Logging;
+using Throttle.Client;
 using Throttle.Grains;
 
 namespace Throttle.Silo.Stores;
 
 /// <summary>Warns of risky settings of the store, in the log and in the health. They can change at any time, so it looks again and again.</summary>
-internal sealed partial class StoreRisks(SharedStore store, ILogger<StoreRisks> log) : ILifecycleParticipant<ISiloLifecycle>, IHealthWarning, IDisposable
+internal sealed partial class StoreRisks(SharedStore store, SiloContext context, ILogger<StoreRisks> log)
+    : ILifecycleParticipant<ISiloLifecycle>, IHealthWarning, IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly BackgroundLoops _loops = new(context.RealTime, log);
     private volatile string? _warning;
 
     public string? Warning => _warning;
 
     public void Participate(ISiloLifecycle observer) =>
-        observer.Subscribe(nameof(StoreRisks), ServiceLifecycleStage.ApplicationServices, StartAsync, _ => _stopping.CancelAsync());
+        observer.Subscribe(nameof(StoreRisks), ServiceLifecycleStage.ApplicationServices, StartAsync, _ => _loops.CancelAsync());
 
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose() => _loops.Dispose();
 
     private async Task StartAsync(CancellationToken cancellationToken)
     {
+        store.LogTo(log);
         await LookAsync().ConfigureAwait(false);
-        RepeatAsync(_stopping.Token).Ignore();
-    }
-
-    private async Task RepeatAsync(CancellationToken stopping)
-    {
-        while (true)
-        {
-            await Task.Delay(Interval, TimeProvider.System, stopping).ConfigureAwait(false);
-            await LookAsync().ConfigureAwait(false);
-        }
+        _loops.Repeat("The check of the store's settings", () => Interval, LookAsync);
     }
 
     private async Task LookAsync()

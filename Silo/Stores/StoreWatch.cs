@@ -1,92 +1,92 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Throttle.Client;
 using Throttle.Grains;
 
 namespace Throttle.Silo.Stores;
 
 /// <summary>Drives the <see cref="StoreCircuit"/>, logs outages, gives signs of life, and has members and rules checked for lost writes.</summary>
-internal sealed partial class StoreWatch(StoreCircuit circuit, IMembershipTable table, ILocalSiloDetails self, SiloContext context, ILogger<StoreWatch> log)
-    : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+internal sealed partial class StoreWatch(
+    StoreCircuit circuit,
+    IMembershipTable table,
+    ILocalSiloDetails self,
+    SiloContext context,
+    IOptions<MembershipTiming> timing,
+    ILogger<StoreWatch> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
     private const int TicksBetweenWarnings = 120;
     private const int SecondsBetweenChecks = 30;
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly BackgroundLoops _loops = new(context.RealTime, log);
+    private long _ticks;
+    private long _warnAtTick;
+    private bool _hasWarned;
+    private long _seconds;
+    private int? _checkedVersion;
 
     public void Participate(ISiloLifecycle observer) =>
-        observer.Subscribe(nameof(StoreWatch), ServiceLifecycleStage.ApplicationServices, StartAsync, _ => _stopping.CancelAsync());
+        observer.Subscribe(nameof(StoreWatch), ServiceLifecycleStage.ApplicationServices, StartAsync, _ => _loops.CancelAsync());
 
-    public void Dispose()
-    {
-        _stopping.Cancel();
-        _stopping.Dispose();
-    }
+    public void Dispose() => _loops.Dispose();
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        ProbeAsync(_stopping.Token).Ignore();
+        _loops.Repeat("The probe of the store", () => TickInterval, Probe);
         if (table is RestoringMembershipTable)
         {
-            CheckAsync(_stopping.Token).Ignore();
-            GiveSignsAsync(_stopping.Token).Ignore();
+            _loops.Repeat("The check for lost writes", () => TimeSpan.FromSeconds(1), CheckAsync);
+            _loops.Repeat("The heartbeat in the store", () => timing.Value.SignInterval, GiveSignAsync);
         }
 
         return Task.CompletedTask;
     }
 
-    private async Task ProbeAsync(CancellationToken stopping)
+    private void Probe()
     {
-        var (warnAt, hasWarned) = (0L, false);
-        for (var tick = 0L; ; tick++)
+        _ticks++;
+        circuit.Tick();
+        var problem = circuit.Problem;
+        if (problem is not null && _ticks >= _warnAtTick)
         {
-            await Task.Delay(TickInterval, TimeProvider.System, stopping).ConfigureAwait(false);
-            circuit.Tick();
-            var problem = circuit.Problem;
-            if (problem is not null && tick >= warnAt)
-            {
-                (warnAt, hasWarned) = (tick + TicksBetweenWarnings, true);
-                LogProblem(log, problem);
-            }
-            else if (problem is null && hasWarned)
-            {
-                hasWarned = false;
-                LogBack(log);
-            }
+            _warnAtTick = _ticks + TicksBetweenWarnings;
+            _hasWarned = true;
+            LogProblem(log, problem);
+        }
+        else if (problem is null && _hasWarned)
+        {
+            _hasWarned = false;
+            LogBack(log);
         }
     }
 
     /// <summary>See <see cref="RollCall"/>. A sign is also a write, which an old primary refuses even while no bucket writes.</summary>
-    private async Task GiveSignsAsync(CancellationToken stopping)
+    private async Task GiveSignAsync()
     {
-        while (true)
-        {
-            await Task.Delay(RollCall.SignInterval, TimeProvider.System, stopping).ConfigureAwait(false);
-            var sign = new MembershipEntry { SiloAddress = self.SiloAddress, IAmAliveTime = TimeProvider.System.GetUtcNow().UtcDateTime };
-            await table.UpdateIAmAliveAsync(sign, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        var sign = new MembershipEntry { SiloAddress = self.SiloAddress, IAmAliveTime = context.RealTime.GetUtcNow().UtcDateTime };
+        await table.UpdateIAmAliveAsync(sign, _loops.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Reading the table repairs it. The rules are checked after a repair by any silo, after an outage, and now and then for a quick failover.</summary>
-    private async Task CheckAsync(CancellationToken stopping)
+    private async Task CheckAsync()
     {
-        var checkedVersion = -1;
-        for (var second = 0L; ; second++)
+        var isDue = _seconds % SecondsBetweenChecks == 0;
+        _seconds++;
+        try
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, stopping).ConfigureAwait(false);
-            try
+            var members = await table.ReadAllAsync(_loops.Stopping).ConfigureAwait(false);
+            var version = members.Version.Version;
+            var isMember = members.TryGet(self.SiloAddress)?.Item1.Status == SiloStatus.Active;
+            if (isMember && (isDue || version != _checkedVersion))
             {
-                var members = await table.ReadAllAsync(stopping).ConfigureAwait(false);
-                var (version, isMember) = (members.Version.Version, members.TryGet(self.SiloAddress)?.Item1.Status == SiloStatus.Active);
-                if (isMember && (version != checkedVersion || second % SecondsBetweenChecks == 0))
-                {
-                    await context.Storage.WriteBackAsync().WaitAsync(TimeSpan.FromSeconds(SecondsBetweenChecks), TimeProvider.System, stopping).ConfigureAwait(false);
-                    checkedVersion = version;
-                }
+                var writing = context.Storage.WriteBackAsync();
+                await writing.WaitAsync(TimeSpan.FromSeconds(SecondsBetweenChecks), context.RealTime, _loops.Stopping).ConfigureAwait(false);
+                _checkedVersion = version;
             }
-            catch (Exception)
-            {
-                checkedVersion = -1;
-            }
+        }
+        catch (Exception)
+        {
+            _checkedVersion = null;
         }
     }
 

@@ -10,12 +10,15 @@ namespace Throttle.Silo.Stores;
 /// the older table for ever, and the next silo to start would found a second cluster in it.
 /// </summary>
 internal sealed partial class RestoringMembershipTable(
-    SharedStore store, ILocalSiloDetails self, ClusterMembershipOptions options, Lazy<IClusterMembershipService> members, ILogger log) : IMembershipTable
+    SharedStore store,
+    ILocalSiloDetails self,
+    ClusterMembershipOptions options,
+    MembershipTiming timing,
+    TimeProvider time,
+    Lazy<IClusterMembershipService> members,
+    ILogger log) : IMembershipTable
 {
     private const int MostRepairs = 5;
-
-    // Running silos reconnect within two seconds, and read the table every second.
-    private static readonly TimeSpan FoundingDelay = TimeSpan.FromSeconds(4);
 
     private readonly Lock _gate = new();
     private volatile MembershipTableData? _known;
@@ -27,6 +30,8 @@ internal sealed partial class RestoringMembershipTable(
             store,
             services.GetRequiredService<ILocalSiloDetails>(),
             services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value,
+            services.GetRequiredService<IOptions<MembershipTiming>>().Value,
+            services.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Membership),
             new(services.GetRequiredService<IClusterMembershipService>),
             services.GetRequiredService<ILogger<RestoringMembershipTable>>()));
     }
@@ -38,14 +43,14 @@ internal sealed partial class RestoringMembershipTable(
         // After a failed start, the silo reads the table to mark itself dead while its services are disposed of. It can look up none by then.
         _ = members.Value;
 
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(RollCall.SignInterval, TimeProvider.System, cancellationToken).ConfigureAwait(false))
+        for (var began = time.GetTimestamp(); ; await Task.Delay(RollCall.SignInterval, time, cancellationToken).ConfigureAwait(false))
         {
             try
             {
                 await AwaitMembersAsync(cancellationToken).ConfigureAwait(false);
                 return;
             }
-            catch (IOException e) when (e is not StoreRefusedException && TimeProvider.System.GetElapsedTime(began) < options.MaxJoinAttemptTime)
+            catch (IOException e) when (e is not StoreRefusedException && time.GetElapsedTime(began) < options.MaxJoinAttemptTime)
             {
                 // The others could give no sign during the outage either, so the watch begins again.
             }
@@ -59,7 +64,7 @@ internal sealed partial class RestoringMembershipTable(
             // In this order: a table that was read before the latest news would look like a loss.
             var known = _known is { } read ? MembershipRepair.Update(read, members.Value.CurrentSnapshot) : null;
             var stored = await ReadOrCreateAsync().ConfigureAwait(false);
-            if (known is null || MembershipRepair.Plan(self.SiloAddress, known, stored, TimeProvider.System.GetUtcNow().UtcDateTime) is not var (version, rows))
+            if (known is null || MembershipRepair.Plan(self.SiloAddress, known, stored, time.GetUtcNow().UtcDateTime) is not var (version, rows))
             {
                 Remember(stored);
                 return stored;
@@ -106,11 +111,11 @@ internal sealed partial class RestoringMembershipTable(
         // An empty table is a new cluster, or one whose silos have not noticed the loss yet.
         if ((await ReadOrCreateAsync().ConfigureAwait(false)).Members.Count == 0)
         {
-            await Task.Delay(FoundingDelay, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(timing.FoundingDelay, time, cancellationToken).ConfigureAwait(false);
             return;
         }
 
-        await store.RollCall.AwaitMembersAsync(
+        await new RollCall(store, time).AwaitMembersAsync(
             self.SiloAddress,
             self.ClusterId,
             options,

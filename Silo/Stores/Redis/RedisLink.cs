@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using StackExchange.Redis;
 using Throttle.Server.Hosting;
 
@@ -25,6 +26,9 @@ internal sealed class RedisLink(RedisAddress address, RedisPrimary primary) : IA
             throw Explain(address, e);
         }
     }
+
+    /// <inheritdoc cref="SharedStore.LogTo"/>
+    public void LogTo(ILogger log) => primary.LogTo(log);
 
     /// <exception cref="IOException">The command has failed, or its outcome is unknown.</exception>
     public async Task<T> RunAsync<T>(Func<IDatabase, Task<T>> command)

@@ -1,5 +1,8 @@
 using System.Net;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using StackExchange.Redis;
+using Throttle.Client;
 
 namespace Throttle.Silo.Stores;
 
@@ -19,8 +22,7 @@ internal sealed class RedisPrimary : IAsyncDisposable
     private readonly SentinelWatch? _sentinels;
     private readonly Lock _gate = new();
     private readonly Nudge _news = new();
-    private readonly CancellationTokenSource _closing = new();
-    private readonly Task _following;
+    private readonly BackgroundLoops _loops;
     private volatile TaskCompletionSource<IDatabase> _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isDoubted;
     private ConnectionMultiplexer _redis;
@@ -28,12 +30,14 @@ internal sealed class RedisPrimary : IAsyncDisposable
     // The primary as Sentinel has named it; null without Sentinel.
     private EndPoint? _server;
 
-    private RedisPrimary(ConfigurationOptions options, string unusedKey, SentinelWatch? sentinels, EndPoint? server, ConnectionMultiplexer redis)
+    private RedisPrimary(
+        ConfigurationOptions options, string unusedKey, BackgroundLoops loops, SentinelWatch? sentinels, EndPoint? server, ConnectionMultiplexer redis)
     {
         (_options, _unusedKey, _sentinels, _server, _redis) = (options, unusedKey, sentinels, server, redis);
         sentinels?.Changed += OpenOrHold;
         OpenOrHold();
-        _following = FollowAsync(_closing.Token);
+        _loops = loops;
+        loops.Run("The watch for a new Redis primary", () => FollowAsync(loops.Stopping));
     }
 
     /// <summary>The database on the primary. While Sentinel replaces the primary, this waits as long as a command would.</summary>
@@ -51,15 +55,16 @@ internal sealed class RedisPrimary : IAsyncDisposable
     /// <param name="unusedKey">A key of Throttle's that never exists. Only a primary accepts its deletion.</param>
     public static async Task<RedisPrimary> ConnectAsync(ConfigurationOptions options, string unusedKey)
     {
-        var sentinels = string.IsNullOrEmpty(options.ServiceName) ? null : new SentinelWatch(options);
+        var loops = new BackgroundLoops(TimeProvider.System, NullLogger.Instance);
+        var sentinels = string.IsNullOrEmpty(options.ServiceName) ? null : new SentinelWatch(options, loops);
         try
         {
             var server = sentinels is null ? null : await sentinels.First.ConfigureAwait(false);
-            return new(options, unusedKey, sentinels, server, await ConnectionMultiplexer.ConnectAsync(OptionsFor(options, server)).ConfigureAwait(false));
+            return new(options, unusedKey, loops, sentinels, server, await ConnectionMultiplexer.ConnectAsync(OptionsFor(options, server)).ConfigureAwait(false));
         }
         catch
         {
-            await (sentinels?.DisposeAsync() ?? default).ConfigureAwait(false);
+            await loops.StopAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -81,6 +86,9 @@ internal sealed class RedisPrimary : IAsyncDisposable
         return server is null ? new(false) : new(_sentinels.Poll.ConfirmsAsync(server));
     }
 
+    /// <inheritdoc cref="SharedStore.LogTo"/>
+    public void LogTo(ILogger log) => _loops.Log = log;
+
     /// <summary>Has the connection checked, and replaced if another one leads to a primary.</summary>
     public void Doubt()
     {
@@ -90,9 +98,7 @@ internal sealed class RedisPrimary : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _closing.CancelAsync().ConfigureAwait(false);
-        await (_sentinels?.DisposeAsync() ?? default).ConfigureAwait(false);
-        await _following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _loops.StopAsync().ConfigureAwait(false);
         await _redis.DisposeAsync().ConfigureAwait(false);
     }
 
@@ -188,7 +194,7 @@ internal sealed class RedisPrimary : IAsyncDisposable
         {
             var deleting = redis.GetDatabase().ExecuteAsync("DEL", [(RedisKey)_unusedKey], CommandFlags.DemandMaster);
             deleting.Ignore();
-            await deleting.WaitAsync(ProbePatience, TimeProvider.System, _closing.Token).ConfigureAwait(false);
+            await deleting.WaitAsync(ProbePatience, TimeProvider.System, _loops.Stopping).ConfigureAwait(false);
             return true;
         }
         catch (Exception e) when (RedisErrors.IsOfRedis(e) || e is OperationCanceledException)

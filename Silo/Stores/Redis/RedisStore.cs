@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Microsoft.Extensions.Logging;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 
@@ -21,6 +22,8 @@ internal sealed class RedisStore(RedisLink link, string serviceId, TimeProvider 
 
     public static async Task<RedisStore> OpenAsync(RedisAddress address, string serviceId) =>
         new(await RedisLink.OpenAsync(address, UnusedKeyOf(serviceId)).ConfigureAwait(false), serviceId, TimeProvider.System);
+
+    public override void LogTo(ILogger log) => link.LogTo(log);
 
     public override Task<RawRecord?> ReadAsync(RecordName name) => _reads.RunAsync((KeyOf(name), name));
 

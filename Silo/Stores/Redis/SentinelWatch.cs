@@ -1,10 +1,11 @@
 using System.Net;
 using StackExchange.Redis;
+using Throttle.Client;
 
 namespace Throttle.Silo.Stores;
 
 /// <summary>Follows the given sentinels, and those that they know. Any of them may lead a failover, and the others learn of it only afterwards.</summary>
-internal sealed class SentinelWatch : IAsyncDisposable
+internal sealed class SentinelWatch
 {
     private const int DefaultPort = 26_379;
     private const int RoundsBetweenSearches = 20;
@@ -19,15 +20,16 @@ internal sealed class SentinelWatch : IAsyncDisposable
     private readonly ConfigurationOptions _options;
     private readonly EndPoint[] _given;
     private readonly Lock _gate = new();
-    private readonly Dictionary<EndPoint, Task> _followed = [];
+    private readonly HashSet<EndPoint> _followed = [];
     private readonly Dictionary<EndPoint, SentinelReport> _reports = [];
     private readonly HashSet<EndPoint> _failed = [];
     private readonly TaskCompletionSource<EndPoint> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _closing = new();
+    private readonly BackgroundLoops _loops;
     private volatile EndPoint? _primary;
 
-    public SentinelWatch(ConfigurationOptions options)
+    public SentinelWatch(ConfigurationOptions options, BackgroundLoops loops)
     {
+        _loops = loops;
         (_options, _given) = (options, [.. options.EndPoints.Select(WithPort)]);
         Poll = new(TimeSpan.FromMilliseconds(options.AsyncTimeout) * ShareOfTimeout, TimeProvider.System);
         Follow(_given);
@@ -45,18 +47,6 @@ internal sealed class SentinelWatch : IAsyncDisposable
     /// <summary>Asks the sentinels now, whereas <see cref="Primary"/> is what this process has heard so far.</summary>
     public SentinelPoll Poll { get; }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _closing.CancelAsync().ConfigureAwait(false);
-        Task following;
-        lock (_gate)
-        {
-            following = Task.WhenAll(_followed.Values);
-        }
-
-        await following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
     private static EndPoint WithPort(EndPoint sentinel) => sentinel switch
     {
         DnsEndPoint { Port: 0 } dns => new DnsEndPoint(dns.Host, DefaultPort),
@@ -68,9 +58,10 @@ internal sealed class SentinelWatch : IAsyncDisposable
     {
         lock (_gate)
         {
-            foreach (var sentinel in sentinels.Where(sentinel => !_followed.ContainsKey(sentinel)))
+            foreach (var sentinel in sentinels.Where(sentinel => !_followed.Contains(sentinel)))
             {
-                _followed.Add(sentinel, Task.Run(() => FollowAsync(sentinel), _closing.Token));
+                _followed.Add(sentinel);
+                _loops.Run("The watch of a Redis sentinel", () => Task.Run(() => FollowAsync(sentinel), _loops.Stopping));
             }
         }
     }
@@ -92,7 +83,7 @@ internal sealed class SentinelWatch : IAsyncDisposable
                 }
             }
 
-            await Task.Delay(Interval, TimeProvider.System, _closing.Token).ConfigureAwait(false);
+            await Task.Delay(Interval, TimeProvider.System, _loops.Stopping).ConfigureAwait(false);
         }
     }
 
@@ -103,7 +94,7 @@ internal sealed class SentinelWatch : IAsyncDisposable
         (options.CommandMap, options.TieBreaker, options.ConfigurationChannel, options.ChannelPrefix) = (CommandMap.Sentinel, "", "", default);
         options.EndPoints.Clear();
         options.EndPoints.Add(sentinel);
-        await using var client = await RedisClients.ConnectAsync(options, _closing.Token).ConfigureAwait(false);
+        await using var client = await RedisClients.ConnectAsync(options, _loops.Stopping).ConfigureAwait(false);
         var (server, news) = (client.GetServers()[0], new Nudge());
         Task<SentinelReport> AskAsync() => SentinelReport.ReadAsync(server, _options.ServiceName!);
         Poll.Include(sentinel, AskAsync);
@@ -114,14 +105,14 @@ internal sealed class SentinelWatch : IAsyncDisposable
 
         for (var round = 0; ; round++)
         {
-            Note(sentinel, await AskAsync().WaitAsync(_closing.Token).ConfigureAwait(false));
+            Note(sentinel, await AskAsync().WaitAsync(_loops.Stopping).ConfigureAwait(false));
             Poll.Include(sentinel, AskAsync);
             if (round % RoundsBetweenSearches == 0)
             {
                 Follow(await server.SentinelGetSentinelAddressesAsync(_options.ServiceName!).ConfigureAwait(false));
             }
 
-            await news.WaitAsync(Interval, _closing.Token).ConfigureAwait(false);
+            await news.WaitAsync(Interval, _loops.Stopping).ConfigureAwait(false);
         }
     }
 

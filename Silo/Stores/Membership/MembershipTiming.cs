@@ -1,0 +1,11 @@
+namespace Throttle.Silo.Stores;
+
+/// <summary>The pauses that a join must wait for. Only tests change them.</summary>
+internal sealed class MembershipTiming
+{
+    /// <summary>The wait before a silo founds a cluster in an empty table. Running silos reconnect within two seconds, and read the table every second.</summary>
+    public TimeSpan FoundingDelay { get; set; } = TimeSpan.FromSeconds(4);
+
+    /// <summary>The time between this silo's signs of life, at most <see cref="RollCall.SignInterval"/>.</summary>
+    public TimeSpan SignInterval { get; set; } = RollCall.SignInterval;
+}
