@@ -2,11 +2,13 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Throttle.Core.Time;
 
 namespace Throttle.Client;
 
 /// <summary>Connects the Orleans client while the host runs; see <see cref="ThrottleClientOptions.StartsWithoutCluster"/>.</summary>
-internal sealed partial class BackgroundStart(IHostedService client, TimeSpan timeout, ILogger<BackgroundStart> log) : IHostedService, IDisposable
+internal sealed partial class BackgroundStart(IHostedService client, TimeSpan timeout, TimeProvider time, ILogger<BackgroundStart> log)
+    : IHostedService, IDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -32,13 +34,13 @@ internal sealed partial class BackgroundStart(IHostedService client, TimeSpan ti
 
     /// <summary>Returns the filter for failed connections. Orleans' own gives up after three minutes.</summary>
     public static IClientConnectionRetryFilter FilterOf(IServiceProvider services, IClientConnectionRetryFilter usual) =>
-        OptionsOf(services).StartsWithoutCluster ? new EndlessRetries(services.GetRequiredService<ILogger<BackgroundStart>>()) : usual;
+        OptionsOf(services).StartsWithoutCluster ? new EndlessRetries(ClockOf(services), services.GetRequiredService<ILogger<BackgroundStart>>()) : usual;
 
     /// <summary>Waits for one time-out at most, so that a healthy cluster decides the first requests.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         _starting = ConnectAsync();
-        await _starting.WaitAsync(timeout, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _starting.WaitAsync(Timeouts.OfCall(timeout, time), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)
@@ -52,9 +54,11 @@ internal sealed partial class BackgroundStart(IHostedService client, TimeSpan ti
 
     private static ThrottleClientOptions OptionsOf(IServiceProvider services) => services.GetRequiredService<IOptions<ThrottleClientOptions>>().Value;
 
+    private static TimeProvider ClockOf(IServiceProvider services) => services.GetService<ContactClock>()?.Time ?? TimeProvider.System;
+
     private static IHostedService Wrap(IHostedService service, IServiceProvider services) =>
         service is IClusterClient && OptionsOf(services) is { StartsWithoutCluster: true } options
-            ? new BackgroundStart(service, options.Timeout, services.GetRequiredService<ILogger<BackgroundStart>>())
+            ? new BackgroundStart(service, options.Timeout, ClockOf(services), services.GetRequiredService<ILogger<BackgroundStart>>())
             : service;
 
     private async Task ConnectAsync()
@@ -75,7 +79,7 @@ internal sealed partial class BackgroundStart(IHostedService client, TimeSpan ti
     [LoggerMessage(2, LogLevel.Error, "The Orleans client has given up connecting. OnError decides all requests until the application is restarted")]
     private static partial void LogGivenUp(ILogger log, Exception reason);
 
-    private sealed class EndlessRetries(ILogger log) : IClientConnectionRetryFilter
+    private sealed class EndlessRetries(TimeProvider time, ILogger log) : IClientConnectionRetryFilter
     {
         private bool _hasWarned;
 
@@ -86,7 +90,7 @@ internal sealed partial class BackgroundStart(IHostedService client, TimeSpan ti
                 LogUnreachable(log, exception);
             }
 
-            await Task.Delay(RetryInterval, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(RetryInterval, time, cancellationToken).ConfigureAwait(false);
             return true;
         }
     }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client;
@@ -54,7 +55,7 @@ internal sealed partial class ClusterCircuit(
         }
 
         var answered = WhenAnsweredAsync();
-        await answered.WaitAsync(options.Value.Timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await answered.WaitAsync(Timeouts.OfCall(options.Value.Timeout, time), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         return answered.IsCompleted;
     }
@@ -98,7 +99,7 @@ internal sealed partial class ClusterCircuit(
     private async Task WatchAsync(TaskCompletionSource answered)
     {
         // Probes are counted in place of time, so that a pause of this process opens no circuit.
-        var patience = Math.Max(FewestProbes, options.Value.Timeout.Ticks / Pause.Ticks);
+        var patience = Math.Max(FewestProbes, Timeouts.OfCall(options.Value.Timeout, time).Ticks / Pause.Ticks);
         for (var sent = 0L; !_isDisposed && !answered.Task.IsCompleted; sent++)
         {
             if (sent == patience && _isEnabled)

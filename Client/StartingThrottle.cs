@@ -2,6 +2,7 @@ using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Client;
 
@@ -31,7 +32,7 @@ internal sealed class StartingThrottle(IThrottle engine, Task ready, ThrottleCli
         cancellationToken.ThrowIfCancellationRequested();
         if (!ready.IsCompleted && !_isLate)
         {
-            await ready.WaitAsync(options.Timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ready.WaitAsync(Timeouts.OfCall(options.Timeout, time), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
             _isLate = true;
         }

@@ -22,7 +22,13 @@ public readonly record struct RuleDecision
         Rule = rule;
         Key = key;
         Error = error;
+#if DEBUG
+        Undecided?.Invoke(this);
+#endif
     }
+
+    /// <summary>Receives each answer by <c>on-error</c> in a build with assertions, so that a failed test can show it.</summary>
+    internal static Action<RuleDecision>? Undecided { get; set; }
 
     /// <summary>The rule.</summary>
     public Rule Rule { get; }

@@ -47,7 +47,7 @@ internal sealed partial class SiloContext(
     public BucketGrainOptions Options { get; } = options.Value;
 
     /// <summary>Ends waits for storage. Waits that begin at about the same time share a timer.</summary>
-    public CallDeadlines StorageDeadlines { get; } = new(options.Value.StorageTimeout, realTime);
+    public CallDeadlines StorageDeadlines { get; } = new(Timeouts.OfStep(options.Value.StorageTimeout, realTime), realTime);
 
     /// <summary>Cancelled when the silo begins to stop.</summary>
     public CancellationToken Draining { get; } = drain.Token;

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Throttle.Core;
+using Throttle.Core.Time;
 
 namespace Throttle.Remote;
 
@@ -15,7 +16,7 @@ internal sealed class RemoteStart(IServiceProvider services, TimeSpan timeout) :
     {
         // A test may have replaced the throttle, even by a scoped one.
         await using var scope = services.CreateAsyncScope();
-        using var patience = new CancellationTokenSource(timeout, TimeProvider.System);
+        using var patience = new CancellationTokenSource(Timeouts.OfCall(timeout), TimeProvider.System);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
         if (scope.ServiceProvider.GetService<IThrottle>() is not RemoteThrottle throttle || await throttle.CheckHealthAsync(cancellationToken).ConfigureAwait(false) is null)
         {

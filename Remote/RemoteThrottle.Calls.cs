@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Throttle.Core.Failures;
+using Throttle.Core.Time;
 using Service = Throttle.Remote.Protocol.Throttle;
 
 namespace Throttle.Remote;
@@ -28,7 +29,7 @@ public sealed partial class RemoteThrottle
     private async ValueTask<(TResponse? Response, Failure? Failure)> TryCallAsync<TResponse>(Call<TResponse> call, bool isRepeatable, CancellationToken cancellationToken)
         where TResponse : class
     {
-        var deadline = TimeProvider.System.GetUtcNow() + _options.Timeout;
+        var deadline = TimeProvider.System.GetUtcNow() + Timeouts.OfCall(_options.Timeout);
         for (var attempt = 1; ; attempt++)
         {
             cancellationToken.ThrowIfCancellationRequested();

@@ -5,6 +5,7 @@ using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 using Throttle.Remote.Asking;
 using Throttle.Remote.Messages;
 using Wire = Throttle.Remote.Protocol;
@@ -57,7 +58,12 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
         _headers = (_options.Token ?? servers.Token) is { } token ? new() { { "authorization", $"Bearer {token}" } } : [];
         _headers.Add(ClientHeaders.ReadsHolds, "true");
         _asking = new(servers.Addresses, new(
-            _options.Timeout, _options.KeepAliveInterval, _options.SslOptions, () => [.. _headers, new(ClientHeaders.FailClosed, _rules.Tag)], TakeRules));
+            Timeouts.OfCall(_options.Timeout),
+            _options.KeepAliveInterval,
+            _options.RealTime,
+            _options.SslOptions,
+            () => [.. _headers, new(ClientHeaders.FailClosed, _rules.Tag)],
+            TakeRules));
         _supplies = new(_options.TimeProvider, _options.MaxPrefetch);
         _failures = new(Log, TimeProvider.System);
         Spacing = new RemoteSpacing(this);

@@ -50,6 +50,9 @@ public sealed class RemoteThrottleOptions
     /// <summary>The clock for permits that were taken ahead; the system clock by default. <see cref="Timeout"/> always counts real time.</summary>
     public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
 
+    /// <summary>The clock of the streams' time-outs. Only tests replace it.</summary>
+    internal TimeProvider RealTime { get; set; } = TimeProvider.System;
+
     /// <summary>Throws if a value is out of range.</summary>
     internal void Check()
     {

@@ -146,7 +146,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
         }
 
         // A store that is silent for longer than callers wait is of no use to them.
-        var patience = Math.Max(LeastSilentTicks, (int)(buckets.AnswerTimeout / StoreWatch.TickInterval));
+        var patience = Math.Max(LeastSilentTicks, (int)(Timeouts.OfCall(buckets.AnswerTimeout) / StoreWatch.TickInterval));
         var circuit = new StoreCircuit(records, store?.Address.ToString() ?? "The data folder", patience);
         silo.Services.AddSingleton(circuit).AddSingleton<IRecords>(circuit).AddSingleton<IStoreHealth>(circuit).AddSingleton<IHealthWarning>(circuit);
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StoreWatch>();

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Regions;
+using Throttle.Core.Time;
 
 namespace Throttle.AspNetCore.Regions;
 
@@ -16,7 +17,7 @@ internal sealed partial class PeerLink : IDisposable
     private const int MaxKeyLength = 64 * 1024;
     private const int MaxAnswerBytes = 64 * 1024;
     private const int MaxDoublings = 5;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(10));
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
 

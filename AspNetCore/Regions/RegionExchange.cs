@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Regions;
+using Throttle.Core.Time;
 
 namespace Throttle.AspNetCore.Regions;
 
@@ -52,7 +53,7 @@ internal sealed class RegionExchange : IDisposable
         if (_options.IsAutomatic)
         {
             // The limit is in real time, because the end of the process waits for this.
-            using var ending = new CancellationTokenSource(Farewell, _options.Time);
+            using var ending = new CancellationTokenSource(Timeouts.OfStep(Farewell, _options.Time), _options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(ending.Token, cancellationToken);
             await ExchangeAsync(either.Token).ConfigureAwait(false);
         }

@@ -20,7 +20,7 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
     /// <summary>The number of callers of this process that wait in a queue.</summary>
     public int WaiterCount => Volatile.Read(ref _waiterCount);
 
-    (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => (calls.Shares.Shadows, calls.Time);
+    (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => (Timeouts.OfStep(calls.Shares.Shadows, calls.Time), calls.Time);
 
     public bool TryAcquire(in BucketCall call, out LimiterDecision decision) =>
         owned?.TryAcquire(call, out decision) == true || TryAnswerWithoutBucket(call, out decision)
@@ -194,7 +194,8 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
         await asking.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!asking.IsCompleted)
         {
-            await ReturnAsync().WaitAsync(calls.Shares.Cancellation, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var longest = Timeouts.OfStep(calls.Shares.Cancellation, calls.Time);
+            await ReturnAsync().WaitAsync(longest, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw new OperationCanceledException(cancellationToken);
         }
 

@@ -27,8 +27,8 @@ internal sealed partial class GrainCalls(
     private static readonly Exception TooMany = new LimitExceededException("The buckets of this rule have more calls than they can answer in time.");
 
     private readonly FailureLog _failures = new((failure, whose, thrown) => LogFailed(log, thrown, whose, failure.Id), TimeProvider.System);
-    private readonly CallDeadlines _deadlines = new(options.Value.Timeout, time);
-    private readonly CallDeadlines _attempts = new(new TimeShares(options.Value.Timeout).Attempt, time);
+    private readonly CallDeadlines _deadlines = new(Timeouts.OfCall(options.Value.Timeout, time), time);
+    private readonly CallDeadlines _attempts = new(new TimeShares(Timeouts.OfCall(options.Value.Timeout, time)).Attempt, time);
     private readonly ConcurrentDictionary<string, CallLoad> _loads = new(StringComparer.Ordinal);
     private readonly Backoff _backoff = new(options.Value.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue));
     private volatile bool _isDisposed;
@@ -36,7 +36,7 @@ internal sealed partial class GrainCalls(
     /// <summary>The time provider for time-outs and retries. It is real time, whatever clock the buckets have.</summary>
     public TimeProvider Time { get; } = time;
 
-    public TimeShares Shares { get; } = new(options.Value.Timeout);
+    public TimeShares Shares { get; } = new(Timeouts.OfCall(options.Value.Timeout, time));
 
     /// <summary>Creates the exception of an attempt whose bucket does not have the caller's rules yet. The call is retried.</summary>
     public static Exception RulesDiffer() => new FailureException(Failure.Of(FailureReason.RulesDiffer));

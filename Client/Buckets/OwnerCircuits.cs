@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client.Buckets;
@@ -72,7 +73,7 @@ internal sealed partial class OwnerCircuits(
         try
         {
             return await grains.GetGrain<IBatchGrain>(Volatile.Read(ref _road)).IsSilentAsync(owner, CancellationToken.None)
-                .AsTask().WaitAsync(Patience, time).ConfigureAwait(false);
+                .AsTask().WaitAsync(Timeouts.OfStep(Patience, time), time).ConfigureAwait(false);
         }
         catch (Exception)
         {

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Throttle.Core.Certificates;
+using Throttle.Core.Time;
 
 namespace Throttle.Client.Connections;
 
@@ -12,7 +13,7 @@ namespace Throttle.Client.Connections;
 /// </summary>
 public static class SiloContact
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(5));
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(1);
 
     /// <summary>Connects to a silo, and closes the connection again.</summary>

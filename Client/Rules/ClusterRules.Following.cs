@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client.Rules;
@@ -47,13 +48,13 @@ public sealed partial class ClusterRules
         {
             if (Fetch() is { } fetching)
             {
-                await fetching.WaitAsync(_options.PollInterval, _time, cancellationToken).ConfigureAwait(false);
+                await fetching.WaitAsync(Timeouts.OfStep(_options.PollInterval, _time), _time, cancellationToken).ConfigureAwait(false);
             }
 
             // The running fetch may have started before that version existed.
             if (Volatile.Read(ref _seenVersion) < version && Fetch() is { } again)
             {
-                await again.WaitAsync(_options.PollInterval, _time, cancellationToken).ConfigureAwait(false);
+                await again.WaitAsync(Timeouts.OfStep(_options.PollInterval, _time), _time, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (TimeoutException)

@@ -21,7 +21,7 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
     // A node counts as ended when it has not reported for five minutes.
     private const int QuietTurns = 12;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(2));
 
     private readonly IServiceProvider _services;
     private readonly MonotonicClock _clock;

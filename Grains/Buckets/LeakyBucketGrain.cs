@@ -2,6 +2,7 @@ using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Storage;
@@ -16,7 +17,7 @@ namespace Throttle.Grains.Buckets;
 internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainMigrationParticipant
 {
     // The longest wait for a current delivery at the end of the activation. It is real time, because the delivery runs code of the user.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(5));
 
     private readonly DurableWork _work;
     private readonly WorkSlots _slots;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.GrainDirectory;
 using Orleans.Metadata;
 using Orleans.Runtime.GrainDirectory;
+using Throttle.Core.Time;
 using Throttle.Grains.Membership;
 
 namespace Throttle.Grains.Hosting;
@@ -20,7 +21,7 @@ internal sealed class ThrottleDirectory(IServiceProvider services, DirectorySetu
 
     // Only a crashed silo takes long to send its manifest. A private directory has to wait for that silo anyway.
     private static readonly TimeSpan PatienceIfPrivate = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan PatienceIfShared = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PatienceIfShared = Timeouts.OfStep(TimeSpan.FromSeconds(2));
 
     public bool TryResolveGrainDirectory(GrainType grainType, GrainProperties? properties, [NotNullWhen(true)] out IGrainDirectory? grainDirectory)
     {

@@ -29,7 +29,7 @@ internal sealed partial class ClusterContact(
     // Contact is about machines. A test that advances the silo's TimeProvider has not cut the silo off.
     private readonly TimeProvider _time = clock?.Time ?? TimeProvider.System;
 
-    private readonly TimeSpan _longest = LongestWithout(options.Value);
+    private readonly TimeSpan _longest = Timeouts.OfStep(LongestWithout(options.Value), clock?.Time);
     private readonly TimeSpan _interval = options.Value.ProbeTimeout;
     private readonly BackgroundLoops _loops = new(clock?.Time ?? TimeProvider.System, log);
     private long _lastContact;

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Throttle.Client;
+using Throttle.Core.Time;
 
 namespace Throttle.Grains.Membership;
 
@@ -12,7 +14,7 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocal
     : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestSilence = Timeouts.OfStep(TimeSpan.FromSeconds(5));
 
     private readonly TimeProvider _time = clock?.Time ?? TimeProvider.System;
     private readonly Lock _gate = new();

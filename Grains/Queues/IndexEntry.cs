@@ -1,3 +1,5 @@
+using Throttle.Core.Time;
+
 namespace Throttle.Grains.Queues;
 
 /// <summary>The entry of one queue in an index, as far as its activation knows. Use it only on the grain's scheduler.</summary>
@@ -6,7 +8,7 @@ namespace Throttle.Grains.Queues;
 /// <param name="queue">The queue's grain key.</param>
 internal sealed class IndexEntry(SiloContext silo, string part, string queue)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(5));
 
     private Listing _listing;
 

@@ -1,5 +1,6 @@
 using Throttle.Core.Failures;
 using Throttle.Core.Regions;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Regions;
@@ -8,7 +9,7 @@ namespace Throttle.Grains.Regions;
 internal sealed class RegionInbox(IGrainFactory grains, IPeerExchange exchange, SiloContext context) : IRegionInbox
 {
     // The time-out is in real time, because the peer gives up after this time and sends the page again.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(10));
 
     public string Region => exchange.Region;
 

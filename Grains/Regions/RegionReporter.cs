@@ -28,7 +28,7 @@ internal sealed partial class RegionReporter(
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(5));
 
     private readonly OwnCounts _counts = new();
     private readonly SemaphoreSlim _reporting = new(1);

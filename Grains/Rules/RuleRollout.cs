@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Grains.Rules;
 
@@ -40,5 +41,9 @@ internal sealed class RuleRollout(
         await followers.EnsureAsync(version, MostSilences, ending.Token);
     }
 
-    private CancellationTokenSource NewPatience() => new(TimeSpan.FromTicks(Math.Min(Longest.Ticks, messaging.Value.ResponseTimeout.Ticks / 2)), time);
+    private CancellationTokenSource NewPatience()
+    {
+        var longest = Timeouts.OfStep(Longest, time);
+        return new(TimeSpan.FromTicks(Math.Min(longest.Ticks, messaging.Value.ResponseTimeout.Ticks / 2)), time);
+    }
 }

@@ -1,4 +1,5 @@
 using Throttle.Client.Buckets;
+using Throttle.Core.Time;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
@@ -14,7 +15,7 @@ internal sealed class HostSearch(SiloContext silo, SiloAgents agents, HostMember
     // One move can spoil two rounds, however long they take.
     private const int LeastRounds = 4;
 
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Longest = Timeouts.OfStep(TimeSpan.FromSeconds(5));
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <param name="find">Searches one host.</param>

@@ -27,7 +27,7 @@ internal sealed partial class AskConnection
         using (ExecutionContext.SuppressFlow())
         {
             var before = _stream;
-            _connecting = TimeProvider.System.CreateTimer(_ => GiveUpWaiting(before), null, patience, Timeout.InfiniteTimeSpan);
+            _connecting = _settings.Time.CreateTimer(_ => GiveUpWaiting(before), null, patience, Timeout.InfiniteTimeSpan);
             _ = Task.Run(ConnectAsync, CancellationToken.None);
         }
     }
@@ -75,7 +75,7 @@ internal sealed partial class AskConnection
             {
                 Fail(reason);
                 var pause = Ticks.ToTimeSpan(isRefused ? LongestPause : _backoff.After(failed, FirstPause, LongestPause));
-                await Task.Delay(pause, TimeProvider.System, _closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(pause, _settings.Time, _closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
             // A server locks out an address that keeps sending a wrong token, so the next attempt waits for a caller.

@@ -38,7 +38,7 @@ internal sealed partial class AskConnection : IDisposable
     /// <exception cref="TimeoutException">There was no answer in time.</exception>
     public async Task<AcquireEachResponse> AskAsync(AcquireEachRequest request, int bytes, bool isRepeatable, CancellationToken cancellationToken)
     {
-        var (startedAt, ask) = (TimeProvider.System.GetTimestamp(), new PendingAsk(request, bytes));
+        var (startedAt, ask) = (_settings.Time.GetTimestamp(), new PendingAsk(request, bytes));
         var patience = _settings.Timeout + AtLeastZero(request.Requests.Count == 0 ? default : request.Requests.Max(one => MessageTime.Read(one.Wait)));
         try
         {
@@ -46,7 +46,7 @@ internal sealed partial class AskConnection : IDisposable
         }
         catch (RpcException) when (isRepeatable && StreamOf(ask) is not null && !cancellationToken.IsCancellationRequested && !_closing.IsCancellationRequested)
         {
-            var (again, spent) = (request.Clone(), TimeProvider.System.GetElapsedTime(startedAt));
+            var (again, spent) = (request.Clone(), _settings.Time.GetElapsedTime(startedAt));
             foreach (var one in again.Requests)
             {
                 one.Wait = MessageTime.Write(AtLeastZero(MessageTime.Read(one.Wait) - spent));
@@ -95,11 +95,11 @@ internal sealed partial class AskConnection : IDisposable
 
     private async Task<AcquireEachResponse> AskAsync(PendingAsk ask, TimeSpan patience, CancellationToken cancellationToken)
     {
-        var sentAt = TimeProvider.System.GetTimestamp();
+        var sentAt = _settings.Time.GetTimestamp();
         Send(ask);
         try
         {
-            return await ask.Task.WaitAsync(patience, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            return await ask.Task.WaitAsync(patience, _settings.Time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
@@ -109,11 +109,11 @@ internal sealed partial class AskConnection : IDisposable
             }
 
             // Only the server knows whether permits were taken, so a cancelled caller waits for its word, within its time.
-            var left = e is TimeoutException ? TimeSpan.Zero : AtLeastZero(patience - TimeProvider.System.GetElapsedTime(sentAt));
+            var left = e is TimeoutException ? TimeSpan.Zero : AtLeastZero(patience - _settings.Time.GetElapsedTime(sentAt));
             stream.Cancel(ask.Request.Number);
             try
             {
-                return await ask.Task.WaitAsync(left < _settings.Timeout ? left : _settings.Timeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(false);
+                return await ask.Task.WaitAsync(left < _settings.Timeout ? left : _settings.Timeout, _settings.Time, CancellationToken.None).ConfigureAwait(false);
             }
             finally
             {

@@ -40,7 +40,7 @@ internal sealed class AskStream : IDisposable
     {
         (Server, _settings, _call) = (server, settings, server.Client.AcquireEach(settings.Headers(), cancellationToken: disposed));
         _silence = new(settings, Ping, () => onSilent(this), () => End(new RpcException(new(StatusCode.DeadlineExceeded, "The server does not answer."))));
-        _keepAlive = TimeProvider.System.CreateTimer(_ => Ping(), null, settings.KeepAliveInterval, settings.KeepAliveInterval);
+        _keepAlive = settings.Time.CreateTimer(_ => Ping(), null, settings.KeepAliveInterval, settings.KeepAliveInterval);
         TrySend(_greeting);
         _ = SendAsync();
         _ = ReceiveAsync();

@@ -97,7 +97,7 @@ internal sealed class ServerList(IReadOnlyList<Uri> addresses, AskSettings setti
                     running.Add(next(ending.Token));
                 }
 
-                var headStart = Task.Delay(untried.Count > 0 ? settings.Timeout / 4 : Timeout.InfiniteTimeSpan, TimeProvider.System, ending.Token);
+                var headStart = Task.Delay(untried.Count > 0 ? settings.Timeout / 4 : Timeout.InfiniteTimeSpan, settings.Time, ending.Token);
                 if (await Task.WhenAny(running.Append(headStart)).ConfigureAwait(false) is Task<AskStream> ended && running.Remove(ended))
                 {
                     if (ended.Exception?.InnerException is not RpcException failed)

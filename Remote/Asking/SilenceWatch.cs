@@ -20,7 +20,7 @@ internal sealed class SilenceWatch : IDisposable
     public SilenceWatch(AskSettings settings, Action ping, Action onSilent, Action onLost)
     {
         var tick = TimeSpan.FromTicks(Math.Max(ShortestTick.Ticks, settings.Timeout.Ticks / TicksPerTimeout));
-        _timer = TimeProvider.System.CreateTimer(_ => ActionAfter(CountTick())?.Invoke(), null, tick, tick);
+        _timer = settings.Time.CreateTimer(_ => ActionAfter(CountTick())?.Invoke(), null, tick, tick);
 
         Action? ActionAfter(int quietTicks) => quietTicks switch
         {

@@ -17,7 +17,7 @@ internal sealed class RedisConnectionHandler(RedisState front) : ConnectionHandl
                 return;
             }
 
-            using var served = new RedisConnection(front, connection, id, TimeProvider.System);
+            using var served = new RedisConnection(front, connection, id, front.Options.Time);
             await served.RunAsync().ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)

@@ -41,6 +41,9 @@ public sealed class RedisOptions : IValidatableObject
     /// </summary>
     public TimeSpan StallTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>The clock of <see cref="StallTimeout"/>. Only tests replace it.</summary>
+    internal TimeProvider Time { get; set; } = TimeProvider.System;
+
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {

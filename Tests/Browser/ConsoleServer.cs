@@ -65,9 +65,6 @@ internal sealed class ConsoleServer : IAsyncDisposable
                 options["Cluster:SiloPort"] = i == 0 ? server._primary : FreePorts.Take().ToString(CultureInfo.InvariantCulture);
                 options["Cluster:GatewayPort"] = "0";
                 options["Cluster:DetectionTime"] = DetectionTime;
-
-                // On a slow machine, the first call of a new silo can take longer than the default.
-                options["Buckets:AnswerTimeout"] = "60s";
             }
 
             builder.Bind("/no/such/folder", options);

@@ -129,7 +129,7 @@ public sealed class DataTests : IDisposable
     [InlineData("(.*credits/a.*\n).*\n", "$1$1", "replaced, repeated or moved")]
     public async Task Import_Damaged_ChangesNothing(string part, string replacement, string fault)
     {
-        _folder.Write("bad", Regex.Replace(await ExportAsync("a"), part, replacement, RegexOptions.None, TestProcess.Patience));
+        _folder.Write("bad", Regex.Replace(await ExportAsync("a"), part, replacement, RegexOptions.None, Patience.OfTest));
 
         Assert.Contains(fault, (await ImportAsync("bad")).Error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(_folder.PathOf("target")));

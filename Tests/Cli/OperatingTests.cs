@@ -104,7 +104,7 @@ public sealed class OperatingTests
             ["Cluster:GatewayPort"] = "0",
             ["Cluster:SiloPort"] = $"{port}",
             ["Cluster:Primary"] = $"127.0.0.1:{primary}",
-            ["Cluster:DetectionTime"] = "10m",
+            ["Cluster:DetectionTime"] = Patience.OfDetection,
         });
         return server.StartAsync();
     }

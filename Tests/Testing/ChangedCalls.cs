@@ -51,7 +51,7 @@ public sealed class ChangedCalls(int seed, string method, IReadOnlyList<byte[]> 
             await stream.WriteAsync(connection);
             client.Client.Shutdown(SocketShutdown.Send);
             var answer = new byte[4096];
-            while (await stream.ReadAsync(answer).AsTask().WaitAsync(TestProcess.Patience) > 0)
+            while (await stream.ReadAsync(answer).AsTask().WaitAsync(Patience.OfTest) > 0)
             {
             }
         }

@@ -3,7 +3,6 @@ namespace Throttle.Testing;
 /// <summary>Waits for something real to happen, such as a connection closing, by looking every few milliseconds.</summary>
 public static class Eventually
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Returns once the condition is true; fails after two minutes.</summary>
@@ -15,7 +14,7 @@ public static class Eventually
         var begin = TimeProvider.System.GetTimestamp();
         for (var looks = 1; !await isTrue(); looks++)
         {
-            Assert.True(TimeProvider.System.GetElapsedTime(begin) < Patience, $"Waited {Patience}, and looked {looks} times, for this: {expected}.");
+            Assert.True(TimeProvider.System.GetElapsedTime(begin) < Patience.OfTest, $"Waited {Patience.OfTest}, and looked {looks} times, for this: {expected}.");
 
             // A loop without a pause would take the processor from what it waits for.
             await Task.Delay(Pause, TimeProvider.System);

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Membership;
@@ -58,7 +59,7 @@ internal sealed class SiloAgents(
         try
         {
             // The time-out is in real time, because it is about a machine, not about a rule.
-            return await ask(find(silo)).WaitAsync(patience, time, cancellationToken).ConfigureAwait(false);
+            return await ask(find(silo)).WaitAsync(Timeouts.OfStep(patience, time), time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception)
         {

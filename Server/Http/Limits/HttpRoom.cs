@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry.Metrics;
 using Throttle.Core.Failures;
+using Throttle.Core.Time;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Server.Http;
@@ -33,7 +34,7 @@ internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
     // A gRPC call does not tell the size of its message before it sends it. Most messages are much smaller.
     private const int MessageBytes = 16 * 1024;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(1));
 
     private static readonly byte[] Refusal = Encoding.ASCII.GetBytes(
         $"HTTP/1.1 503 Service Unavailable\r\nRetry-After: {Failure.RetryAfter.TotalSeconds:0}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");

@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Net.Http.Headers;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 using Throttle.Server.RuleFiles;
 
 namespace Throttle.Server.Http;
@@ -32,7 +33,7 @@ internal sealed partial class RuleEndpoint(
     private const int MaxAttempts = 100;
 
     /// <summary>The longest time that the other nodes may take to report their versions, so that a stopped node does not delay the answer.</summary>
-    private static readonly TimeSpan VersionsTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan VersionsTimeout = Timeouts.OfStep(TimeSpan.FromSeconds(1));
 
     /// <summary>Adds the endpoints to the server's routes.</summary>
     public static void Map(IEndpointRouteBuilder routes)
@@ -194,7 +195,7 @@ internal sealed partial class RuleEndpoint(
             return null;
         }
 
-        using var timeout = new CancellationTokenSource(VersionsTimeout, TimeProvider.System);
+        using var timeout = new CancellationTokenSource(VersionsTimeout, options.RealTime);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         return await versions.GetAsync(either.Token).ConfigureAwait(false);
     }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using StackExchange.Redis;
 using Throttle.Client;
+using Throttle.Core.Time;
 
 namespace Throttle.Silo.Stores;
 
@@ -15,7 +16,7 @@ namespace Throttle.Silo.Stores;
 internal sealed class RedisPrimary : IAsyncDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan ProbePatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProbePatience = Timeouts.OfStep(TimeSpan.FromSeconds(1));
 
     private readonly ConfigurationOptions _options;
     private readonly string _unusedKey;

@@ -18,7 +18,6 @@ namespace Throttle.Tests.AspNetCore.Streams;
 public sealed class ThrottledResultTests
 {
     private const int Length = 5_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly byte[] Bytes = [.. Enumerable.Range(0, Length).Select(i => (byte)('a' + (i % 26)))];
 
@@ -79,7 +78,7 @@ public sealed class ThrottledResultTests
         Assert.InRange(made, 1_000, 64 * 1_024);
         await aborted.CancelAsync();
 
-        await ((Task)sending.WaitAsync(Patience)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await ((Task)sending.WaitAsync(Patience.OfTest)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         Assert.True(sending.IsCompleted);
         Assert.Equal(1_000, sent.Length);
 
@@ -110,7 +109,7 @@ public sealed class ThrottledResultTests
         Assert.Equal((1_000, 1), (sent.Length, throttle.WaiterCount));
         await aborted.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending.WaitAsync(Patience.OfTest));
         Assert.Equal((1_000, 0), (sent.Length, throttle.WaiterCount));
         clock.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(1_000, (await throttle.InspectAsync("bytes", "1"))!.Value.Limiter.Remaining);
@@ -133,7 +132,7 @@ public sealed class ThrottledResultTests
 
         // One of the user's two has what there is, the other waits; the other user's is alone with its bandwidth.
         Assert.Equal((900, 0, 900), (sent[0].Length, sent[1].Length, sent[2].Length));
-        await sending[2].WaitAsync(Patience);
+        await sending[2].WaitAsync(Patience.OfTest);
         var passed = 0L;
         await Eventually.IsTrueAsync(
             () =>

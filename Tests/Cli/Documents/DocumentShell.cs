@@ -80,9 +80,7 @@ internal sealed partial class DocumentShell : IAsyncDisposable
     {
         // A server starts without gRPC if another one has the default port.
         var ports = $"THROTTLE_Urls=http://127.0.0.1:8080 THROTTLE_Redis__Port=6380 THROTTLE_Grpc__Port={(_servers.Count == 0 ? "8081" : "0")} ";
-
-        // A silo's first request activates several grains. On a busy machine, that can take longer than the default time-out.
-        var silo = $"{ports}THROTTLE_Cluster__GatewayPort=30000 THROTTLE_Buckets__AnswerTimeout=1m ";
+        var silo = $"{ports}THROTTLE_Cluster__GatewayPort=30000 THROTTLE_Cluster__DetectionTime={Patience.OfDetection} ";
 
         // Any of these settings would turn another kind of server into a silo, or into a member of a cluster.
         if (Member().IsMatch(line))

@@ -488,7 +488,7 @@ public sealed class ReplayTests : IDisposable
         Assert.False(run.IsCompleted, "The second line is due after 3 s at ten times the speed; it was replayed before.");
         clock.Advance(TimeSpan.FromTicks(1));
 
-        Assert.Contains("2 of 2 lines replayed", (await run.WaitAsync(TimeSpan.FromMinutes(1))).Output, StringComparison.Ordinal);
+        Assert.Contains("2 of 2 lines replayed", (await run.WaitAsync(Patience.OfTest)).Output, StringComparison.Ordinal);
     }
 
     private static Task WaitForTimerAsync(VirtualTimeProvider clock) =>

@@ -22,7 +22,7 @@ internal static class RespSurface
     public static async Task<IEnumerable<string>> ReadAsync(int port)
     {
         var lines = RedisCommands.All.SelectMany(Describe).ToList();
-        await using var redis = await ConnectionMultiplexer.ConnectAsync(Invariant($"127.0.0.1:{port},connectTimeout=60000,asyncTimeout=60000"));
+        await using var redis = await ConnectionMultiplexer.ConnectAsync(Invariant($"127.0.0.1:{port},{Patience.OfRedis}"));
         foreach (var request in Requests)
         {
             var words = request.Split(' ');

@@ -3,12 +3,13 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Throttle.Core.Rules;
+using Throttle.Tests.Cluster.Harness;
 using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Applications;
 
 /// <summary>Registers an engine in an application, and starts and stops the server that the engine needs, always on the same ports.</summary>
-internal sealed class Deployment(EngineKind engine, TimeSpan timeout) : IAsyncDisposable
+internal sealed class Deployment(EngineKind engine) : IAsyncDisposable
 {
     private static readonly Rule[] Rules =
     [
@@ -19,6 +20,9 @@ internal sealed class Deployment(EngineKind engine, TimeSpan timeout) : IAsyncDi
 
     private readonly (int Application, int Silo, int Gateway, int Grpc) _ports = (FreePorts.Take(), FreePorts.Take(), FreePorts.Take(), FreePorts.Take());
     private Func<Task>? _stop;
+
+    /// <summary>The clock of the time-outs of the application's cluster client.</summary>
+    public SkippingClock Clock { get; } = new();
 
     /// <summary>Whether the application is a silo. Only an Orleans client cannot be one.</summary>
     public bool HasSilo => engine != EngineKind.OrleansClient;
@@ -40,13 +44,14 @@ internal sealed class Deployment(EngineKind engine, TimeSpan timeout) : IAsyncDi
             builder.UseOrleansClient(client => client.UseLocalhostClustering(_ports.Gateway, "throttle", "throttle"));
         }
 
+        Clock.AddTo(builder.Services);
         var isDown = _stop is null;
         builder.Configuration["ConnectionStrings:throttle"] = $"http://127.0.0.1:{_ports.Grpc}";
         _ = engine switch
         {
             EngineKind.Local => builder.Services.AddThrottle(Rules),
-            EngineKind.Remote => builder.Services.AddThrottleRemote(configure: options => options.Timeout = timeout),
-            _ => builder.Services.AddThrottleClient(options => (options.Timeout, options.StartsWithoutCluster) = (timeout, isDown && !HasSilo)),
+            EngineKind.Remote => builder.Services.AddThrottleRemote(),
+            _ => builder.Services.AddThrottleClient(options => options.StartsWithoutCluster = isDown && !HasSilo),
         };
     }
 
@@ -85,7 +90,7 @@ internal sealed class Deployment(EngineKind engine, TimeSpan timeout) : IAsyncDi
 
     private static ISiloBuilder Join(ISiloBuilder silo, int port, int primary) => silo
         .UseLocalhostClustering(port, 0, new IPEndPoint(IPAddress.Loopback, primary))
-        .Configure<SiloMessagingOptions>(messaging => messaging.ResponseTimeout = TimeSpan.FromMinutes(2));
+        .Configure<SiloMessagingOptions>(messaging => messaging.ResponseTimeout = Patience.OfTest);
 
     private static ISiloBuilder AddGrains(ISiloBuilder silo) => silo.AddMemoryGrainStorage("throttle").AddThrottleGrains(options => options.FirstRules = new(Rules));
 }

@@ -11,7 +11,7 @@ public sealed class IntegrationTests
     [MemberData(nameof(Engines))]
     public async Task Application_WithItsServerUp_IsLimitedAlike(EngineKind engine)
     {
-        await using var deployment = new Deployment(engine, TimeSpan.FromMinutes(1));
+        await using var deployment = new Deployment(engine);
         await deployment.StartServerAsync(isFirst: true);
         await using var app = new TestApplication(deployment, misspells: engine != EngineKind.Local);
 
@@ -36,18 +36,19 @@ public sealed class IntegrationTests
     [InlineData(EngineKind.SiloWithoutGrains)]
     public async Task Application_WhoseServerComesLateAndIsLost_AnswersByOnError(EngineKind engine)
     {
-        await using var deployment = new Deployment(engine, TimeSpan.FromSeconds(2));
+        await using var deployment = new Deployment(engine);
         await using var app = new TestApplication(deployment, misspells: true);
 
-        Assert.All((await app.StartAsync()).SelectMany(decisions => decisions), decision => Assert.True(decision is { IsAllowed: true, Error: not null }, $"{decision}"));
-        await ExpectOutageAsync(app);
+        var early = await deployment.Clock.SkipUntilAsync(app.StartAsync());
+        Assert.All(early.SelectMany(decisions => decisions), decision => Assert.True(decision is { IsAllowed: true, Error: not null }, $"{decision}"));
+        await ExpectOutageAsync(app, deployment.Clock);
 
         await deployment.StartServerAsync(isFirst: false);
         await RecoverAsync(app);
         await Eventually.IsTrueAsync(() => app.Log.Contains("There is no rule 'opne'"), "the misspelled rule is logged");
 
-        await HoldAllAsync(app, deployment.StopServerAsync);
-        await ExpectOutageAsync(app);
+        await HoldAllAsync(app, deployment.StopServerAsync, deployment.Clock);
+        await ExpectOutageAsync(app, deployment.Clock);
         await ExpectAsync(app, "card", isAllowed: false);
 
         await deployment.StartServerAsync(isFirst: false);
@@ -57,10 +58,10 @@ public sealed class IntegrationTests
     [Fact]
     public async Task OrleansClient_ThatNeverConnects_Stops()
     {
-        await using var deployment = new Deployment(EngineKind.OrleansClient, TimeSpan.FromMilliseconds(10));
+        await using var deployment = new Deployment(EngineKind.OrleansClient);
         await using var app = new TestApplication(deployment, misspells: false);
 
-        await app.StartAsync();
+        await deployment.Clock.SkipUntilAsync(app.StartAsync());
 
         await Eventually.IsTrueAsync(() => app.Log.Contains("The cluster cannot be reached"), "the outage is logged");
     }
@@ -69,15 +70,16 @@ public sealed class IntegrationTests
         app.Integrations.Select(name => (name, isAllowed)),
         await Task.WhenAll(app.Integrations.Select(async name => (name, await app.TryAsync(name, attribute, name)))));
 
-    private static async Task ExpectOutageAsync(TestApplication app)
+    private static async Task ExpectOutageAsync(TestApplication app, SkippingClock clock)
     {
-        await Eventually.IsTrueAsync(
+        var noticing = Eventually.IsTrueAsync(
             async () =>
             {
                 var asking = app.Throttle.AcquireAsync([("guest", "probe")]);
                 return (asking.IsCompleted, await asking) is (true, { Error: not null });
             },
             "on-error answers without any wait");
+        await clock.SkipUntilAsync(noticing);
         Assert.Equal("Degraded", await app.GetHealthAsync());
         await ExpectAsync(app, "guest", isAllowed: true);
     }
@@ -87,7 +89,7 @@ public sealed class IntegrationTests
         "the server decides again");
 
     /// <summary>Acts while every integration is in the middle of work under a concurrency rule. All of them must then finish it.</summary>
-    private static async Task HoldAllAsync(TestApplication app, Func<Task> act)
+    private static async Task HoldAllAsync(TestApplication app, Func<Task> act, SkippingClock? outage = null)
     {
         var pause = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         app.Work.Pause = pause.Task;
@@ -100,6 +102,11 @@ public sealed class IntegrationTests
         finally
         {
             pause.SetResult();
+        }
+
+        if (outage is not null)
+        {
+            await outage.SkipUntilAsync(working);
         }
 
         Assert.All(await working, Assert.True);

@@ -25,7 +25,7 @@ namespace Throttle.Tests.Cluster.Applications;
 /// <summary>Registrations in any order. This file imports both namespaces of each method, so it compiles only while no call is ambiguous.</summary>
 public sealed class RegistrationTests
 {
-    private static readonly TimeSpan Shortest = ThrottleClientOptions.MinTimeout;
+    private readonly SkippingClock _clock = new();
 
     [Theory]
     [InlineData("configuration remote", nameof(RemoteThrottle), "AddThrottleRemote replaces AddThrottle")]
@@ -57,9 +57,10 @@ public sealed class RegistrationTests
         var (builder, log) = (Host.CreateEmptyApplicationBuilder(null), new LoggedWarnings());
         builder.Logging.AddProvider(log);
         Array.ForEach(order.Split(' '), name => Add(builder.Services, name));
+        _clock.AddTo(builder.Services);
         using var host = builder.Build();
 
-        await host.StartAsync();
+        await _clock.SkipUntilAsync(host.StartAsync());
         await host.StopAsync();
 
         Assert.Equal(expected, host.Services.GetRequiredService<IThrottle>().GetType().Name);
@@ -100,9 +101,11 @@ public sealed class RegistrationTests
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         Add(builder.Services, "client").AddThrottleClient(options => options.OnError = OnError.Deny);
+        _clock.AddTo(builder.Services);
         using var host = builder.Build();
 
-        var decision = await host.Services.GetRequiredService<IThrottle>().AcquireAsync([("user", "1")]);
+        var asking = host.Services.GetRequiredService<IThrottle>().AcquireAsync([("user", "1")]);
+        var decision = await _clock.SkipUntilAsync(asking.AsTask());
 
         Assert.Equal((false, StartingThrottle.NotConnected), (decision.IsAllowed, decision.Error));
     }
@@ -132,9 +135,9 @@ public sealed class RegistrationTests
         "file" => services.AddThrottleRuleFile(Path.Combine(Repository.Root, "samples", "per-ip.yaml")),
         "silo-file" => services.AddThrottleSiloRuleFile(Path.Combine(Repository.Root, "samples", "per-ip.yaml")),
         "code" => services.AddThrottle(LimitBy.Block("no")),
-        "remote" => services.AddThrottleRemote($"http://127.0.0.1:{FreePorts.Take()}", options => options.Timeout = Shortest),
+        "remote" => services.AddThrottleRemote($"http://127.0.0.1:{FreePorts.Take()}"),
         "client" => services.AddOrleansClient(client => client.UseLocalhostClustering(FreePorts.Take()))
-            .AddThrottleClient(options => (options.Timeout, options.StartsWithoutCluster) = (Shortest, true)),
+            .AddThrottleClient(options => options.StartsWithoutCluster = true),
         _ => services.AddSingleton<IThrottle>(_ => new FakeThrottle(_ => Decision.Allowed())),
     };
 }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Throttle.Tests.Cluster.Harness;
 using ForEndpoints = Throttle.AspNetCore.Requests.ThrottleAttribute;
 using ForGrains = Throttle.Client.Filters.ThrottleAttribute;
 
@@ -19,9 +20,11 @@ public sealed class WrongAttributeTests
         var (builder, log) = (Host.CreateEmptyApplicationBuilder(new() { ApplicationName = GetType().Assembly.GetName().Name }), new LoggedWarnings());
         builder.Logging.AddProvider(log);
         RegistrationTests.Add(builder.Services, engine);
+        var clock = new SkippingClock();
+        clock.AddTo(builder.Services);
         using var host = builder.Build();
 
-        await host.StartAsync();
+        await clock.SkipUntilAsync(host.StartAsync());
         await host.StopAsync();
 
         Assert.True(log.Contains("on WrongGrain.Run limits nothing. It is the attribute for endpoints; grains need Throttle.Client.Filters.ThrottleAttribute"));

@@ -74,7 +74,7 @@ public sealed class BatchTests(SharedCluster shared) : IClassFixture<SharedClust
         await cluster.Throttle.ReserveEachAsync([.. Enumerable.Range(0, Keys).Select(i => new ThrottleRequest([("user", $"{i}")]))]);
 
         Assert.NotEmpty(watch.Seen);
-        Assert.All(watch.Seen, patience => Assert.InRange(patience / cluster.Setup.Timeout, 0.85, 0.95));
+        Assert.All(watch.Seen, patience => Assert.InRange(patience / Patience.OfCall, 0.85, 0.95));
     }
 
     /// <summary>Notes how long a silo lets other silos work on a batch.</summary>

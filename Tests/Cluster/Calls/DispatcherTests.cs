@@ -124,15 +124,18 @@ public sealed class DispatcherTests(SharedCluster shared) : IClassFixture<Shared
     public async Task Acquire_ShadowBucketHangs_IsAnsweredWithoutItAndCountedThereLater(string? id)
     {
         var gate = new Gate { Opened = new(TaskCreationOptions.RunContinuationsAsynchronously), Only = "minute/1" };
+        var clock = new SkippingClock();
         await using var cluster = await ThrottleCluster.StartAsync(new()
         {
             Silos = 1,
             Rules = [Burst, Minute with { Mode = RuleMode.Shadow }],
-            IsPatient = false,
+            ClientTimeouts = clock,
             Services = s => s.AddSingleton<IIncomingGrainCallFilter>(gate),
         });
 
-        var decision = await cluster.Throttle.AcquireAsync(Of(1) with { Id = id is null ? null : new(id) });
+        var asking = cluster.Throttle.AcquireAsync(Of(1) with { Id = id is null ? null : new(id) }).AsTask();
+        await Eventually.IsTrueAsync(async () => (await cluster.Throttle.InspectAsync("burst", "1"))!.Value.Limiter.Remaining == 4, "the enforced rule counts");
+        var decision = await clock.SkipUntilAsync(asking);
         gate.Opened.SetResult();
 
         Assert.Equal((true, 4, null), (decision.IsAllowed, decision.Remaining, decision.Error));

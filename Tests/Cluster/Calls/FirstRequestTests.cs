@@ -65,7 +65,7 @@ public sealed class FirstRequestTests
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
             Interlocked.Increment(ref _timers);
-            return new PatientClock(System).CreateTimer(callback, state, dueTime, period);
+            return System.CreateTimer(callback, state, dueTime, period);
         }
     }
 }

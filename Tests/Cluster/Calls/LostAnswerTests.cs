@@ -32,12 +32,16 @@ public sealed class LostAnswerTests
     [Fact]
     public async Task Request_ThatIsStoredAfterItsCallerGaveUp_CostsNothing()
     {
-        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [Paid], Timeout = TimeSpan.FromSeconds(3) });
+        var clock = new SkippingClock();
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [Paid], ClientTimeouts = clock });
         await Eventually.IsTrueAsync(async () => await LeftAsync(cluster) == 1_000, "the bucket answers");
         cluster.Storage.Hold(StorageOperation.Write);
-        var hold = cluster.Throttle.HoldAsync(new([("user", "1")], 500));
+        var hold = cluster.Throttle.HoldAsync(new([("user", "1")], 500)).AsTask();
+        var asking = AskInEveryWayAsync(cluster.Throttle);
 
-        Assert.All([.. await AskInEveryWayAsync(cluster.Throttle), (await hold).Decision], decision => Assert.True(decision.Error?.IsOutcomeUnknown));
+        await clock.SkipUntilAsync(Task.WhenAll(hold, asking));
+
+        Assert.All([.. await asking, (await hold).Decision], decision => Assert.True(decision.Error?.IsOutcomeUnknown));
         cluster.Storage.Release();
 
         await Eventually.IsTrueAsync(async () => await LeftAsync(cluster) == 1_000, "the balance is whole again");

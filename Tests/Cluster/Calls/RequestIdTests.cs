@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Client.Buckets;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
@@ -38,15 +39,20 @@ public sealed class RequestIdTests
     public async Task Id_OfACallWhoseAnswerIsLate_IsSentAgainByTheClient()
     {
         var late = new LateAnswer();
+        var clock = new SkippingClock();
         var rule = LimitBy.TokenBucket("per-user", 100, "1/h", "user") with { OnError = OnError.Deny };
         await using var cluster = await ThrottleCluster.StartAsync(new()
         {
             Silos = 1,
             Rules = [rule],
             Services = services => services.AddSingleton<IIncomingGrainCallFilter>(late),
+            ClientTimeouts = clock,
         });
 
-        var decision = await cluster.Throttle.AcquireAsync(new([("user", "1")], 40) { Id = new("order-1") });
+        var asking = cluster.Throttle.AcquireAsync(new([("user", "1")], 40) { Id = new("order-1") });
+        await Eventually.IsTrueAsync(() => late.Calls > 0, "the first answer is held");
+        clock.Skip(new TimeShares(Patience.OfCall).Attempt);
+        var decision = await asking;
 
         Assert.Equal((null, true, 60L), (decision.Error, decision.IsAllowed, decision.Remaining));
         Assert.True(late.Calls > 1, "The answer was not late.");

@@ -21,8 +21,7 @@ public sealed class OwnSiloExampleTests
         var port = FreePorts.Take();
         builder.Services.Configure<EndpointOptions>(endpoints => (endpoints.SiloPort, endpoints.GatewayPort) = (port, 0))
             .Configure<DevelopmentClusterMembershipOptions>(cluster => cluster.PrimarySiloEndpoint = new(IPAddress.Loopback, port))
-            .AddThrottleClient(options => options.Timeout = ThrottleClientOptions.MaxTimeout);
-        PatientClock.AddTo(builder.Services);
+            .AddThrottleClient();
         using var host = builder.Build();
         await host.StartAsync();
         try

@@ -32,7 +32,6 @@ internal sealed class ApplicationCluster : IAsyncDisposable, ILogger, ILoggerPro
         _cluster = builder.ConfigureSilo((_, silo) =>
         {
             silo.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 1_000).ConfigureLogging(logging => logging.AddProvider(this));
-            PatientClock.AddTo(silo.Services);
             _next?.Invoke(silo);
         }).Build();
     }
@@ -55,7 +54,7 @@ internal sealed class ApplicationCluster : IAsyncDisposable, ILogger, ILoggerPro
         .AddKeyedSingleton<IGrainStorage>(ThrottleProviders.Storage, Storage)
         .AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, Time)
         .AddSingleton<IWorkProcessor>(Worker)
-        .AddThrottleClient(options => (options.Timeout, options.MaxPrefetch) = (ThrottleClientOptions.MaxTimeout, 0));
+        .AddThrottleClient(options => options.MaxPrefetch = 0);
 
     /// <summary>Starts a silo. Without a configuration, it has Throttle's assemblies and nothing else of it.</summary>
     public async Task<InProcessSiloHandle> StartAsync(Action<ISiloBuilder>? configure = null)

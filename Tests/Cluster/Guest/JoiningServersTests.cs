@@ -29,7 +29,7 @@ public sealed class JoiningServersTests : IDisposable
     public async Task OwnSilo_ByTheManual_SharesTheBalancesOfServers()
     {
         await using var redis = await RedisServer.StartAsync();
-        var text = redis.ConnectionString + StoreTests.Patient;
+        var text = redis.ConnectionString;
         await using (var first = await StartServerAsync(("Cluster:Redis", text)))
         {
             Assert.Equal(99, await TakeAsync(first.Throttle));
@@ -53,7 +53,7 @@ public sealed class JoiningServersTests : IDisposable
     public async Task Silo_WithOtherStorage_IsRefusedWithTheCause()
     {
         await using var redis = await RedisServer.StartAsync();
-        var text = redis.ConnectionString + StoreTests.Patient;
+        var text = redis.ConnectionString;
         var otherDatabase = ConfigurationOptions.Parse($"{text},defaultDatabase=1");
         await using (var server = await StartServerAsync(("Cluster:Redis", text)))
         {
@@ -114,7 +114,7 @@ public sealed class JoiningServersTests : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.UseOrleans(silo => addStore(silo.ConfigureEndpoints(IPAddress.Loopback, FreePorts.Take(), 0)
             .Configure<ClusterOptions>(cluster => cluster.ClusterId = cluster.ServiceId = "throttle").UseThrottleServerDefaults().AddThrottleGrains()));
-        builder.Services.AddThrottleClient(options => options.Timeout = ThrottleClientOptions.MaxTimeout);
+        builder.Services.AddThrottleClient();
         var host = builder.Build();
         try
         {
@@ -134,5 +134,5 @@ public sealed class JoiningServersTests : IDisposable
             .Select(one => one.Rules.Single().Limiter.Remaining).Distinct());
 
     private Task<ThrottleServer> StartServerAsync((string, string) store) => SiloServer.StartAsync(
-        [store, ("Rules", _folder.Write("rules.yaml", Rules)), ("Cluster:DetectionTime", "10m"), ("Cluster:SiloPort", $"{FreePorts.Take()}")]);
+        [store, ("Rules", _folder.Write("rules.yaml", Rules)), ("Cluster:SiloPort", $"{FreePorts.Take()}")]);
 }

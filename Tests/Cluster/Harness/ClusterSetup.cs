@@ -38,11 +38,8 @@ public sealed record ClusterSetup
     /// <summary>How the silos keep buckets.</summary>
     public Action<BucketGrainOptions> Buckets { get; init; } = _ => { };
 
-    /// <summary>How long a call to a bucket may take; by default so long that a slow machine fails no test.</summary>
-    public TimeSpan Timeout { get; init; } = ThrottleClientOptions.MaxTimeout;
-
-    /// <summary>Whether the product's other time-outs are longer than in production; see <see cref="PatientClock"/>.</summary>
-    public bool IsPatient { get; init; } = true;
+    /// <summary>The clock of the external client's time-outs; null for real time.</summary>
+    public SkippingClock? ClientTimeouts { get; init; }
 
     /// <summary>Returns the throttle that tests ask in a silo or in the client.</summary>
     public Func<IServiceProvider, IThrottle> Throttle { get; init; } = services => services.GetRequiredService<IThrottle>();

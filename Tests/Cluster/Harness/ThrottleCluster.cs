@@ -29,8 +29,6 @@ public sealed class ThrottleCluster : IAsyncDisposable
     // Longer than any bucket of the tests needs to be new.
     private static readonly TimeSpan LongEnough = TimeSpan.FromDays(100);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     // A starting silo calls GC.GetTotalMemory(true), which repeats full collections until the heap changes by less than 5 %. While other tests
     // allocate, only a large heap does that at once. Nothing touches these pages, so they take no physical memory.
     private static readonly byte[] Ballast = GC.AllocateUninitializedArray<byte>(512 << 20, pinned: true);
@@ -79,10 +77,11 @@ public sealed class ThrottleCluster : IAsyncDisposable
             ConfigureSilo(silo, setup, new TestClock(time, setup.ClockOffset(options.SiloName)), calls));
         builder.ConfigureClient(client =>
         {
-            UseClocks(client.Services, new(time), setup);
+            UseClock(client.Services, new(time));
+            setup.ClientTimeouts?.AddTo(client.Services);
             client.AddOutgoingGrainCallFilter(calls);
             gateways.AddTo(client);
-            client.Services.AddThrottleClient(o => o.Timeout = setup.Timeout);
+            client.Services.AddThrottleClient();
         });
 
         var host = builder.Build();
@@ -316,11 +315,11 @@ public sealed class ThrottleCluster : IAsyncDisposable
     {
         try
         {
-            await task.WaitAsync(Patience, TimeProvider.System);
+            await task.WaitAsync(Patience.OfTest, TimeProvider.System);
         }
         catch (TimeoutException)
         {
-            Assert.Fail($"Waited {Patience} for {what}.");
+            Assert.Fail($"Waited {Patience.OfTest} for {what}.");
         }
     }
 
@@ -336,7 +335,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
     {
         // Orleans forces full collections whenever a silo starts. Each would scan 18 MB of empty cache for every silo of the process.
         silo.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 20_000);
-        UseClocks(silo.Services, clock, setup);
+        UseClock(silo.Services, clock);
         silo.AddIncomingGrainCallFilter(calls);
         silo.AddOutgoingGrainCallFilter(calls);
         silo.Services.AddKeyedSingleton<IGrainStorage>("throttle", setup.Storage);
@@ -355,16 +354,9 @@ public sealed class ThrottleCluster : IAsyncDisposable
             options.RebalanceInterval = Timeout.InfiniteTimeSpan;
             setup.Buckets(options);
         });
-        silo.Services.AddThrottleClient(o => o.Timeout = setup.Timeout);
+        silo.Services.AddThrottleClient();
     }
 
     // Silos watch one another in real time; only what belongs to the buckets stands still.
-    private static void UseClocks(IServiceCollection services, TestClock clock, ClusterSetup setup)
-    {
-        services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, clock);
-        if (setup.IsPatient)
-        {
-            PatientClock.AddTo(services);
-        }
-    }
+    private static void UseClock(IServiceCollection services, TestClock clock) => services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, clock);
 }

@@ -22,12 +22,12 @@ public sealed class ClusterContactTests
     [InlineData(true)]
     public async Task Silo_ReachesNobodyOrIsNotListed_GrantsNothingMeanwhile(bool isListEmpty)
     {
+        var timeouts = new SkippingClock();
         await using var cluster = await ThrottleCluster.StartAsync(new()
         {
             Silos = 1,
             Rules = [LimitBy.TokenBucket("fast", 10, "1/m", "user") with { OnError = OnError.Deny, Durability = Durability.Memory }],
-            Timeout = TimeSpan.FromMilliseconds(500),
-            Services = StopWatching,
+            Services = services => StopWatching(services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, timeouts)),
         });
         var services = cluster.Silos[0].ServiceProvider;
         var owned = services.GetRequiredService<OwnedBuckets>();
@@ -38,7 +38,8 @@ public sealed class ClusterContactTests
 
         await CheckUntilAsync(() => contact.LostFor > TimeSpan.Zero && !owned.IsOpen);
         Assert.Equal(isListEmpty, contact.IsUnlisted);
-        var (known, unknown) = (await throttle.AcquireAsync([("user", "1")]), await throttle.AcquireAsync([("user", "2")]));
+        var known = await timeouts.SkipUntilAsync(throttle.AcquireAsync([("user", "1")]).AsTask());
+        var unknown = await timeouts.SkipUntilAsync(throttle.AcquireAsync([("user", "2")]).AsTask());
         Assert.Equal((false, false), (known.IsAllowed, unknown.IsAllowed));
         Assert.NotNull(known.Error);
         Assert.NotNull(unknown.Error);
@@ -46,7 +47,6 @@ public sealed class ClusterContactTests
         isReachable = true;
         await CheckUntilAsync(() => contact.LostFor is null && owned.IsOpen);
 
-        // The grain is called directly, because the short time-out of the throttle can pass on a busy machine.
         Assert.True((await cluster.Bucket("fast", "2").AcquireAsync()).IsAllowed);
         await Eventually.IsTrueAsync(async () => (await throttle.AcquireAsync([("user", "1")])).Error is null, "the throttle gets answers again");
 

@@ -90,8 +90,7 @@ public sealed class KillTests
     [Fact]
     public async Task Kill_WithNoTimeToHandOver_IsALossBeforeTheSiloIsDead()
     {
-        await using var cluster = await ThrottleCluster.StartAsync(
-            new() { Silos = 3, Rules = [Memory], Timeout = TimeSpan.FromSeconds(10) });
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 3, Rules = [Memory] });
         var (survivor, victim) = (cluster.Silos[0], cluster.Silos[2]);
 
         // Enough that some have their directory entry with the victim, whose share of the entries differs from run to run.

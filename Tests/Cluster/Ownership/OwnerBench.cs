@@ -83,7 +83,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
     {
         await using var bench = new OwnerBench(rule, grainKey ?? $"{rule.Id}/1");
         await bench._rules.StartAsync(null, CancellationToken.None);
-        await bench._scheduler.StartNew(() => test(bench), CancellationToken.None).Unwrap().WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System);
+        await bench._scheduler.StartNew(() => test(bench), CancellationToken.None).Unwrap().WaitAsync(Patience.OfTest, TimeProvider.System);
     }
 
     public async Task<BucketReply> AcquireAsync(long permits, CancellationToken cancellationToken = default)

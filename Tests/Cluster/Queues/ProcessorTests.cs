@@ -74,7 +74,7 @@ public sealed class ProcessorTests
     public async Task Processor_ThatBlocks_DelaysNoCallOfItsQueue()
     {
         using var release = new ManualResetEventSlim();
-        var worker = new Worker { Answer = (_, token) => new(release.Wait(TestProcess.Patience, token) ? WorkResult.Done : WorkResult.Failed("blocked")) };
+        var worker = new Worker { Answer = (_, token) => new(release.Wait(Patience.OfTest, token) ? WorkResult.Done : WorkResult.Failed("blocked")) };
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [Mail], Processor = worker });
         await cluster.Queues.EnqueueAsync("mail", "1", new("a", default));
         await Eventually.IsTrueAsync(() => worker.Of("1").Count == 1, "the processor blocks");

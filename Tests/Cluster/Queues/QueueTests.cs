@@ -452,7 +452,7 @@ public sealed class QueueTests : IAsyncLifetime
         using var edited = new ManualResetEventSlim();
 
         // While the grain is busy, its timer fires, and then the edit reaches its silo.
-        var busy = Task.Factory.StartNew(() => edited.Wait(TestProcess.Patience), CancellationToken.None, TaskCreationOptions.None, scheduler);
+        var busy = Task.Factory.StartNew(() => edited.Wait(Patience.OfTest), CancellationToken.None, TaskCreationOptions.None, scheduler);
         _cluster.Time.Advance(Second);
         await ReplaceAsync(Fleeting with { Mode = RuleMode.Off });
         edited.Set();

@@ -89,7 +89,7 @@ public sealed class RegionPartsTests : IAsyncLifetime
         var activating = grain.OnActivateAsync(CancellationToken.None);
         Assert.False(activating.IsCompleted, "The rules are not known yet.");
         await rules.StartAsync(null, CancellationToken.None);
-        await activating.WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System);
+        await activating.WaitAsync(Patience.OfTest, TimeProvider.System);
 
         Assert.Equal(3, Assert.Single(log!.ReadPage(0).Entries).Consumed);
         await rules.StopAsync();

@@ -135,7 +135,7 @@ public sealed class RegionTests
         await eu.HasLevelAsync(-10);
         Assert.Equal(-5, await us.LevelAsync());
         await AdvanceAsync([eu, us], 6 * Second);
-        Assert.True((await waiting.WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System)).IsAllowed);
+        Assert.True((await waiting.WaitAsync(Patience.OfTest, TimeProvider.System)).IsAllowed);
         await HaveAsync([eu, us], 0);
     }
 

@@ -3,6 +3,7 @@ using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Rules;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Rules;
@@ -11,6 +12,7 @@ namespace Throttle.Tests.Cluster.Rules;
 public sealed class LateRulesTests : IAsyncLifetime
 {
     private readonly RulesGate _gate = new();
+    private readonly SkippingClock _clock = new();
     private ThrottleCluster? _cluster;
 
     private ThrottleCluster Cluster => _cluster ?? throw new InvalidOperationException("The cluster has not started.");
@@ -20,6 +22,8 @@ public sealed class LateRulesTests : IAsyncLifetime
         Silos = 1,
         Services = services => services
             .AddSingleton<IOutgoingGrainCallFilter>(_gate)
+            .AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, _clock)
+            .AddSingleton(provider => ActivatorUtilities.CreateInstance<RuleRollout>(provider, _clock))
             .PostConfigure<ClusterRulesOptions>(o => o.PollInterval = ClusterRulesOptions.MinPollInterval),
     });
 
@@ -39,11 +43,12 @@ public sealed class LateRulesTests : IAsyncLifetime
         await Cluster.UseAsync(LimitBy.TokenBucket("a", 20, "1/h", "user"));
         await Cluster.Throttle.AcquireAsync([("user", "1")], 20);
         _gate.Close();
-        await Cluster.Rules.ReplaceAsync([LimitBy.SlidingLog("a", 20, "1h", "user")]);
+        await _clock.SkipUntilAsync(Cluster.Rules.ReplaceAsync([LimitBy.SlidingLog("a", 20, "1h", "user")]).AsTask());
 
         var before = Cluster.Calls.SentOf(method);
         var asked = Cluster.Throttle.ReserveEachAsync([.. Enumerable.Repeat(new ThrottleRequest([("user", "1")]), calls)]).AsTask();
-        await Eventually.IsTrueAsync(() => asked.IsCompleted || Cluster.Calls.SentOf(method) > before + 1, "the bucket is asked again");
+        var askingAgain = Eventually.IsTrueAsync(() => asked.IsCompleted || Cluster.Calls.SentOf(method) > before + 1, "the bucket is asked again");
+        await _clock.SkipUntilAsync(askingAgain);
         _gate.Open();
 
         Assert.All(await asked, decision => Assert.Equal((false, null), (decision.IsAllowed, decision.Error)));

@@ -32,7 +32,8 @@ public sealed class SilentStoreTests
         cluster.Storage.Delay = grain => $"{grain.Type}" is "throttle-token-bucket" or "throttle-rules" ? back.Task : Task.CompletedTask;
 
         var joined = await cluster.Host.StartAdditionalSiloAsync();
-        await Eventually.IsTrueAsync(() => OpenOn(first, Keys) < Keys || log.Contains("shards"), "the first silo has seen the join");
+        var noticing = Eventually.IsTrueAsync(() => OpenOn(first, Keys) < Keys || log.Contains("shards"), "the first silo has seen the join");
+        await ClockOf(first).SkipUntilAsync(noticing);
 
         Assert.Equal(Keys, OpenOn(first, Keys));
         await AssertRemainingAsync(cluster, Keys, Limit - 2, "user", "account");
@@ -52,7 +53,7 @@ public sealed class SilentStoreTests
         await AssertRemainingAsync(cluster, Keys, Limit - 1, "user", "account");
         cluster.Storage.Delay = grain => $"{grain.Type}" is "throttle-token-bucket" or "throttle-rules" ? back.Task : Task.CompletedTask;
 
-        await cluster.Host.StopSiloAsync(cluster.Silos[1]);
+        await StopAsync(cluster, cluster.Silos[1], mostTimeouts: 9);
 
         await AssertRemainingAsync(cluster, Keys, Limit - 2, "user");
         Assert.Equal(0, cluster.Silos[0].ServiceProvider.GetRequiredService<ClusterLosses>().LatestLoss);
@@ -60,6 +61,40 @@ public sealed class SilentStoreTests
         back.SetException(new IOException("The store has dropped its connections."));
         await AssertRemainingAsync(cluster, Keys, Limit - 2, "account");
     }
+
+    /// <summary>Stops a silo, and lets the time-out of storage pass whenever more writes hang. Further time-outs use up the time of the stop.</summary>
+    private static async Task StopAsync(ThrottleCluster cluster, InProcessSiloHandle silo, int mostTimeouts)
+    {
+        var clock = ClockOf(silo);
+        var silence = cluster.Storage.Delay!;
+        var hanging = 0;
+        cluster.Storage.Delay = grain =>
+        {
+            Interlocked.Increment(ref hanging);
+            return silence(grain);
+        };
+
+        var stopping = cluster.Host.StopSiloAsync(silo);
+        for (var timeouts = 0; timeouts < mostTimeouts && !stopping.IsCompleted; timeouts++)
+        {
+            var seen = 0;
+            await Eventually.IsTrueAsync(() => stopping.IsCompleted || HasStalled(ref seen), "the stop ends, or waits for storage");
+            Volatile.Write(ref hanging, 0);
+            clock.Skip(Patience.OfStep);
+        }
+
+        await stopping;
+
+        bool HasStalled(ref int seen)
+        {
+            var before = seen;
+            seen = Volatile.Read(ref hanging);
+            return seen > 0 && seen == before;
+        }
+    }
+
+    private static SkippingClock ClockOf(InProcessSiloHandle silo) =>
+        (SkippingClock)silo.ServiceProvider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Messaging);
 
     private static int OpenOn(InProcessSiloHandle silo, int keys) =>
         Enumerable.Range(0, keys).Count(key => silo.Owned().Shards.Of(Memory.Id, $"{key}").State == ShardState.Open);
@@ -78,8 +113,7 @@ public sealed class SilentStoreTests
     {
         Silos = silos,
         Rules = [Memory with { Prefetch = Prefetch.Off }, Stored with { Prefetch = Prefetch.Off }],
-        IsPatient = false,
-        Services = services => services.AddSingleton(log),
+        Services = services => services.AddSingleton(log).AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, new SkippingClock()),
         Buckets = options =>
         {
             options.OpensUnusedShards = false;

@@ -135,7 +135,7 @@ public sealed class DataNodeTests : IDisposable
     private Task<ThrottleServer> StartAsync(params (string Key, string Value)[] given) =>
         SiloServer.StartAsync([("Cluster:Data", _folder.PathOf("data")), .. given], new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero));
 
-    private static HttpClient Client(ThrottleServer server) => new() { BaseAddress = new Uri(server.Addresses[0]), Timeout = TimeSpan.FromSeconds(60) };
+    private static HttpClient Client(ThrottleServer server) => new() { BaseAddress = new Uri(server.Addresses[0]), Timeout = Patience.OfTest };
 
     private static async Task<int> AskAsync(HttpClient client, string attribute, string value)
     {

@@ -131,7 +131,7 @@ public sealed class SiloCommandTests
         var (output, error) = (new StringWriter(), new StringWriter());
 
         // A silo that starts against all expectation does not end by itself.
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1), TimeProvider.System);
+        using var patience = new CancellationTokenSource(Patience.OfTest, TimeProvider.System);
         var code = await ServeCommand.RunAsync(args, output, error, patience.Token, new SiloEngine());
         return (code, output.ToString(), error.ToString());
     }

@@ -290,7 +290,7 @@ public sealed class SiloNodeTests
         await using var first = await StartAsync(ports[0], ports[0], ("Grpc:Port", $"{ports[2]}"));
         await using var second = await StartAsync(ports[1], ports[0]);
         await first.Services.GetRequiredService<IRules>().ReplaceAsync([LimitBy.TokenBucket("hot", 100, "100/s", "user") with { Prefetch = new(20) }]);
-        using var throttle = new RemoteThrottle(new($"http://127.0.0.1:{ports[2]}"), new() { Timeout = TimeSpan.FromMinutes(1), TimeProvider = new VirtualTimeProvider(Start) });
+        using var throttle = new RemoteThrottle(new($"http://127.0.0.1:{ports[2]}"), new() { TimeProvider = new VirtualTimeProvider(Start) });
 
         for (var user = 1; user <= 4; user++)
         {
@@ -359,7 +359,7 @@ public sealed class SiloNodeTests
     private static Task<ThrottleServer> StartAsync(int port, int primary, params (string Key, string Value)[] given) => SiloServer.StartAsync(
         [("Cluster:SiloPort", $"{port}"), .. given], Start, server => server.Get<MemberOptions>().Primary = $"127.0.0.1:{primary}");
 
-    private static HttpClient Client(ThrottleServer node) => new() { BaseAddress = new Uri(node.Addresses[0]), Timeout = TimeSpan.FromSeconds(60) };
+    private static HttpClient Client(ThrottleServer node) => new() { BaseAddress = new Uri(node.Addresses[0]), Timeout = Patience.OfTest };
 
     private static async Task<int> AskAsync(HttpClient client, string user)
     {

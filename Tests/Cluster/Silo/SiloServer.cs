@@ -24,16 +24,14 @@ internal static class SiloServer
             ["Redis:Port"] = "0",
             ["Grpc:Port"] = "0",
             ["Cluster:GatewayPort"] = "0",
-
-            // On a slow machine, the first call of a new silo can take longer than the default.
-            ["Buckets:AnswerTimeout"] = "60s",
+            ["Cluster:DetectionTime"] = Patience.OfDetection,
         };
         foreach (var (key, value) in settings)
         {
             values[key] = value;
         }
 
-        var server = new ServerBuilder(PatientEngine.Around(new(() => IPAddress.Loopback, hasCommonClock: virtualClock is not null), addServices));
+        var server = new ServerBuilder(ConfiguredEngine.Around(new(() => IPAddress.Loopback, hasCommonClock: virtualClock is not null), addServices));
         server.Bind("/no/such/folder", values);
         server.Options.VirtualClock = virtualClock;
         configure?.Invoke(server);

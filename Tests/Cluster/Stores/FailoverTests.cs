@@ -16,7 +16,7 @@ public sealed class FailoverTests
         await using var given = await StartSentinelAsync(primary);
         await using var leader = await StartSentinelAsync(primary);
         await given.WaitForAsync("SENTINEL SENTINELS main", $"{leader.Port}");
-        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse($"redis://{given.ConnectionString}?serviceName=main&syncTimeout=60000"));
+        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse($"redis://127.0.0.1:{given.Port}?serviceName=main&{Patience.OfRedisUrl}"));
         await leader.WaitForAsync("CLIENT LIST", " sub=3 ");
         var written = new List<int>();
 
@@ -31,7 +31,7 @@ public sealed class FailoverTests
         var count = written.Count;
         await Eventually.IsTrueAsync(async () => await WriteAsync(store, written) && written.Count > count + 50, "the new primary takes writes");
 
-        await using var promoted = await StoreTests.ConnectAsync(RedisAddress.Parse(replica.ConnectionString + StoreTests.Patient));
+        await using var promoted = await StoreTests.ConnectAsync(RedisAddress.Parse(replica.ConnectionString));
         await ExpectAllAsync(promoted, written);
     }
 
@@ -84,7 +84,7 @@ public sealed class FailoverTests
         await using var primary = await RedisServer.StartAsync("--repl-diskless-sync-delay", "0");
         await using var replica = await StartReplicaAsync(primary);
         await using var relay = new RecordingRelay(FreePorts.Take()) { Target = new(IPAddress.Loopback, primary.Port) };
-        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse($"127.0.0.1:{relay.Port}{StoreTests.Patient}"));
+        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse($"127.0.0.1:{relay.Port},{Patience.OfRedis}"));
         var written = new List<int>();
         Assert.True(await WriteAsync(store, written));
         await replica.WaitForAsync("DBSIZE", ":1");
@@ -152,7 +152,7 @@ public sealed class FailoverTests
     }
 
     private static Task<SharedStore> ConnectAsync(RedisServer sentinel) =>
-        StoreTests.ConnectAsync(RedisAddress.Parse($"{sentinel.ConnectionString},serviceName=main{StoreTests.Patient}"));
+        StoreTests.ConnectAsync(RedisAddress.Parse($"{sentinel.ConnectionString},serviceName=main"));
 
     /// <summary>Asks for a failover, unless one runs or has ended.</summary>
     /// <remarks>Sentinel refuses while it knows no replica, and gives up if a busy machine has delayed it.</remarks>

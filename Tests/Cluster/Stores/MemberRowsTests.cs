@@ -15,7 +15,7 @@ public sealed class MemberRowsTests
     public async Task Redis_BesideOrleansProvider_HasTheSameRows()
     {
         await using var redis = await RedisServer.StartAsync();
-        var text = redis.ConnectionString + StoreTests.Patient;
+        var text = redis.ConnectionString;
         await RunAsync(RedisAddress.Parse(text), silo => silo.UseRedisClustering(text));
     }
 

@@ -14,7 +14,7 @@ public sealed class PoolerTests
         await using var postgres = await PostgresServer.StartAsync();
         await using var pooler = await PgBouncer.StartAsync(postgres);
         await StoreTests.RunSqlAsync(postgres, "CREATE TABLE public.orleansquery (querykey text, querytext text)");
-        var url = $"postgres://postgres@127.0.0.1:{pooler.Port}/postgres?connect_timeout=60&command_timeout=60";
+        var url = $"postgres://postgres@127.0.0.1:{pooler.Port}/postgres?{Patience.OfPostgresUrl}";
         await StoreTests.RunContractAsync(PostgresAddress.Parse(url));
         await using var server = new DataServer { SharedStore = ("Cluster:Postgres", url) };
         await server.StartAsync();

@@ -183,7 +183,7 @@ public sealed class RedisGroupTests : IAsyncLifetime
     {
         _redis = await RedisServer.StartAsync();
         await using var relay = new RecordingRelay(FreePorts.Take()) { Target = new(IPAddress.Loopback, _redis.Port) };
-        _store = await RedisStore.OpenAsync(RedisAddress.Parse($"127.0.0.1:{relay.Port}{StoreTests.Patient}"), "throttle");
+        _store = await RedisStore.OpenAsync(RedisAddress.Parse($"127.0.0.1:{relay.Port},{Patience.OfRedis}"), "throttle");
         await _redis.TellAsync(Pause);
 
         var hung = new List<Task>();
@@ -269,7 +269,7 @@ public sealed class RedisGroupTests : IAsyncLifetime
 
     private async Task ConnectAsync(string options)
     {
-        _link = await RedisLink.OpenAsync(RedisAddress.Parse(_redis.ConnectionString + StoreTests.Patient + options), "throttle/unused");
+        _link = await RedisLink.OpenAsync(RedisAddress.Parse(_redis.ConnectionString + options), "throttle/unused");
         _store = new(_link, "throttle", new StoppedTimers());
     }
 

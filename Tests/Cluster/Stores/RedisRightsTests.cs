@@ -15,7 +15,7 @@ public sealed class RedisRightsTests
         await using var redis = await RedisServer.StartAsync();
         var rights = File.ReadLines(Path.Combine(Repository.Root, "docs", "storage.md")).SkipWhile(line => !line.StartsWith("ACL SETUSER", StringComparison.Ordinal)).First();
         Assert.Equal("+OK\r\n", await redis.TellAsync(rights));
-        await using var server = new DataServer { SharedStore = ("Cluster:Redis", $"redis://throttle:PASSWORD@{redis.ConnectionString}?connectTimeout=60000&syncTimeout=60000") };
+        await using var server = new DataServer { SharedStore = ("Cluster:Redis", $"redis://throttle:PASSWORD@127.0.0.1:{redis.Port}?{Patience.OfRedisUrl}") };
         await server.StartAsync();
         await server.SendAllAsync("POST /v1/buckets/prepaid/a/credit {'permits':5}", "GET /v1/buckets/prepaid", "POST /v1/erase {'value':'a'}");
         Assert.Null(server.Server.Services.GetRequiredService<INodeState>().Warning);

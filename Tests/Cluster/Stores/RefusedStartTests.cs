@@ -14,7 +14,7 @@ public sealed class RefusedStartTests
     public async Task Server_RefusedOnRedis_MarksItselfDead()
     {
         await using var redis = await RedisServer.StartAsync();
-        await RunAsync(("Cluster:Redis", redis.ConnectionString + StoreTests.Patient));
+        await RunAsync(("Cluster:Redis", redis.ConnectionString));
     }
 
     [PostgresFact]
@@ -35,5 +35,5 @@ public sealed class RefusedStartTests
     }
 
     private static Task<ThrottleServer> StartAsync((string, string) store, SiloRelease release) => SiloServer.StartAsync(
-        [store, ("Cluster:DetectionTime", "10m"), ("Cluster:SiloPort", $"{FreePorts.Take()}")], addServices: services => services.AddSingleton(release));
+        [store, ("Cluster:SiloPort", $"{FreePorts.Take()}")], addServices: services => services.AddSingleton(release));
 }

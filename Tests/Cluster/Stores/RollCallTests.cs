@@ -26,7 +26,7 @@ public sealed class RollCallTests
     public async Task Join_WaitsForASignOrForTheSilenceOfEachRow()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString + StoreTests.Patient));
+        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString));
         (string Name, int Port, int Age, int Interval, bool IsAlive, int Seconds, SiloStatus Status)[] cases =
         [
             (Server, 1, 0, 30, false, 30, SiloStatus.Dead), (Server, 1, 0, 600, false, 30, SiloStatus.Dead), (Server, 1, 0, 1, false, 3, SiloStatus.Dead),
@@ -63,7 +63,7 @@ public sealed class RollCallTests
         ];
         foreach (var (number, (name, age, isAlive, isRefused, status)) in cases.Index())
         {
-            await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString + StoreTests.Patient), $"{number}");
+            await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString), $"{number}");
             var row = await ListAsync(store, "any", MemberRowsTests.Row(1, Now.AddSeconds(-age), name));
 
             // The clock of the living silo is a day behind.
@@ -79,11 +79,11 @@ public sealed class RollCallTests
     public async Task Server_OnACopy_StartsCallsNobodyAndGivesSignsWhateverItsInterval()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString + StoreTests.Patient));
+        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString));
         using var original = new TcpListener(IPAddress.Loopback, 0);
         original.Start();
         await ListAsync(store, "throttle", MemberRowsTests.Row(((IPEndPoint)original.LocalEndpoint).Port, Now, Server));
-        await using var server = new DataServer { SharedStore = ("Cluster:Redis", redis.ConnectionString + StoreTests.Patient), Settings = [("Cluster:AliveInterval", "10m")] };
+        await using var server = new DataServer { SharedStore = ("Cluster:Redis", redis.ConnectionString), Settings = [("Cluster:AliveInterval", "10m")] };
 
         await server.StartAsync();
 

@@ -43,7 +43,7 @@ public sealed class ScanTests
 
     private static async Task<SharedStore> FillAsync(RedisServer redis)
     {
-        var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString + StoreTests.Patient));
+        var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString));
         await Task.WhenAll(Enumerable.Range(0, Count).Select(key => store.WriteAsync(RecordsContract.Name($"{key}"), null, [1])));
         return store;
     }

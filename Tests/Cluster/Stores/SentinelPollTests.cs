@@ -7,13 +7,11 @@ namespace Throttle.Tests.Cluster.Stores;
 /// <summary>The sentinels confirm that an answer came from the primary.</summary>
 public sealed class SentinelPollTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-
     private readonly VirtualTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly SentinelPoll _poll;
     private int _questions;
 
-    public SentinelPollTests() => _poll = new(Patience, _time);
+    public SentinelPollTests() => _poll = new(Patience.OfTest, _time);
 
     // A report is the primary and the epoch, then ? for a promotion that is announced, or ! for one that is due.
     [Theory]
@@ -83,14 +81,14 @@ public sealed class SentinelPollTests
         Include("silent", new TaskCompletionSource<SentinelReport>().Task);
         var first = ConfirmsAsync("a");
         Assert.False(first.IsCompleted);
-        _time.Advance(Patience);
+        _time.Advance(Patience.OfTest);
         Assert.True(await first);
 
         Assert.True(await ConfirmsAsync("a"));
         Assert.Equal(3, _questions);
 
         Include("silent", ReportOf("b1"));
-        _time.Advance(Patience);
+        _time.Advance(Patience.OfTest);
         Assert.False(await ConfirmsAsync("a"));
     }
 

@@ -31,7 +31,7 @@ public sealed class StoreLossTests : IDisposable
     public async Task Redis_ComesBackEmpty_OneClusterKeepsItsRules()
     {
         await using var redis = await RedisServer.StartAsync();
-        var text = redis.ConnectionString + StoreTests.Patient;
+        var text = redis.ConnectionString;
         await RunAsync(("Cluster:Redis", text), RedisAddress.Parse(text), redis.StopAsync, redis.StartAgainAsync, client => client.UseRedisClustering(text));
     }
 
@@ -124,7 +124,7 @@ public sealed class StoreLossTests : IDisposable
 
     private Task<ThrottleServer> StartAsync((string, string) store) => SiloServer.StartAsync(
     [
-        store, ("Rules", _folder.Write("rules.yaml", Rules)), ("Cluster:DetectionTime", "10m"),
+        store, ("Rules", _folder.Write("rules.yaml", Rules)),
         ("Cluster:SiloPort", $"{FreePorts.Take()}"), ("Cluster:GatewayPort", $"{FreePorts.Take()}"),
     ]);
 }

@@ -10,9 +10,6 @@ namespace Throttle.Tests.Cluster.Stores;
 /// <summary>The server's stores, without a silo.</summary>
 public sealed class StoreTests
 {
-    /// <summary>Time-outs of the Redis client that a busy machine does not reach.</summary>
-    internal const string Patient = ",connectTimeout=60000,syncTimeout=60000";
-
     [Fact]
     public async Task Sqlite_KeepsTheContract()
     {
@@ -28,7 +25,7 @@ public sealed class StoreTests
     public async Task Redis_KeepsTheContract()
     {
         await using var redis = await RedisServer.StartAsync();
-        await RunContractAsync(RedisAddress.Parse($"{redis.ConnectionString},defaultDatabase=3{Patient}"));
+        await RunContractAsync(RedisAddress.Parse($"{redis.ConnectionString},defaultDatabase=3"));
     }
 
     [RedisFact]
@@ -36,7 +33,7 @@ public sealed class StoreTests
     {
         await using var cluster = await RedisCluster.StartAsync();
 
-        await RunContractAsync(RedisAddress.Parse(cluster.First.ConnectionString + Patient));
+        await RunContractAsync(RedisAddress.Parse(cluster.First.ConnectionString));
 
         Assert.DoesNotContain(":0\r", await cluster.First.TellAsync("DBSIZE") + await cluster.Second.TellAsync("DBSIZE"), StringComparison.Ordinal);
     }
@@ -49,7 +46,7 @@ public sealed class StoreTests
         await replica.WaitForAsync("INFO replication", "master_link_status:up");
         await using var sentinel = await RedisServer.StartAsync("--sentinel");
         await sentinel.TellAsync($"SENTINEL MONITOR main 127.0.0.1 {primary.Port} 1");
-        var address = RedisAddress.Parse($"{sentinel.ConnectionString},serviceName=main{Patient}");
+        var address = RedisAddress.Parse($"{sentinel.ConnectionString},serviceName=main");
         await RunContractAsync(address);
         await using var store = await ConnectAsync(address);
         var tag = await store.WriteAsync(RecordsContract.Name("1"), null, [1]);
@@ -69,14 +66,14 @@ public sealed class StoreTests
     public async Task Redis_FullOrLocked_SaysWhy()
     {
         await using var redis = await RedisServer.StartAsync("--maxmemory", "1");
-        await using var store = await ConnectAsync(RedisAddress.Parse(redis.ConnectionString + Patient));
+        await using var store = await ConnectAsync(RedisAddress.Parse(redis.ConnectionString));
         var full = await Assert.ThrowsAsync<IOException>(() => store.WriteAsync(RecordsContract.Name("ann"), null, [1]));
         Assert.Contains("maxmemory", full.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("rule/ann", full.ToString(), StringComparison.Ordinal);
 
         await redis.TellAsync("CONFIG SET requirepass right");
-        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(RedisAddress.Parse($"{redis.ConnectionString},password=wrong{Patient}")));
-        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(RedisAddress.Parse(redis.ConnectionString + Patient)));
+        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(RedisAddress.Parse($"{redis.ConnectionString},password=wrong")));
+        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(RedisAddress.Parse(redis.ConnectionString)));
     }
 
     [RedisFact]
@@ -84,8 +81,8 @@ public sealed class StoreTests
     {
         const string Key = "throttle/state/throttle-leaky-bucket/rule/1/bucket";
         await using var redis = await RedisServer.StartAsync();
-        await using var store = await ConnectAsync(RedisAddress.Parse(redis.ConnectionString + Patient));
-        await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString + Patient);
+        await using var store = await ConnectAsync(RedisAddress.Parse(redis.ConnectionString));
+        await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
         await client.GetDatabase().HashSetAsync(Key, [new("etag", Guid.Empty.ToString("N")), new("data", "")]);
 
         Assert.Null(await store.ReadAsync(RecordsContract.Name("1")));
@@ -100,8 +97,10 @@ public sealed class StoreTests
         await using var redis = await RedisServer.StartAsync();
         await redis.StopAsync();
         var said = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var waiting = Members.WaitForStoreAsync(new() { Redis = redis.ConnectionString }, said.SetResult, CancellationToken.None);
-        Assert.Contains("Waiting for it", await said.Task.WaitAsync(TestProcess.Patience), StringComparison.Ordinal);
+
+        // The client waits out its whole time-out at a closed port. It may keep its default, because the start tries again.
+        var waiting = Members.WaitForStoreAsync(new() { Redis = $"127.0.0.1:{redis.Port}" }, said.SetResult, CancellationToken.None);
+        Assert.Contains("Waiting for it", await said.Task.WaitAsync(Patience.OfTest), StringComparison.Ordinal);
 
         await redis.StartAgainAsync();
 

@@ -44,7 +44,7 @@ public sealed class BackupMethodTests
     {
         using var folder = new TempFolder();
         await using RedisServer first = await RedisServer.StartAsync("--repl-diskless-sync-delay", "0"), second = await RedisServer.StartAsync("--dir", folder.Root);
-        await using DataServer original = On("Cluster:Redis", first.ConnectionString + StoreTests.Patient), copy = On("Cluster:Redis", second.ConnectionString + StoreTests.Patient);
+        await using DataServer original = On("Cluster:Redis", first.ConnectionString), copy = On("Cluster:Redis", second.ConnectionString);
         await second.StopAsync();
 
         await RunAsync(original, async () =>

@@ -24,7 +24,7 @@ public sealed class BackupTests
             using var folder = new TempFolder();
             FixtureFiles.Copy(Fixtures.PathOf(release, $"{Store.DataFolder}"), folder.Root);
             var (first, last) = (new OfflineStore(folder.Root), new OfflineStore(null, PostgresAddress.Parse(postgres.ConnectionString), release));
-            var second = new OfflineStore(null, RedisAddress.Parse($"{redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000"), $"between-{release}");
+            var second = new OfflineStore(null, RedisAddress.Parse(redis.ConnectionString), $"between-{release}");
 
             await ImportAsync(await ExportAsync(first), second);
             await ImportAsync(await ExportAsync(second), last);
@@ -64,7 +64,7 @@ public sealed class BackupTests
         await using var redis = await RedisServer.StartAsync();
         foreach (var release in Fixtures.Releases)
         {
-            var store = new OfflineStore(null, RedisAddress.Parse($"{redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000"), release);
+            var store = new OfflineStore(null, RedisAddress.Parse(redis.ConnectionString), release);
             var records = JsonElement.Parse(await File.ReadAllTextAsync(Fixtures.PathOf(release, "Json/records.json"))).EnumerateObject().ToList();
             using var folder = new TempFolder();
 

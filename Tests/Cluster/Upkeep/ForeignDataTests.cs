@@ -29,13 +29,13 @@ public sealed class ForeignDataTests
     public async Task Redis_SharedWithAnApplication_KeepsItsData()
     {
         await using var redis = await RedisServer.StartAsync();
-        await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString + StoreTests.Patient);
+        await using var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
         var database = client.GetDatabase();
         string[] hashes = [.. Planted().Select(one => $"{one.Service}/state/{one.Name.Type}/{one.Name.Key}/{one.Name.State}"), "throttle/members/x/y", "throttle2/members/throttle"];
         string[] texts = ["throttle/state/throttle-token-bucket/daily/text/bucket", "throttle/state/a/b/c", "throttle/members/text", "throttle"];
         await Task.WhenAll(hashes.Zip(Planted().Select(one => one.Value).Concat(Values), (key, value) => database.HashSetAsync(key, [new("etag", "1"), new("data", value)])));
         await Task.WhenAll(texts.Select(key => database.StringSetAsync(key, "text")));
-        await using var server = new DataServer { SharedStore = ("Cluster:Redis", redis.ConnectionString + StoreTests.Patient) };
+        await using var server = new DataServer { SharedStore = ("Cluster:Redis", redis.ConnectionString) };
 
         await RunAsync(
             server,

@@ -10,7 +10,7 @@ public sealed class SharedStoreUpkeepTests
     public async Task Redis_AfterARestart_ListsErasesAndExpires()
     {
         await using var redis = await RedisServer.StartAsync();
-        await RunAsync("Cluster:Redis", redis.ConnectionString + StoreTests.Patient);
+        await RunAsync("Cluster:Redis", redis.ConnectionString);
     }
 
     [PostgresFact]

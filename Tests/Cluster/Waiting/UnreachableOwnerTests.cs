@@ -15,7 +15,7 @@ public sealed class UnreachableOwnerTests
     private const int MostFailures = 1_000;
     private static readonly TimeSpan Turn = TimeSpan.FromSeconds(10);
 
-    private readonly ShortTimers _timers = new();
+    private readonly ShortTimers _timers = new(new());
     private WaitReply _told;
     private int _failures;
 
@@ -49,8 +49,7 @@ public sealed class UnreachableOwnerTests
 
         _ = cancel.CancelAsync();
 
-        await Eventually.IsTrueAsync(() => waiting.IsCompleted, "the caller ends");
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _timers.Time.SkipUntilAsync(waiting));
         Assert.InRange(Failures, 1, MostFailures / 2);
     }
 
@@ -68,7 +67,6 @@ public sealed class UnreachableOwnerTests
     {
         Silos = 1,
         Rules = [LimitBy.TokenBucket("one", 1, "1/10s", "user") with { Durability = Durability.Memory }],
-        Timeout = TimeSpan.FromSeconds(5),
         Services = services =>
         {
             services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, _timers);
@@ -91,17 +89,18 @@ public sealed class UnreachableOwnerTests
     }
 
     /// <summary>Real time that counts the timers of one millisecond.</summary>
-    private sealed class ShortTimers : TimeProvider
+    private sealed class ShortTimers(SkippingClock time) : TimeProvider
     {
-        private readonly PatientClock _time = new(System);
         private int _count;
 
         public int Count => Volatile.Read(ref _count);
 
+        public SkippingClock Time => time;
+
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
             Interlocked.Add(ref _count, dueTime == TimeSpan.FromMilliseconds(1) ? 1 : 0);
-            return _time.CreateTimer(callback, state, dueTime, period);
+            return time.CreateTimer(callback, state, dueTime, period);
         }
     }
 }

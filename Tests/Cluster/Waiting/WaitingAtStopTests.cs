@@ -7,8 +7,6 @@ namespace Throttle.Tests.Cluster.Waiting;
 /// <summary>Silos that go while callers wait for buckets that live there.</summary>
 public sealed class WaitingAtStopTests
 {
-    // A call that a killed silo held may go unanswered until Orleans gives it up, 30 s later; only then the caller goes on.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly ThrottleRequest Request = new([("user", "1")], 1, TimeSpan.FromSeconds(60));
 
     [Fact]
@@ -23,7 +21,7 @@ public sealed class WaitingAtStopTests
         for (var i = 0; i < 3; i++)
         {
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-            Assert.True((await waiting[i].WaitAsync(Patience)).IsAllowed);
+            Assert.True((await waiting[i].WaitAsync(Patience.OfTest)).IsAllowed);
         }
 
         Assert.Equal(TimeSpan.FromSeconds(10), (await cluster.Throttle.AcquireAsync([("user", "1")])).RetryAfter);
@@ -43,7 +41,7 @@ public sealed class WaitingAtStopTests
         while (waiting.Count > 0)
         {
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-            await Task.WhenAny(waiting).WaitAsync(Patience);
+            await Task.WhenAny(waiting).WaitAsync(Patience.OfTest);
             var gone = waiting.FindAll(t => t.IsCompleted);
             Assert.All(await Task.WhenAll(gone), decision => Assert.True(decision.IsAllowed));
             waiting.RemoveAll(gone.Contains);
@@ -69,7 +67,7 @@ public sealed class WaitingAtStopTests
         while (waiting.Count > 0)
         {
             Assert.True(await cluster.Throttle.EndLeaseAsync(held.Lease!));
-            var next = await Task.WhenAny(waiting).WaitAsync(Patience);
+            var next = await Task.WhenAny(waiting).WaitAsync(Patience.OfTest);
             waiting.Remove(next);
             held = await next;
             Assert.True(held.IsAllowed);

@@ -7,7 +7,6 @@ namespace Throttle.Tests.Cluster.Waiting;
 /// <summary>Callers on several silos that wait for one bucket.</summary>
 public sealed class WaitingTests(SharedCluster shared) : IClassFixture<SharedCluster>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly ThrottleRequest Request = new([("user", "1")], 1, TimeSpan.FromSeconds(60));
 
     private ThrottleCluster Cluster => shared.Cluster;
@@ -35,7 +34,7 @@ public sealed class WaitingTests(SharedCluster shared) : IClassFixture<SharedClu
             await Cluster.SettleAsync();
             Assert.Equal(i, waiting.Count(t => t.IsCompleted));
             await Cluster.AdvanceAsync(TimeSpan.FromTicks(1));
-            Assert.True((await turn.WaitAsync(Patience)).IsAllowed);
+            Assert.True((await turn.WaitAsync(Patience.OfTest)).IsAllowed);
         }
     }
 
@@ -55,7 +54,7 @@ public sealed class WaitingTests(SharedCluster shared) : IClassFixture<SharedClu
         {
             Assert.Equal(i, waiting.Count(t => t.IsCompleted));
             Assert.True(await Cluster.Throttle.EndLeaseAsync(held.Lease!));
-            held = await waiting[i].WaitAsync(Patience);
+            held = await waiting[i].WaitAsync(Patience.OfTest);
             Assert.True(held.IsAllowed);
         }
     }
@@ -75,7 +74,7 @@ public sealed class WaitingTests(SharedCluster shared) : IClassFixture<SharedClu
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
 
         await Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-        Assert.True((await behind.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await behind.WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
     [Fact]
@@ -92,10 +91,10 @@ public sealed class WaitingTests(SharedCluster shared) : IClassFixture<SharedClu
         Assert.Equal((1, 1), await CountTimersAsync());
 
         await Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-        await waiting.WaitAsync(Patience);
+        await waiting.WaitAsync(Patience.OfTest);
         await Eventually.IsTrueAsync(async () => await CountTimersAsync() == (0, 1), "the bucket with an empty queue has no timer");
         Assert.True(await Cluster.Throttle.EndLeaseAsync(held.Lease!));
-        Assert.True((await inLine.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await inLine.WaitAsync(Patience.OfTest)).IsAllowed);
         await Eventually.IsTrueAsync(async () => await CountTimersAsync() == (0, 0), "the bucket with an empty line has no timer");
 
         async Task<(int Paced, int Jobs)> CountTimersAsync() =>
@@ -117,7 +116,7 @@ public sealed class WaitingTests(SharedCluster shared) : IClassFixture<SharedClu
                 new([("user", user)], 1, TimeSpan.FromSeconds(60))))).ToArray();
             await ThrottleCluster.RulesOf(Cluster.Silos[limit % Cluster.Silos.Count]).ReplaceAsync([Jobs(limit + 1)]);
 
-            Assert.All(await Task.WhenAll(waiting).WaitAsync(Patience), decision => Assert.True(decision.IsAllowed));
+            Assert.All(await Task.WhenAll(waiting).WaitAsync(Patience.OfTest), decision => Assert.True(decision.IsAllowed));
         }
 
         static Rule Jobs(int limit) => LimitBy.Concurrency("jobs", limit, "50s", "user");

@@ -16,8 +16,6 @@ namespace Throttle.Tests.Core.Engine;
 /// </summary>
 public sealed class BucketAndStoreTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private static readonly LimiterSpec[] Specs =
     [
         new TokenBucketSpec(5, new Rate(3, 1_000)),
@@ -259,7 +257,7 @@ public sealed class BucketAndStoreTests
             {
                 if (waiter.Alone.Task.IsCompleted)
                 {
-                    await ((Task)waiter.Stored).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await ((Task)waiter.Stored).WaitAsync(Patience.OfTest).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     _waiting.Remove(waiter);
                     CompareAnswers(waiter.Alone, waiter.Stored);
                     waiter.Cancel.Dispose();

@@ -52,7 +52,7 @@ public sealed class EnvelopeTests
 
             foreach (var task in leave)
             {
-                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => task.WaitAsync(TimeSpan.FromSeconds(30)));
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => task.WaitAsync(Patience.OfTest));
             }
 
             Assert.Equal(
@@ -132,7 +132,7 @@ public sealed class EnvelopeTests
             var went = _held.Where(d => d.IsAllowed).Select(d => (d.At.UtcTicks, d.Rules[0].Limiter.Grant.Permits)).ToList();
             foreach (var (task, cancel, cost) in _waiting)
             {
-                await ((Task)task).WaitAsync(TimeSpan.FromSeconds(30)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await ((Task)task).WaitAsync(Patience.OfTest).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancel.Dispose();
                 Assert.True(task.IsCompleted, "A waiter's hour has come, but it was not served.");
                 if (task.IsCompletedSuccessfully && (await task).IsAllowed)

@@ -7,8 +7,6 @@ namespace Throttle.Tests.Core.Engine;
 /// <summary>Timers that come late, clocks that move while they are read, and waits longer than a timer can be set.</summary>
 public sealed class LateTimerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task Cancel_AfterItsInstantBeforeItsTimer_AdmitsNobodyTwice()
     {
@@ -24,7 +22,7 @@ public sealed class LateTimerTests
         await cancel.CancelAsync();
 
         Assert.False((await throttle.AcquireAsync([])).IsAllowed);
-        Assert.True((await waiter.WaitAsync(Patience)).IsAllowed, "Its turn had come before it cancelled.");
+        Assert.True((await waiter.WaitAsync(Patience.OfTest)).IsAllowed, "Its turn had come before it cancelled.");
     }
 
     [Fact]
@@ -42,9 +40,9 @@ public sealed class LateTimerTests
         await cancel.CancelAsync();
         time.FireDue();
 
-        var at = (await leaves.WaitAsync(Patience)).At;
-        Assert.Equal(at.AddSeconds(1), (await second.WaitAsync(Patience)).At);
-        Assert.Equal(at.AddSeconds(2), (await third.WaitAsync(Patience)).At);
+        var at = (await leaves.WaitAsync(Patience.OfTest)).At;
+        Assert.Equal(at.AddSeconds(1), (await second.WaitAsync(Patience.OfTest)).At);
+        Assert.Equal(at.AddSeconds(2), (await third.WaitAsync(Patience.OfTest)).At);
     }
 
     [Fact]
@@ -59,7 +57,7 @@ public sealed class LateTimerTests
         time.Pass(TimeSpan.FromSeconds(2));
         await cancel.CancelAsync();
 
-        Assert.True((await waiter.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await waiter.WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
     [Fact]
@@ -77,7 +75,7 @@ public sealed class LateTimerTests
             time.FireDue();
         }
 
-        Assert.True((await waiter.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await waiter.WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
     [Fact]
@@ -96,7 +94,7 @@ public sealed class LateTimerTests
             time.FireDue();
         }
 
-        Assert.False((await waiter.WaitAsync(Patience)).IsAllowed);
+        Assert.False((await waiter.WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.False(patient.IsCompleted);
     }
 
@@ -160,7 +158,7 @@ public sealed class LateTimerTests
         }
 
         Assert.False(isHeldUp, "A timer waited for a bucket that another thread held.");
-        Assert.All(await Task.WhenAll(waiting.Take(64)).WaitAsync(Patience), decision => Assert.True(decision.IsAllowed));
+        Assert.All(await Task.WhenAll(waiting.Take(64)).WaitAsync(Patience.OfTest), decision => Assert.True(decision.IsAllowed));
     }
 
     /// <summary>The clock moves between two looks: who is refused by one and not by the next must still wait for its turn.</summary>
@@ -195,12 +193,12 @@ public sealed class LateTimerTests
 
         time.Pass(TimeSpan.FromSeconds(1));
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience));
-        Assert.Equal(time.GetUtcNow(), (await second.WaitAsync(Patience)).At);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience.OfTest));
+        Assert.Equal(time.GetUtcNow(), (await second.WaitAsync(Patience.OfTest)).At);
         Assert.Equal(1, throttle.WaiterCount);
         await cancelLast.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => third.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => third.WaitAsync(Patience.OfTest));
         Assert.Equal(TimeSpan.FromSeconds(1), (await throttle.AcquireAsync([])).RetryAfter);
     }
 

@@ -145,7 +145,7 @@ public sealed class LocalThrottleTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => inLine);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
-        await served.WaitAsync(TimeSpan.FromSeconds(30));
+        await served.WaitAsync(Patience.OfTest);
 
         Assert.Equal(0, engine.Local.WaiterCount);
         Assert.Equal(idle, engine.TimerCount);
@@ -160,7 +160,7 @@ public sealed class LocalThrottleTests
 
         await engine.DisposeAsync();
 
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => inLine.WaitAsync(TimeSpan.FromSeconds(30)));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => inLine.WaitAsync(Patience.OfTest));
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await engine.Throttle.AcquireAsync([]));
     }
 

@@ -7,8 +7,6 @@ namespace Throttle.Tests.Core.Engine;
 /// <summary>A waiter that cancels leaves no trace, whatever the algorithm: the others go as if it had never come.</summary>
 public sealed class NoTraceTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Theory]
     [InlineData("fixed-window")]
     [InlineData("sliding-window")]
@@ -40,7 +38,7 @@ public sealed class NoTraceTests
 
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiter.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiter.WaitAsync(Patience.OfTest));
         Assert.Equal(5, (await engine.Throttle.InspectAsync("a", ""))!.Value.Limiter.Remaining);
     }
 
@@ -104,7 +102,7 @@ public sealed class NoTraceTests
     {
         foreach (var (task, cancel, latest) in waiting)
         {
-            await ((Task)task).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)task).WaitAsync(Patience.OfTest).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Assert.True(task.IsCompleted, $"seed {seed}: somebody was never served.");
             Assert.True(task.IsCanceled || !(await task).IsAllowed || (await task).At <= latest, $"seed {seed}: served too late.");
             cancel.Dispose();
@@ -146,7 +144,7 @@ public sealed class NoTraceTests
         await without.AdvanceAsync(TimeSpan.FromHours(2));
         foreach (var task in leave)
         {
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => task.WaitAsync(Patience));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => task.WaitAsync(Patience.OfTest));
         }
 
         Assert.Equal(await InstantsAsync(stayAlone), await InstantsAsync(stay));
@@ -154,7 +152,7 @@ public sealed class NoTraceTests
     }
 
     private static async Task<string> InstantsAsync(List<Task<Decision>> tasks) =>
-        string.Join(' ', (await Task.WhenAll(tasks).WaitAsync(Patience)).Select(d => d.At.TimeOfDay));
+        string.Join(' ', (await Task.WhenAll(tasks).WaitAsync(Patience.OfTest)).Select(d => d.At.TimeOfDay));
 
     private static Rule RuleOf(string algorithm, int limit) => algorithm switch
     {

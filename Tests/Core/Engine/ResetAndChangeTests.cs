@@ -7,8 +7,6 @@ namespace Throttle.Tests.Core.Engine;
 /// <summary>Buckets reset and rules changed under those who wait.</summary>
 public sealed class ResetAndChangeTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task Reset_WithWaiters_TheyAreServedAtTheirInstants()
     {
@@ -21,7 +19,7 @@ public sealed class ResetAndChangeTests
 
         foreach (var task in waiting)
         {
-            Assert.True((await task.WaitAsync(Patience)).IsAllowed);
+            Assert.True((await task.WaitAsync(Patience.OfTest)).IsAllowed);
         }
     }
 
@@ -37,7 +35,7 @@ public sealed class ResetAndChangeTests
 
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiter.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiter.WaitAsync(Patience.OfTest));
         Assert.Equal(0, await RemainingAsync(engine));
     }
 
@@ -56,7 +54,7 @@ public sealed class ResetAndChangeTests
 
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiter.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiter.WaitAsync(Patience.OfTest));
         Assert.InRange(await RemainingAsync(engine), 0, onChange == OnChange.Reset ? 0 : 1);
     }
 
@@ -73,10 +71,10 @@ public sealed class ResetAndChangeTests
 
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience.OfTest));
         Assert.False(large.IsCompleted, "Nobody is served before the permits are there.");
         await engine.AdvanceAsync(TimeSpan.FromSeconds(6));
-        Assert.InRange((await large.WaitAsync(Patience)).At, start.AddSeconds(5), start.AddSeconds(6));
+        Assert.InRange((await large.WaitAsync(Patience.OfTest)).At, start.AddSeconds(5), start.AddSeconds(6));
     }
 
     [Fact]
@@ -90,10 +88,10 @@ public sealed class ResetAndChangeTests
         await engine.Rules.ReplaceAsync([LimitBy.Spacing("a", "1s", 1)]);
 
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience.OfTest));
         await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
 
-        var went = (await Task.WhenAll(rest).WaitAsync(Patience)).Select(d => d.At).ToArray();
+        var went = (await Task.WhenAll(rest).WaitAsync(Patience.OfTest)).Select(d => d.At).ToArray();
         Assert.All(went.Zip(went.Skip(1)), pair => Assert.True(pair.Second - pair.First >= TimeSpan.FromSeconds(1)));
     }
 
@@ -108,10 +106,10 @@ public sealed class ResetAndChangeTests
         await engine.Rules.ReplaceAsync([LimitBy.TokenBucket("a", 1, "1/h", "user")]);
 
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience.OfTest));
         await engine.AdvanceAsync(TimeSpan.FromSeconds(2));
 
-        Assert.True((await second.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await second.WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
     [Fact]
@@ -161,7 +159,7 @@ public sealed class ResetAndChangeTests
 
         await engine.AdvanceAsync(TimeSpan.FromSeconds(10));
 
-        Assert.True((await waiter.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await waiter.WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
     [Fact]

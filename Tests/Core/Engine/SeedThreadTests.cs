@@ -10,7 +10,6 @@ namespace Throttle.Tests.Core.Engine;
 /// <summary>Limits hold when many threads ask at once.</summary>
 public sealed class SeedThreadTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>A hundred threads, ten calls each, 500 permits and next to no refill: 500 pass.</summary>
@@ -26,7 +25,7 @@ public sealed class SeedThreadTests
         Array.ForEach(threads, t => t.Start());
         foreach (var thread in threads)
         {
-            Assert.True(thread.Join(Patience), $"A thread still called after {Patience}; {answers.Count} of 1000 calls were answered.");
+            Assert.True(thread.Join(Patience.OfTest), $"A thread still called after {Patience.OfTest}; {answers.Count} of 1000 calls were answered.");
         }
 
         Assert.Equal(1_000, answers.Count);

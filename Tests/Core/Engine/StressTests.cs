@@ -15,7 +15,6 @@ public sealed class StressTests
 {
     private const int Threads = 6;
     private const int Steps = 2_500;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Theory]
     [InlineData(1, true)]
@@ -41,9 +40,9 @@ public sealed class StressTests
 
         mover.Start();
         Array.ForEach(threads, t => t.Start());
-        var areDone = threads.All(t => t.Join(Patience));
+        var areDone = threads.All(t => t.Join(Patience.OfTest));
         Volatile.Write(ref isOver, true);
-        Assert.True(areDone && mover.Join(Patience), $"Threads still ran after {Patience}: something waits for ever.");
+        Assert.True(areDone && mover.Join(Patience.OfTest), $"Threads still ran after {Patience.OfTest}: something waits for ever.");
 
         await DrainAsync(time, throttle, calls);
         await AssertAllIsFreeAsync(throttle, rules);
@@ -79,7 +78,7 @@ public sealed class StressTests
         })).ToArray();
 
         Array.ForEach(threads, t => t.Start());
-        Assert.True(threads.All(t => t.Join(Patience)), $"Threads still ran after {Patience}.");
+        Assert.True(threads.All(t => t.Join(Patience.OfTest)), $"Threads still ran after {Patience.OfTest}.");
         await DrainAsync(time, throttle, calls);
 
         await AssertAtMostFiveAtOnceAsync(calls);
@@ -105,7 +104,7 @@ public sealed class StressTests
             return (IsServed: asking.IsCompletedSuccessfully && (await asking).IsAllowed, HasCancelled: i % 4 == 3, Elapsed: elapsed);
         }).ToArray();
 
-        var all = await Task.WhenAll(tasks).WaitAsync(Patience);
+        var all = await Task.WhenAll(tasks).WaitAsync(Patience.OfTest);
         var served = all.Where(t => t.IsServed).Select(t => t.Elapsed).Order().ToArray();
 
         Assert.All(all.Where(t => !t.HasCancelled), t => Assert.True(t.IsServed));

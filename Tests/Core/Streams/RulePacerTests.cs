@@ -9,8 +9,6 @@ namespace Throttle.Tests.Core.Streams;
 /// <summary>Streams that pay by rules: shared by key, as large at once as the rules' limits, and refused in words.</summary>
 public sealed class RulePacerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task Pay_SameKey_SharesABucket_AndAnotherDoesNot()
     {
@@ -25,7 +23,7 @@ public sealed class RulePacerTests
         Assert.False(waiting.IsCompleted);
         clock.Advance(TimeSpan.FromMilliseconds(1));
 
-        await waiting.WaitAsync(Patience);
+        await waiting.WaitAsync(Patience.OfTest);
     }
 
     [Fact]
@@ -161,7 +159,7 @@ public sealed class RulePacerTests
         Assert.False(waiting.IsCompleted);
         clock.Advance(TimeSpan.FromTicks(1));
 
-        await waiting.WaitAsync(Patience);
+        await waiting.WaitAsync(Patience.OfTest);
     }
 
     [Fact]
@@ -176,9 +174,9 @@ public sealed class RulePacerTests
 
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.WaitAsync(Patience.OfTest));
         clock.Advance(TimeSpan.FromMilliseconds(500));
-        await second.WaitAsync(Patience);
+        await second.WaitAsync(Patience.OfTest);
     }
 
     [Theory]

@@ -5,8 +5,6 @@ namespace Throttle.Tests.Core.Streams;
 /// <summary>Sequences: lazy, in order, cancelled without a trace.</summary>
 public sealed class SequenceTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task Items_AfterThreeAskedFor_ThreeWerePulled()
     {
@@ -35,7 +33,7 @@ public sealed class SequenceTests
         Assert.False(next.IsCompleted);
         clock.Advance(TimeSpan.FromTicks(1));
 
-        Assert.True(await next.WaitAsync(Patience));
+        Assert.True(await next.WaitAsync(Patience.OfTest));
         Assert.Equal((1, 2), (items.Current, source.Pulled));
     }
 
@@ -96,14 +94,14 @@ public sealed class SequenceTests
 
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience.OfTest));
         await items.DisposeAsync();
         Assert.True(source.IsDisposed);
 
         // Whoever is behind moves up to the instant that the cancelled one would have had.
         Assert.False(behind.IsCompleted);
         clock.Advance(TimeSpan.FromSeconds(1));
-        await behind.WaitAsync(Patience);
+        await behind.WaitAsync(Patience.OfTest);
     }
 
     [Fact]

@@ -8,8 +8,6 @@ namespace Throttle.Tests.Core.Streams;
 /// <summary>The stream around a stream: cancelling, holding, passing on.</summary>
 public sealed class ThrottledStreamTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task Write_Cancelled_HasSentABeginningAndNothingAfterIt()
     {
@@ -21,7 +19,7 @@ public sealed class ThrottledStreamTests
         var writing = stream.WriteAsync(SomeStreams.Bytes(30), cancel.Token).AsTask();
         Assert.Equal(10, inner.Length);
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing.WaitAsync(Patience.OfTest));
         clock.Advance(TimeSpan.FromMinutes(1));
 
         Assert.Equal(SomeStreams.Bytes(30)[..10], inner.ToArray());
@@ -49,7 +47,7 @@ public sealed class ThrottledStreamTests
         var reading = stream.ReadAsync(buffer.AsMemory(10), isStopped ? default : cancel.Token).AsTask();
         Assert.False(reading.IsCompleted);
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(Patience.OfTest));
         Assert.True(inner.Position > 10, "Nothing had been read that could be lost.");
 
         if (isStopped)
@@ -107,7 +105,7 @@ public sealed class ThrottledStreamTests
         Assert.False(waiting.IsCompleted);
         await pipe.Writer.WriteAsync(new byte[5]);
 
-        Assert.Equal(0, await waiting.WaitAsync(Patience));
+        Assert.Equal(0, await waiting.WaitAsync(Patience.OfTest));
         Assert.Equal(1, await stream.ReadAsync(new byte[5]));
     }
 
@@ -126,7 +124,7 @@ public sealed class ThrottledStreamTests
         clock.Advance(TimeSpan.FromMilliseconds(199));
         Assert.False(writing.IsCompleted);
         clock.Advance(TimeSpan.FromMilliseconds(1));
-        await writing.WaitAsync(Patience);
+        await writing.WaitAsync(Patience.OfTest);
     }
 
     [Fact]
@@ -145,7 +143,7 @@ public sealed class ThrottledStreamTests
             clock.Advance(TimeSpan.FromMilliseconds(100));
         }
 
-        await writing.WaitAsync(Patience);
+        await writing.WaitAsync(Patience.OfTest);
         Assert.Equal(SomeStreams.Bytes(50), one.ToArray());
         Assert.Equal(SomeStreams.Bytes(50), two.ToArray());
     }
@@ -190,7 +188,7 @@ public sealed class ThrottledStreamTests
         await Eventually.IsTrueAsync(() => inner.Length == 10, "what was paid for arrives");
         await Eventually.IsTrueAsync(() => clock.TimerCount == 1, "the rest waits");
         clock.Advance(TimeSpan.FromMilliseconds(100));
-        await writing.WaitAsync(Patience);
+        await writing.WaitAsync(Patience.OfTest);
     }
 
     [Fact]
@@ -205,7 +203,7 @@ public sealed class ThrottledStreamTests
         Assert.False(writing.IsCompleted);
         payment.SetCanceled(cancel.Token);
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing.WaitAsync(Patience.OfTest));
         Assert.Equal(1, sent.Length);
     }
 

@@ -40,7 +40,7 @@ public sealed class TimerDelayTests
         var due = clock.Now + 10;
         _time.Advance(TimeSpan.FromTicks(10));
 
-        await TimedWaiter.ComesAsync(_time, clock, due, CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
+        await TimedWaiter.ComesAsync(_time, clock, due, CancellationToken.None).WaitAsync(Patience.OfTest);
     }
 
     [Fact]
@@ -52,10 +52,10 @@ public sealed class TimerDelayTests
         var over = TimedWaiter.ComesAsync(_time, clock, clock.Now + 9, cancel.Token);
         _time.Advance(TimeSpan.FromTicks(9));
 
-        await over.WaitAsync(TimeSpan.FromMinutes(1));
+        await over.WaitAsync(Patience.OfTest);
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(TimeSpan.FromMinutes(1)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience.OfTest));
     }
 
     /// <summary>Whenever it is set, the clock has moved before.</summary>

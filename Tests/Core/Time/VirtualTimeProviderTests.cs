@@ -88,7 +88,7 @@ public sealed class VirtualTimeProviderTests
 
         timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
 
-        await fired.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await fired.Task.WaitAsync(Patience.OfTest);
         Assert.Equal(Start, clock.GetUtcNow());
     }
 

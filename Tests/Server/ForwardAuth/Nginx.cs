@@ -13,7 +13,7 @@ internal sealed class Nginx : IAsyncDisposable
     private Nginx(TestProcess process, string folder, int port)
     {
         (_process, _folder) = (process, folder);
-        Client = new HttpClient { BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}")), Timeout = TimeSpan.FromMinutes(1) };
+        Client = new HttpClient { BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}")), Timeout = Patience.OfTest };
     }
 
     /// <summary>Where the program is; null where it is not installed.</summary>

@@ -8,7 +8,7 @@ internal sealed class SampleProxy(TestProcess process, int port) : IAsyncDisposa
 
     public int Port => port;
 
-    public HttpClient Client { get; } = new() { BaseAddress = new($"http://127.0.0.1:{port}"), Timeout = TestProcess.Patience };
+    public HttpClient Client { get; } = new() { BaseAddress = new($"http://127.0.0.1:{port}"), Timeout = Patience.OfTest };
 
     /// <summary>Starts the proxy, and waits until a request gets through it.</summary>
     public static async Task<SampleProxy> StartAsync(string program, TempFolder folder, int throttle, int application, bool failsOpen)

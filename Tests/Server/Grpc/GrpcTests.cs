@@ -100,11 +100,11 @@ public sealed class GrpcTests
         for (var deadline = TimeSpan.FromMilliseconds(200); !limits.IsAsked; deadline *= 2)
         {
             using var caller = new GrpcCaller(started, deadline);
-            var status = await caller.FailAsync<RateLimitRequest, RateLimitResponse>(Method, Request).WaitAsync(TestProcess.Patience);
+            var status = await caller.FailAsync<RateLimitRequest, RateLimitResponse>(Method, Request).WaitAsync(Patience.OfTest);
             Assert.Equal(StatusCode.DeadlineExceeded, status.StatusCode);
         }
 
-        await limits.Cancelled.WaitAsync(TestProcess.Patience);
+        await limits.Cancelled.WaitAsync(Patience.OfTest);
         await started.StopAsync();
     }
 

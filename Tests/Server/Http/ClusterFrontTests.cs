@@ -33,10 +33,11 @@ public sealed class ClusterFrontTests
     [Fact]
     public async Task Rules_NodeThatDoesNotAnswer_HasNoVersionAndHoldsNothingUp()
     {
-        await using var app = await StartAsync(services => services.AddSingleton<IRuleVersions>(new FixedVersions(("a:1", 7), ("b:1", -1))));
+        var clock = new SkippingClock();
+        await using var app = await StartAsync(services => services.AddSingleton<IRuleVersions>(new FixedVersions(("a:1", 7), ("b:1", -1))), time: clock);
         using var client = app.GetTestClient();
 
-        var text = await client.GetStringAsync("/v1/rules");
+        var text = await clock.SkipUntilAsync(client.GetStringAsync("/v1/rules"));
 
         Assert.Contains("""{"node":"b:1","version":null}""", text, StringComparison.Ordinal);
     }
@@ -184,7 +185,7 @@ public sealed class ClusterFrontTests
     public void Reachable_OfAnAddress_CanBeCalledFromHere(string listened, string expected) =>
         Assert.Equal(expected, NodeAddresses.Reachable([listened, "http://127.0.0.1:9999"]));
 
-    private static async Task<WebApplication> StartAsync(Action<IServiceCollection> configure, string? token = null)
+    private static async Task<WebApplication> StartAsync(Action<IServiceCollection> configure, string? token = null, TimeProvider? time = null)
     {
         var rules = new LocalRules(RuleFileReader.Read(TestNode.PerClient));
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -192,7 +193,7 @@ public sealed class ClusterFrontTests
         builder.Services.AddSingleton<IRules>(rules)
             .AddSingleton<IThrottle>(_ => new LocalThrottle(rules, new LocalThrottleOptions()));
         configure(builder.Services);
-        builder.Services.AddThrottleApi(new ThrottleApiOptions { AdminToken = token });
+        builder.Services.AddThrottleApi(new ThrottleApiOptions { AdminToken = token, RealTime = time ?? TimeProvider.System });
         var app = builder.Build();
         app.UseThrottleProblems();
         app.MapThrottle();

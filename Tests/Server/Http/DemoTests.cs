@@ -9,7 +9,6 @@ public sealed class DemoTests
 {
     // 64 digits, two quotes, a comma or a bracket; and the first bracket.
     private const int ItemBytes = 67;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData("/demo/stream", 1_000)]
@@ -199,7 +198,7 @@ public sealed class DemoTests
 
         public async Task<byte[]> EndAsync()
         {
-            await _reading.WaitAsync(Patience);
+            await _reading.WaitAsync(Patience.OfTest);
             return _received.ToArray();
         }
 

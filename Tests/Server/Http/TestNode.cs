@@ -62,7 +62,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     /// <summary>Creates a client that sends only as many requests at once as the server never sheds, however busy the machine is.</summary>
     public HttpClient NewClient() =>
-        new(new SocketsHttpHandler { MaxConnectionsPerServer = HttpRoom.FewRequests }) { BaseAddress = Address, Timeout = TimeSpan.FromSeconds(60) };
+        new(new SocketsHttpHandler { MaxConnectionsPerServer = HttpRoom.FewRequests }) { BaseAddress = Address, Timeout = Patience.OfTest };
 
     public Task<HttpResponseMessage> PostAsync(string path, string body, string contentType = "application/json") =>
         SendAsync(HttpMethod.Post, path, body, contentType);

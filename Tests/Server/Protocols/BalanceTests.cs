@@ -160,5 +160,5 @@ public sealed class BalanceTests : IAsyncLifetime
         Assert.Equal(60, await _node.RemainingAsync("x"));
     }
 
-    private RemoteThrottle Connect() => new(RemoteHarness.AddressOf(_node.Server), new() { Token = _node.SecretOf("all"), Timeout = TimeSpan.FromMinutes(1) });
+    private RemoteThrottle Connect() => new(RemoteHarness.AddressOf(_node.Server), new() { Token = _node.SecretOf("all") });
 }

@@ -8,8 +8,6 @@ namespace Throttle.Tests.Server.Redis;
 /// <summary>A connection that sends what it is told, byte for byte, and reads replies.</summary>
 internal sealed class RedisClient : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     private readonly TcpClient _tcp = new();
     private readonly BufferedStream _input;
 
@@ -17,7 +15,7 @@ internal sealed class RedisClient : IDisposable
     {
         _tcp.Connect(endPoint);
         _tcp.NoDelay = true;
-        _tcp.ReceiveTimeout = (int)Patience.TotalMilliseconds;
+        _tcp.ReceiveTimeout = (int)Patience.OfTest.TotalMilliseconds;
         _input = new BufferedStream(_tcp.GetStream());
     }
 

@@ -37,8 +37,8 @@ public sealed class RedisClientTests
         void Show(string asked, string answer) => transcript.Append(asked).Append(" -> ").Append(answer).Append('\n');
     }
 
-    private static Task<ConnectionMultiplexer> ConnectAsync(RedisNode node, string more) => ConnectionMultiplexer.ConnectAsync(
-        string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{RedisNode.EndPointOf(node.Node).Port}{more}"));
+    private static Task<ConnectionMultiplexer> ConnectAsync(RedisNode node, string more) =>
+        ConnectionMultiplexer.ConnectAsync(FormattableString.Invariant($"127.0.0.1:{RedisNode.EndPointOf(node.Node).Port},{Patience.OfRedis}{more}"));
 
     private static async Task AskTwoKeysAsync(IDatabase redis, Action<string, string> show)
     {

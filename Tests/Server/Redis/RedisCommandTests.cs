@@ -320,7 +320,7 @@ public sealed class RedisCommandTests
         client.Ask("THROTTLE.ACQUIRE", "per-client", "42", "20");
         client.Send(RedisClient.Command("THROTTLE.ACQUIRE", "ATTR", "user", "42", "path", "/api/x", "WAIT", "3600000"));
         await WaiterAsync(node, 1);
-        await node.Node.StopAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        await node.Node.StopAsync().WaitAsync(Patience.OfTest);
         Assert.True(client.IsEnded());
     }
 

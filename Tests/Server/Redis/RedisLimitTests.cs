@@ -131,12 +131,13 @@ public sealed class RedisLimitTests
     [Fact]
     public async Task UnfinishedCommand_IsClosedAfterAWhile_AnIdleConnectionIsNot()
     {
-        await using var node = await RedisNode.StartAsync(redis: options => options.StallTimeout = TimeSpan.FromMilliseconds(1));
+        var clock = new SkippingClock();
+        await using var node = await RedisNode.StartAsync(redis: options => options.Time = clock);
         using var idle = node.Connect();
         Assert.Equal("PONG", idle.Ask("PING"));
         using var client = node.Connect();
         client.Send("*2\r\n$4\r\nECHO\r\n$5\r\nhel");
-        Assert.True(client.IsEnded());
+        Assert.True(await clock.SkipUntilAsync(Task.Run(client.IsEnded)));
         Assert.Equal("PONG", idle.Ask("PING"));
     }
 

@@ -9,12 +9,13 @@ public sealed class RedisMemoryTests
     [Fact]
     public async Task SlowReader_StopsBeingReadFromAndIsClosed()
     {
-        await using var node = await RedisNode.StartAsync(redis: options => options.StallTimeout = TimeSpan.FromMilliseconds(1));
+        var clock = new SkippingClock();
+        await using var node = await RedisNode.StartAsync(redis: options => options.Time = clock);
         using var client = node.Connect();
         using var other = node.Connect();
         var commands = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("COMMAND\r\n", 10_000)));
         var before = GC.GetTotalMemory(forceFullCollection: true);
-        await Eventually.IsTrueAsync(
+        var closing = Task.Run(() => Eventually.IsTrueAsync(
             () =>
             {
                 try
@@ -27,7 +28,8 @@ public sealed class RedisMemoryTests
                     return true;
                 }
             },
-            "the connection of a client that reads nothing is closed");
+            "the connection of a client that reads nothing is closed"));
+        await clock.SkipUntilAsync(closing);
         Assert.True(GC.GetTotalMemory(forceFullCollection: true) - before < 64_000_000, "Answers that nobody reads have been kept.");
         Assert.Equal("PONG", other.Ask("PING"));
     }

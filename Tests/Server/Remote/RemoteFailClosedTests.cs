@@ -35,7 +35,7 @@ public sealed class RemoteFailClosedTests
         var (secret, mayRead) = (AccessToken.Create(), scopes.HasFlag(AccessScopes.Read));
         await using var node = await StartAsync(folder, new("app", scopes, AccessToken.HashOf(secret)), askNeedsToken: true);
         await using var link = new FaultyLink(RemoteHarness.AddressOf(node.Node));
-        using var throttle = RemoteThrottle.Create(link.Address, new() { Token = secret, Timeout = TimeSpan.FromMinutes(1) });
+        using var throttle = RemoteThrottle.Create(link.Address, new() { Token = secret });
         await throttle.ReserveEachAsync([new([("path", "/login"), ("ip", "1")]), new([("tenant", "1"), ("plan", "free")]), new([("tenant", "1"), ("plan", "gold")])]);
         (ThrottleRequest Request, string? RefusedBy)[] rows =
         [
@@ -70,7 +70,7 @@ public sealed class RemoteFailClosedTests
         var secret = AccessToken.Create();
         await using var node = await StartAsync(folder, new("app", AccessScopes.Ask | AccessScopes.Read, AccessToken.HashOf(secret)) { Rules = ["cards"] }, askNeedsToken);
         await using var link = new FaultyLink(RemoteHarness.AddressOf(node.Node));
-        using var throttle = RemoteThrottle.Create(link.Address, new() { Token = secret, Timeout = TimeSpan.FromMinutes(1) });
+        using var throttle = RemoteThrottle.Create(link.Address, new() { Token = secret });
 
         Assert.Null(await throttle.CheckHealthAsync());
 
@@ -83,7 +83,7 @@ public sealed class RemoteFailClosedTests
         using var folder = new TempFolder();
         var secret = AccessToken.Create();
         await using var node = await StartAsync(folder, new("app", AccessScopes.Read, AccessToken.HashOf(secret)), askNeedsToken: true);
-        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { Token = secret, Timeout = TimeSpan.FromMinutes(1) });
+        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { Token = secret });
 
         Assert.Equal(9, (await throttle.InspectAsync("cards", "1"))?.Limiter.Remaining);
         Assert.NotNull(await throttle.CheckHealthAsync());
@@ -95,7 +95,7 @@ public sealed class RemoteFailClosedTests
     {
         await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
         await using var link = new FaultyLink(RemoteHarness.AddressOf(node.Node));
-        using var throttle = RemoteThrottle.Create(link.Address, new() { Timeout = TimeSpan.FromMinutes(1) });
+        using var throttle = RemoteThrottle.Create(link.Address);
         ThrottleRequest[] requests = [new() { Rule = "cards" }, new() { Rule = "open" }];
         await throttle.ReserveEachAsync(requests);
         await node.Node.Rules.ReplaceAsync([.. node.Node.Rules.Current.Rules.Select(rule => rule with { OnError = rule.Id is "open" ? OnError.Deny : OnError.Allow })]);

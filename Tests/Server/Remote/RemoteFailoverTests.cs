@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Throttle.Core;
@@ -42,7 +43,7 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
     [InlineData(" endpoint = http://127.0.0.1:DEAD,http://127.0.0.1:LIVE ;")]
     public async Task Addresses_OfWhichOneAnswers_LoseNoDecision(string text)
     {
-        using var throttle = Patient(text.Replace("DEAD", $"{FreePorts.Take()}", StringComparison.Ordinal).Replace("LIVE", $"{Server.Port}", StringComparison.Ordinal));
+        using var throttle = RemoteThrottle.Create(text.Replace("DEAD", $"{FreePorts.Take()}", StringComparison.Ordinal).Replace("LIVE", $"{Server.Port}", StringComparison.Ordinal));
 
         var decisions = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => throttle.AcquireAsync(User).AsTask()));
 
@@ -77,7 +78,7 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
     public async Task Server_ThatCrashes_IsReplacedAndOnlyRequestsWithAnIdAreSentAgain()
     {
         await using var link = new FaultyLink(Server);
-        using var throttle = Patient($"{link.Address},{Server}");
+        using var throttle = RemoteThrottle.Create($"{link.Address},{Server}");
         var held = await throttle.AcquireAsync(Job);
         link.Freeze();
         var (plain, withId, ending) = (throttle.AcquireAsync(User), throttle.AcquireAsync(User with { Id = new("a") }), throttle.ReturnAsync(held));
@@ -94,17 +95,21 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
     public async Task Server_ThatFreezes_IsLeftUntilNoneRemains()
     {
         await using FaultyLink first = new(Server), second = new(Server);
-        using var throttle = RemoteThrottle.Create($"{first.Address},{second.Address}", new() { Timeout = TimeSpan.FromMilliseconds(300) });
+        var clock = new SkippingClock();
+        var options = new RemoteThrottleOptions();
+        SetRealTime(options, clock);
+        using var throttle = RemoteThrottle.Create($"{first.Address},{second.Address}", options);
         await AnswersAsync();
 
         first.Freeze();
-        await AnswersAsync();
+        await clock.SkipUntilAsync(AnswersAsync());
         second.Freeze();
-        await Eventually.IsTrueAsync(
+        var noticing = Eventually.IsTrueAsync(
             async () => throttle.AcquireAsync(Job with { MaxWait = default }) is var asking && (asking.IsCompleted, await asking) is (true, { Error.Reason: FailureReason.NoAnswer }),
             "on-error answers without any wait");
+        await clock.SkipUntilAsync(noticing);
         first.Thaw();
-        await AnswersAsync();
+        await clock.SkipUntilAsync(AnswersAsync());
 
         Task AnswersAsync() => Eventually.IsTrueAsync(async () => await throttle.CheckHealthAsync() is null, "a server answers");
     }
@@ -113,7 +118,7 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
     public async Task Request_CancelledBeforeAServerAnswers_TakesNothing()
     {
         await using var link = new FaultyLink(Server);
-        using var throttle = Patient(link.Address);
+        using var throttle = RemoteThrottle.Create(link.Address);
         using var cancelling = new CancellationTokenSource();
         link.Freeze();
         var asking = throttle.AcquireAsync(User, cancelling.Token).AsTask();
@@ -129,7 +134,7 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
     public async Task Outage_AfterPermitsWereTaken_IsInTheResults()
     {
         await using var link = new FaultyLink(Server);
-        using var throttle = Patient(link.Address);
+        using var throttle = RemoteThrottle.Create(link.Address);
         var (held, hold) = (await throttle.AcquireAsync(Job), await throttle.HoldAsync(User));
 
         await link.CutAsync();
@@ -158,7 +163,7 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
     public async Task Stream_OfAWaitingCaller_IsPinged()
     {
         await using var link = new FaultyLink(Server);
-        using var throttle = RemoteThrottle.Create(link.Address, new() { Timeout = TimeSpan.FromMinutes(1), KeepAliveInterval = TimeSpan.FromMilliseconds(500) });
+        using var throttle = RemoteThrottle.Create(link.Address, new() { KeepAliveInterval = TimeSpan.FromMilliseconds(500) });
         var held = await throttle.AcquireAsync(Job);
         var waiting = throttle.AcquireAsync(Job);
         await throttle.CheckHealthAsync();
@@ -175,7 +180,7 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
     public async Task Nginx_WithItsDefaults_LosesNoDecision()
     {
         await using var nginx = await Nginx.StartAsync($"server {{ listen 80 http2; location / {{ grpc_pass grpc://{Server.Authority}; }} }}");
-        using var throttle = Patient($"{nginx.Client.BaseAddress}");
+        using var throttle = RemoteThrottle.Create($"{nginx.Client.BaseAddress}");
         var held = await throttle.AcquireAsync(Job);
         var waiting = throttle.AcquireAsync(Job);
         var allowed = 0;
@@ -193,12 +198,14 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
         Assert.NotNull((await waiting).Lease);
     }
 
-    private static RemoteThrottle Patient(string servers) => RemoteThrottle.Create(servers, new() { Timeout = TimeSpan.FromMinutes(1) });
+    // Throttle.Remote cannot show its internal types to this suite, because the server has generated types with the same names.
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_RealTime")]
+    private static extern void SetRealTime(RemoteThrottleOptions options, TimeProvider time);
 
     private static IHost HostWith(string? connectionString)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddThrottleRemote("limits", options => options.Timeout = TimeSpan.FromMinutes(1));
+        builder.Services.AddThrottleRemote("limits");
         builder.Configuration["ConnectionStrings:limits"] = connectionString;
         return builder.Build();
     }

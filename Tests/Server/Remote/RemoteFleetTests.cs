@@ -63,7 +63,7 @@ public sealed class RemoteFleetTests
         server.Options.AdminToken = "secret";
     });
 
-    private static RemoteThrottle Connect(TestNode node) => new(RemoteHarness.AddressOf(node.Node), new() { Timeout = TimeSpan.FromMinutes(1) });
+    private static RemoteThrottle Connect(TestNode node) => new(RemoteHarness.AddressOf(node.Node));
 
     private static HttpClient ClientOf(IThrottle throttle, HeldApi api, TimeProvider clock) =>
         new(new ThrottleHandler(throttle, new() { TimeProvider = clock }) { InnerHandler = api });

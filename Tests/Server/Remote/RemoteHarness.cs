@@ -21,7 +21,7 @@ internal sealed class RemoteHarness : EngineHarness
     private RemoteHarness(LocalRules rules, VirtualTimeProvider time, LocalThrottle local, ThrottleServer server)
     {
         (Rules, _time, _local, _server) = (rules, time, local, server);
-        _remote = new(AddressOf(server), new() { Timeout = TimeSpan.FromMinutes(1), OnError = OnError.Deny, TimeProvider = time });
+        _remote = new(AddressOf(server), new() { OnError = OnError.Deny, TimeProvider = time });
     }
 
     public override IThrottle Throttle => _remote;

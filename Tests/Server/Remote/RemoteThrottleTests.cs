@@ -28,7 +28,7 @@ public sealed class RemoteThrottleTests
     public async Task Server_ThatIsGone_LeavesTheDecisionToOnError(OnError onError)
     {
         var node = await StartAsync(FreePorts.Take());
-        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { Timeout = TimeSpan.FromMinutes(1), OnError = onError });
+        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { OnError = onError });
         ThrottleRequest strict = new([("card", "1")]) { Rule = "strict" };
         Assert.True((await throttle.AcquireAsync(strict)).IsAllowed);
         await node.DisposeAsync();
@@ -47,7 +47,7 @@ public sealed class RemoteThrottleTests
     {
         var first = await StartAsync(FreePorts.Take());
         var address = RemoteHarness.AddressOf(first.Node);
-        using var throttle = new RemoteThrottle(address, new() { Timeout = TimeSpan.FromMinutes(1) });
+        using var throttle = new RemoteThrottle(address);
         Assert.Null((await throttle.AcquireAsync([("user", "1")])).Error);
         await first.DisposeAsync();
         Assert.NotNull((await throttle.AcquireAsync([("user", "1")])).Error);
@@ -61,7 +61,7 @@ public sealed class RemoteThrottleTests
     public async Task Server_ThatStops_AnswersWhatItHasBeenAsked()
     {
         await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
-        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { Timeout = TimeSpan.FromMinutes(1) });
+        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node));
         var held = await throttle.AcquireAsync([("job", "1")]);
         var waiting = throttle.AcquireAsync([("job", "1")], maxWait: TimeSpan.FromMinutes(5)).AsTask();
         await throttle.ReserveEachAsync([]);
@@ -82,8 +82,8 @@ public sealed class RemoteThrottleTests
             (server.Options.AdminToken, server.Options.AskNeedsToken) = ("secret", true);
         });
         var address = RemoteHarness.AddressOf(node.Node);
-        using var wrong = new RemoteThrottle(address, new() { Token = "guessed", Timeout = TimeSpan.FromMinutes(1) });
-        using var right = new RemoteThrottle(address, new() { Token = "secret", Timeout = TimeSpan.FromMinutes(1) });
+        using var wrong = new RemoteThrottle(address, new() { Token = "guessed" });
+        using var right = new RemoteThrottle(address, new() { Token = "secret" });
 
         Assert.NotNull((await wrong.AcquireAsync([("user", "1")])).Error?.Id);
         await Assert.ThrowsAsync<UnauthorizedAccessException>(async () => await wrong.InspectAsync("per-user", "1"));
@@ -97,7 +97,7 @@ public sealed class RemoteThrottleTests
         await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
 
         // Every request must reach the server. Permits that the client took ahead would be missing there.
-        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { Timeout = TimeSpan.FromMinutes(1), MaxPrefetch = 0 });
+        using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node), new() { MaxPrefetch = 0 });
 
         var decisions = await Task.WhenAll(Enumerable.Range(0, 5_000).Select(i => throttle.AcquireAsync([("user", $"{i % 100}")]).AsTask()));
 

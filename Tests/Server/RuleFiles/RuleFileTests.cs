@@ -10,7 +10,6 @@ namespace Throttle.Tests.Server.RuleFiles;
 
 public sealed class RuleFileTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly RuleFileOptions Unwatched = new() { IsWatched = false, SettleTime = TimeSpan.Zero };
 
     private readonly TempFolder _folder = new();
@@ -453,14 +452,14 @@ public sealed class RuleFileTests : IDisposable
 
     private static async Task<T> Next<T>(ChannelReader<T> news, string what)
     {
-        using var limit = new CancellationTokenSource(Patience, TimeProvider.System);
+        using var limit = new CancellationTokenSource(Patience.OfTest, TimeProvider.System);
         try
         {
             return await news.ReadAsync(limit.Token);
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"Expected {what} within {Patience.TotalSeconds} s, and there was no news.");
+            throw new TimeoutException($"Expected {what} within {Patience.OfTest.TotalSeconds} s, and there was no news.");
         }
     }
 

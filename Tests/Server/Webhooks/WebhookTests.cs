@@ -188,7 +188,7 @@ public sealed class WebhookTests
         hook.Answer = _ =>
         {
             Interlocked.Increment(ref arrived);
-            release.Task.Wait(TimeSpan.FromMinutes(1));
+            release.Task.Wait(Patience.OfTest);
             return 200;
         };
         await using var node = await TestNode.StartAsync(RulesOf(hook.Url), o => o.Webhooks.MaxDeliveriesPerTarget = 4);

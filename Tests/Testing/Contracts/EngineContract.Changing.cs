@@ -228,7 +228,7 @@ public abstract partial class EngineContract
 
         await engine.Rules.ReplaceAsync([LimitBy.Concurrency("jobs", 2, "60s")]);
 
-        Assert.True((await waiting.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await waiting.WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
     [Fact]
@@ -241,7 +241,7 @@ public abstract partial class EngineContract
 
         await engine.Rules.ReplaceAsync([]);
 
-        Assert.Null((await waiting.WaitAsync(Patience)).Rule);
+        Assert.Null((await waiting.WaitAsync(Patience.OfTest)).Rule);
     }
 
     [Fact]
@@ -274,7 +274,7 @@ public abstract partial class EngineContract
         }
 
         await stop.CancelAsync();
-        var admitted = (await Task.WhenAll(callers).WaitAsync(Patience)).Sum();
+        var admitted = (await Task.WhenAll(callers).WaitAsync(Patience.OfTest)).Sum();
         while ((await engine.Throttle.AcquireAsync([("user", "1")])).IsAllowed)
         {
             admitted++;

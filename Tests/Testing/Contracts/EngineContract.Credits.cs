@@ -18,7 +18,7 @@ public abstract partial class EngineContract
         Assert.True((await engine.Throttle.AcquireAsync(patient)).IsAllowed);
 
         await engine.AdvanceAsync(TimeSpan.FromDays(30));
-        var refused = await engine.Throttle.AcquireAsync(patient).AsTask().WaitAsync(Patience);
+        var refused = await engine.Throttle.AcquireAsync(patient).AsTask().WaitAsync(Patience.OfTest);
         Assert.Equal((false, true, TimeSpan.Zero, TimeSpan.MaxValue), (refused.IsAllowed, refused.NeverFits, refused.RetryAfter, refused.ResetAfter));
         ApprovedMessages.Expect("credits used up", $"{refused}");
 

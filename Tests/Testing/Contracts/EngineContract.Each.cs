@@ -65,7 +65,7 @@ public abstract partial class EngineContract
         Assert.False(asking.IsCompleted);
         await engine.Throttle.EndLeaseAsync(held.Lease!);
 
-        var answers = await asking.WaitAsync(Patience);
+        var answers = await asking.WaitAsync(Patience.OfTest);
         Assert.All(answers, a => Assert.True(a.IsAllowed));
         Assert.NotNull(answers[1].Lease);
     }
@@ -112,7 +112,7 @@ public abstract partial class EngineContract
         var asking = engine.Throttle.ReserveEachAsync([user, job, user], cancel.Token).AsTask();
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asking.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asking.WaitAsync(Patience.OfTest));
         Assert.Equal(2, (await engine.Throttle.InspectAsync("a", "1"))!.Value.Limiter.Remaining);
     }
 
@@ -138,6 +138,6 @@ public abstract partial class EngineContract
             await engine.Rules.ReplaceAsync([rule, LimitBy.TokenBucket("other", i, "1/h", "other")]);
         }
 
-        Assert.Equal(300, (await Task.WhenAll(callers).WaitAsync(Patience)).Sum());
+        Assert.Equal(300, (await Task.WhenAll(callers).WaitAsync(Patience.OfTest)).Sum());
     }
 }

@@ -117,7 +117,7 @@ public abstract partial class EngineContract
         {
             await engine.AdvanceAsync(start + TimeSpan.FromTicks(instant) - engine.Now);
             var due = cases.Zip(asked).Where(pair => pair.First.Expected.DelayTicks <= instant).ToArray();
-            await Task.WhenAll(due.Select(pair => pair.Second)).WaitAsync(Patience);
+            await Task.WhenAll(due.Select(pair => pair.Second)).WaitAsync(Patience.OfTest);
             Assert.DoesNotContain(cases.Zip(asked), pair => pair.First.Expected.DelayTicks > instant && pair.Second.IsCompleted);
         }
 
@@ -139,7 +139,7 @@ public abstract partial class EngineContract
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
 
-        Assert.True((await behind.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await behind.WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.Equal(Second / 2, (await engine.Throttle.AcquireAsync([("user", "1")])).RetryAfter);
     }
 

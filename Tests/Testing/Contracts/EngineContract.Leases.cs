@@ -14,7 +14,7 @@ public abstract partial class EngineContract
         await using var engine = await StartAsync(LimitBy.Concurrency("jobs", 1, "10m"), LimitBy.TokenBucket("rate", 1, "1/h"));
         await engine.Throttle.AcquireAsync(Wait(1));
 
-        var refused = await engine.Throttle.AcquireAsync(Wait(60)).AsTask().WaitAsync(Patience);
+        var refused = await engine.Throttle.AcquireAsync(Wait(60)).AsTask().WaitAsync(Patience.OfTest);
 
         Assert.Equal(("rate", TimeSpan.FromHours(1)), (refused.Rule!.Id, refused.RetryAfter));
         Assert.Equal([false, false], refused.Rules.Select(r => r.IsAllowed));
@@ -31,7 +31,7 @@ public abstract partial class EngineContract
 
         await engine.Throttle.EndLeaseAsync(held.Lease!);
 
-        var allowed = await waiting.WaitAsync(Patience);
+        var allowed = await waiting.WaitAsync(Patience.OfTest);
         Assert.True(allowed.IsAllowed);
         Assert.True(await engine.Throttle.EndLeaseAsync(allowed.Lease!));
         await HoldsAsync(engine, "first", 1);
@@ -50,7 +50,7 @@ public abstract partial class EngineContract
 
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience.OfTest));
         await HoldsAsync(engine, "first", 1);
     }
 
@@ -64,7 +64,7 @@ public abstract partial class EngineContract
 
         await engine.AdvanceAsync(TimeSpan.FromSeconds(5));
 
-        var refused = await waiting.WaitAsync(Patience);
+        var refused = await waiting.WaitAsync(Patience.OfTest);
         Assert.Equal(("second", null), (refused.Rule!.Id, refused.Lease));
         Assert.Equal([("first", true, 1L), ("second", false, 0L)], refused.Rules.Select(r => (r.Rule.Id, r.IsAllowed, r.Limiter.Remaining)));
     }
@@ -81,7 +81,7 @@ public abstract partial class EngineContract
         Assert.False(waiting.IsCompleted);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(10));
 
-        var allowed = await waiting.WaitAsync(Patience);
+        var allowed = await waiting.WaitAsync(Patience.OfTest);
         Assert.Equal((true, TimeSpan.Zero), (allowed.IsAllowed, allowed.Delay));
         Assert.True(await engine.Throttle.EndLeaseAsync(allowed.Lease!));
     }
@@ -98,7 +98,7 @@ public abstract partial class EngineContract
 
         await cancel.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Patience.OfTest));
         await HoldsAsync(engine, "jobs", 1);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(10));
         await HoldsAsync(engine, "rate", 1, "");

@@ -166,7 +166,7 @@ public abstract partial class EngineContract
 
         await engine.Throttle.EndLeaseAsync(held.Lease!);
 
-        var granted = await waiting.WaitAsync(Patience);
+        var granted = await waiting.WaitAsync(Patience.OfTest);
         Assert.Equal(granted.Lease, (await engine.Throttle.AcquireAsync(request)).Lease);
         Assert.True(await engine.Throttle.EndLeaseAsync(granted.Lease!));
     }

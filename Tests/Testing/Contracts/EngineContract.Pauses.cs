@@ -59,7 +59,7 @@ public abstract partial class EngineContract
         Assert.DoesNotContain(waiting, caller => caller.IsCompleted);
         await engine.AdvanceAsync(Ban);
 
-        var (interval, served) = (PausedLimits[limit].Interval, await Task.WhenAll(waiting).WaitAsync(Patience));
+        var (interval, served) = (PausedLimits[limit].Interval, await Task.WhenAll(waiting).WaitAsync(Patience.OfTest));
         Assert.Equal([0, interval, 2 * interval], served.Select(decision => decision.Delay.TotalSeconds).Order());
         Assert.All(served, decision => Assert.Equal((true, end + decision.Delay), (decision.IsAllowed, decision.At)));
     }
@@ -93,7 +93,7 @@ public abstract partial class EngineContract
             async () => (await engine.Throttle.PeekAsync(two with { Cost = 3, MaxWait = default })).IsAllowed, "the waiting callers hold nothing");
         await engine.AdvanceAsync(Ban);
 
-        Assert.Equal([0, 0.5, 1], (await Task.WhenAll(waiting).WaitAsync(Patience)).Select(decision => decision.Delay.TotalSeconds).Order());
+        Assert.Equal([0, 0.5, 1], (await Task.WhenAll(waiting).WaitAsync(Patience.OfTest)).Select(decision => decision.Delay.TotalSeconds).Order());
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public abstract partial class EngineContract
         await engine.SettleAsync();
         Assert.False(waiting.IsCompleted);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(4));
-        var served = await waiting.WaitAsync(Patience);
+        var served = await waiting.WaitAsync(Patience.OfTest);
         Assert.Equal((true, end), (served.IsAllowed, served.At));
         Assert.Equal(hasQuota ? 8 : null, (await engine.Throttle.InspectAsync("a", "1"))?.Limiter.Remaining);
     }
@@ -155,7 +155,7 @@ public abstract partial class EngineContract
         await engine.Throttle.PauseAsync(Wait(0), TimeSpan.FromMinutes(1));
         await engine.AdvanceAsync(turn);
 
-        var refused = await waiting.WaitAsync(Patience);
+        var refused = await waiting.WaitAsync(Patience.OfTest);
         Assert.Equal((false, TimeSpan.FromMinutes(1) - turn), (refused.IsAllowed, refused.RetryAfter));
     }
 
@@ -170,7 +170,7 @@ public abstract partial class EngineContract
         await engine.Throttle.PauseAsync(Wait(0), Ban);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
 
-        var refused = await waiting.WaitAsync(Patience);
+        var refused = await waiting.WaitAsync(Patience.OfTest);
         Assert.Equal((false, TimeSpan.FromSeconds(4)), (refused.IsAllowed, refused.RetryAfter));
         Assert.Equal(9, (await engine.Throttle.InspectAsync("a", "1"))?.Limiter.Remaining);
     }
@@ -202,7 +202,7 @@ public abstract partial class EngineContract
         Assert.False(waiting.IsCompleted);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
 
-        var served = await waiting.WaitAsync(Patience);
+        var served = await waiting.WaitAsync(Patience.OfTest);
         Assert.Equal((true, engine.Now, 1), (served.IsAllowed, served.At, served.Remaining));
     }
 

@@ -131,7 +131,7 @@ public abstract partial class EngineContract
         Assert.False((await engine.Throttle.AcquireAsync(CallerOf("pro"))).IsAllowed);
         await engine.AdvanceAsync(TimeSpan.FromHours(1));
 
-        Assert.True((await waiting.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await waiting.WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
     [Fact]

@@ -89,7 +89,7 @@ public abstract partial class EngineContract
         var waiting = engine.Throttle.AcquireAsync([("user", "1")], cost: 8, maxWait: 60 * Second).AsTask();
         await engine.AdvanceAsync(3 * Second);
 
-        Assert.True((await waiting.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await waiting.WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.Equal(Second, (await engine.Throttle.AcquireAsync([("user", "1")])).RetryAfter);
     }
 

@@ -32,7 +32,7 @@ public abstract partial class EngineContract
             },
             "everything is sent");
 
-        await writing.WaitAsync(Patience);
+        await writing.WaitAsync(Patience.OfTest);
         Assert.Equal(bytes, one.ToArray());
         Assert.Equal(bytes, two.ToArray());
 
@@ -49,7 +49,7 @@ public abstract partial class EngineContract
         await Eventually.IsTrueAsync(() => sent.Length == 10, "the burst is sent");
 
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing.WaitAsync(Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing.WaitAsync(Patience.OfTest));
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
 
         Assert.Equal(10, sent.Length);

@@ -33,7 +33,7 @@ public abstract partial class EngineContract
         {
             Assert.Equal(served, waiting.Count(t => t.IsCompleted));
             await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
-            var decision = await waiting[served].WaitAsync(Patience);
+            var decision = await waiting[served].WaitAsync(Patience.OfTest);
             Assert.True(decision.IsAllowed);
             Assert.Equal(TimeSpan.Zero, decision.Delay);
             Assert.Equal(engine.Now, decision.At);
@@ -69,10 +69,10 @@ public abstract partial class EngineContract
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
 
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
-        Assert.True((await second.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await second.WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.False(third.IsCompleted);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
-        Assert.True((await third.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await third.WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.Equal(TimeSpan.FromSeconds(1), (await engine.Throttle.AcquireAsync(Wait(0))).RetryAfter);
     }
 
@@ -185,14 +185,14 @@ public abstract partial class EngineContract
         await engine.SettleAsync();
 
         Assert.True(await engine.Throttle.EndLeaseAsync(held.Lease!));
-        var firstHeld = await first.WaitAsync(Patience);
+        var firstHeld = await first.WaitAsync(Patience.OfTest);
         Assert.True(firstHeld.IsAllowed);
         Assert.False(second.IsCompleted);
         Assert.False((await engine.Throttle.AcquireAsync(Wait(0))).IsAllowed);
 
         // The holder is lost; its permit comes back when its lease ends.
         await engine.AdvanceAsync(TimeSpan.FromSeconds(10));
-        Assert.True((await second.WaitAsync(Patience)).IsAllowed);
+        Assert.True((await second.WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public abstract partial class EngineContract
 
         await engine.AdvanceAsync(TimeSpan.FromSeconds(5));
 
-        var refused = await waiting.WaitAsync(Patience);
+        var refused = await waiting.WaitAsync(Patience.OfTest);
         Assert.False(refused.IsAllowed);
         Assert.True(refused.RetryAfter > TimeSpan.Zero);
     }

@@ -7,9 +7,6 @@ namespace Throttle.Testing;
 /// <summary>What every engine must do, in one process or in a cluster: same cases, same answers.</summary>
 public abstract partial class EngineContract
 {
-    /// <summary>The longest that a real engine may take to do what is due.</summary>
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     /// <summary>Whether the engine shortens long values in keys without being told, because its callers are other machines.</summary>
     protected virtual bool BoundsAllKeys => false;
 

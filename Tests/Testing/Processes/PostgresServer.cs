@@ -23,7 +23,7 @@ public sealed class PostgresServer : IAsyncDisposable
     public int Port { get; } = FreePorts.Take();
 
     /// <summary>The address, as Npgsql takes it.</summary>
-    public string ConnectionString => FormattableString.Invariant($"Host=127.0.0.1;Port={Port};Database=postgres;Username=postgres;Timeout=60;Command Timeout=60");
+    public string ConnectionString => FormattableString.Invariant($"Host=127.0.0.1;Port={Port};Database=postgres;Username=postgres;{Patience.OfPostgres}");
 
     /// <summary>Starts it, and returns once it answers.</summary>
     public static Task<PostgresServer> StartAsync() => StartAsync(server => server.StartEmptyAsync());

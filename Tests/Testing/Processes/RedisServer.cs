@@ -21,8 +21,8 @@ public sealed class RedisServer : IAsyncDisposable
     /// <summary>The port on 127.0.0.1.</summary>
     public int Port { get; } = FreePorts.Take();
 
-    /// <summary>The address, as clients take it.</summary>
-    public string ConnectionString => FormattableString.Invariant($"127.0.0.1:{Port}");
+    /// <summary>The address with the time-outs of tests, as clients take it.</summary>
+    public string ConnectionString => FormattableString.Invariant($"127.0.0.1:{Port},{Patience.OfRedis}");
 
     /// <summary>Starts it, and returns once it answers.</summary>
     /// <param name="options">Further options of redis-server.</param>

@@ -8,7 +8,7 @@ public sealed class SampleProcess : IAsyncDisposable
     private readonly TestProcess _process;
 
     private SampleProcess(TestProcess process, Uri address) =>
-        (_process, Client) = (process, new HttpClient { BaseAddress = address, Timeout = TestProcess.Patience });
+        (_process, Client) = (process, new HttpClient { BaseAddress = address, Timeout = Patience.OfTest });
 
     /// <summary>A client of it.</summary>
     public HttpClient Client { get; }

@@ -11,8 +11,8 @@ namespace Throttle.Testing;
 /// </summary>
 public sealed class TestProcess : IAsyncDisposable
 {
-    /// <summary>The longest that a program may take to do what is waited for.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    /// <summary>The variable that gives .NET programs, and those that they start, the time-outs of tests.</summary>
+    public const string HookVariable = "DOTNET_STARTUP_HOOKS";
 
     private const int SigHup = 1;
     private const int SigInt = 2;
@@ -141,7 +141,7 @@ public sealed class TestProcess : IAsyncDisposable
 
     /// <summary>Waits until it has ended and everything that it printed is read.</summary>
     /// <returns>The exit code.</returns>
-    public Task<int> WaitForExitAsync() => WaitForExitAsync(Patience);
+    public Task<int> WaitForExitAsync() => WaitForExitAsync(Patience.OfTest);
 
     /// <summary>The same for a program that may need more than the usual time.</summary>
     public async Task<int> WaitForExitAsync(TimeSpan longest)
@@ -195,6 +195,12 @@ public sealed class TestProcess : IAsyncDisposable
             start.Environment.Remove(name);
         }
 
+        // The upgrade test compiles this file without the hook.
+        if (typeof(TestProcess).Assembly.GetType("StartupHook") is { } hook)
+        {
+            start.Environment[HookVariable] = hook.Assembly.Location;
+        }
+
         return start;
     }
 
@@ -232,10 +238,10 @@ public sealed class TestProcess : IAsyncDisposable
                 return found;
             }
 
-            var left = Patience - TimeProvider.System.GetElapsedTime(begin);
+            var left = Patience.OfTest - TimeProvider.System.GetElapsedTime(begin);
             if (hasEnded || left <= TimeSpan.Zero)
             {
-                Assert.Fail($"{_name} should have printed '{text}' to {where} {(hasEnded ? "before it ended" : $"within {Patience}")}. It printed:\n{Printed}");
+                Assert.Fail($"{_name} should have printed '{text}' to {where} {(hasEnded ? "before it ended" : $"within {Patience.OfTest}")}. It printed:\n{Printed}");
             }
 
             await Task.WhenAny(more, _reading, Task.Delay(left, TimeProvider.System));

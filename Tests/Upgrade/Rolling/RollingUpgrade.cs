@@ -31,7 +31,7 @@ internal sealed class RollingUpgrade(Member[] silos, Clients clients, Webhook we
         await using var webhook = await Webhook.StartAsync();
         var template = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Rolling", "rules.yaml"));
         var rules = folder.Write("rules.yaml", template.Replace("WEBHOOK", webhook.Url, StringComparison.Ordinal));
-        var storage = $"{redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000";
+        var storage = redis.ConnectionString;
         Member[] silos = [.. Enumerable.Range(1, SiloCount).Select(number => new Member($"silo-{number}", storage, rules, logs))];
         try
         {

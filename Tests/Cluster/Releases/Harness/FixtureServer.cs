@@ -36,7 +36,7 @@ internal sealed class FixtureServer : IAsyncDisposable
 
     private string RecordsPath => _copy.PathOf(FixtureFiles.Records);
 
-    private string? RedisAddress => _redis is null ? null : $"{_redis.ConnectionString},connectTimeout=60000,asyncTimeout=60000";
+    private string? RedisAddress => _redis?.ConnectionString;
 
     /// <summary>Copies the fixtures. For Redis and PostgreSQL, it starts a database server and loads them.</summary>
     public static async Task<FixtureServer> OpenAsync(string release, Store store)

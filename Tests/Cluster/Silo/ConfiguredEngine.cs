@@ -8,9 +8,9 @@ using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Silo;
 
-/// <summary>Passes every call on to the engine of a silo, and adds a <see cref="PatientClock"/> to the services of its server.</summary>
+/// <summary>Passes every call on to the engine of a silo, and adds services to its server.</summary>
 [SuppressMessage("Design", "MA0053", Justification = "DispatchProxy derives a class from this one.")]
-internal class PatientEngine : DispatchProxy
+internal class ConfiguredEngine : DispatchProxy
 {
     private SiloEngine _engine = null!;
     private Action<IServiceCollection>? _addServices;
@@ -19,8 +19,8 @@ internal class PatientEngine : DispatchProxy
 
     public static IEngine Around(SiloEngine engine, Action<IServiceCollection>? addServices = null)
     {
-        var proxy = Create<IDisposableEngine, PatientEngine>();
-        var self = (PatientEngine)(object)proxy;
+        var proxy = Create<IDisposableEngine, ConfiguredEngine>();
+        var self = (ConfiguredEngine)(object)proxy;
         (self._engine, self._addServices) = (engine, addServices);
         return proxy;
     }
@@ -29,7 +29,6 @@ internal class PatientEngine : DispatchProxy
     {
         if (args is [WebApplicationBuilder builder, ..])
         {
-            PatientClock.AddTo(builder.Services);
             _addServices?.Invoke(builder.Services);
         }
 

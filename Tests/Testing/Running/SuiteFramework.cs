@@ -1,0 +1,28 @@
+using System.Reflection;
+using Throttle.Core;
+using Xunit.Abstractions;
+using Xunit.Sdk;
+
+namespace Throttle.Testing;
+
+/// <summary>Runs every suite: xunit, with the time-outs of <see cref="Patience"/> and with <see cref="DecisionErrors"/>.</summary>
+public sealed class SuiteFramework : XunitTestFramework
+{
+    public SuiteFramework(IMessageSink messageSink)
+        : base(messageSink) => StartupHook.Initialize();
+
+    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
+        new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
+
+    private sealed class Executor(AssemblyName assembly, ISourceInformationProvider sources, IMessageSink diagnostics)
+        : XunitTestFrameworkExecutor(assembly, sources, diagnostics)
+    {
+        protected override void RunTestCases(
+            IEnumerable<IXunitTestCase> testCases, IMessageSink executionMessageSink, ITestFrameworkExecutionOptions executionOptions)
+        {
+            var errors = new DecisionErrors(executionMessageSink);
+            RuleDecision.Undecided += errors.Note;
+            base.RunTestCases(testCases, errors, executionOptions);
+        }
+    }
+}
