@@ -1,10 +1,5 @@
 # What ./run and ./throttle share; it is sourced by them.
-export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
-
-if ! command -v dotnet >/dev/null; then
-  echo "Not started: the command 'dotnet' was not found. Install the .NET 10 SDK from https://dot.net." >&2
-  exit 1
-fi
+source "$(dirname "${BASH_SOURCE[0]}")/sdk.sh"
 
 # Whether only help or the version is asked for.
 is_help() { [ $# -eq 1 ] && case $1 in --help | -h | -\? | --version) true ;; *) false ;; esac; }

@@ -70,7 +70,7 @@ public sealed class PipeTests
     [UnixFact]
     public async Task Pipe_ReaderOfTheOutputGoes_EndsThere()
     {
-        var command = $"yes 2>/dev/null | dotnet {typeof(Throttle.Cli.Terminal).Assembly.Location} pipe --rate 1GiB/s -q | head -c 100000 | wc -c; echo ${{PIPESTATUS[1]}}";
+        var command = $"yes 2>/dev/null | dotnet '{typeof(Throttle.Cli.Terminal).Assembly.Location}' pipe --rate 1GiB/s -q | head -c 100000 | wc -c; echo ${{PIPESTATUS[1]}}";
 
         var run = await TestProcess.RunAsync("bash", "-c", command);
 
@@ -111,7 +111,7 @@ public sealed class PipeTests
     {
         using var folder = new TempFolder();
         var file = folder.PathOf("out");
-        var command = $"(echo one; echo two | dotnet {typeof(Throttle.Cli.Terminal).Assembly.Location} pipe --rate 1MiB -q; echo three) > '{file}'";
+        var command = $"(echo one; echo two | dotnet '{typeof(Throttle.Cli.Terminal).Assembly.Location}' pipe --rate 1MiB -q; echo three) > '{file}'";
 
         Assert.Equal(new ProgramRun(0, "", ""), await TestProcess.RunAsync("bash", "-c", command));
 

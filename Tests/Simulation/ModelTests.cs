@@ -39,7 +39,10 @@ public sealed class ModelTests
     private static async Task<string> CheckAsync(string model, string definitions)
     {
         using var folder = new TempFolder();
-        var source = Path.Combine(Repository.Root, "Tests", "Simulation", "Models", $"{model}.pml");
+
+        // Spin passes the path to a shell, so it must have no space.
+        var source = $"{model}.pml";
+        File.Copy(Path.Combine(Repository.Root, "Tests", "Simulation", "Models", source), folder.PathOf(source));
         await RunAsync("spin", [.. definitions.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(definition => $"-D{definition}"), "-a", source]);
 
         // NP and -l also search for cycles.

@@ -22,6 +22,7 @@ internal sealed partial class DocumentShell : IAsyncDisposable
 
         // The programs were built with these tests, and the scratch folder has no sources to build them from.
         Directory.CreateDirectory(_folder.PathOf("scripts"));
+        _folder.Write("scripts/sdk.sh", Document.Read("scripts/sdk.sh"));
         _folder.Write("scripts/build.sh", $"{Document.Read("scripts/build.sh")}\nis_built() {{ true; }}\nbuild() {{ true; }}\n");
         foreach (var project in new[] { "Cli", "Silo" })
         {
