@@ -4,28 +4,39 @@ source "$(dirname "${BASH_SOURCE[0]}")/sdk.sh"
 # Whether only help or the version is asked for.
 is_help() { [ $# -eq 1 ] && case $1 in --help | -h | -\? | --version) true ;; *) false ;; esac; }
 
-# is_built FOLDER PROGRAM: whether the program is there and newer than every source.
+# This file has the time at which the last successful build began, and a checksum of the names of its sources.
+stamp=Cli/bin/Release/built
+
+# is_built PROGRAM: whether the program is there, and no source was added, changed or removed since. Call it in the root.
 is_built() {
-  [ -f "$2" ] && [ -z "$(find "$1" \( -name bin -o -name obj -o -name .git -o -name Tests -o -name Benchmarks \) -prune -o \
-    \( -name '*.cs' -o -name '*.csproj' -o -name '*.props' -o -name '*.targets' -o -path '*/samples/rules.yaml' \) -newer "$2" -print -quit)" ]
+  [ -f "$1" ] && [ -f "$stamp" ] && [ "$(sources | cksum)" = "$(cat "$stamp")" ] && [ -z "$(sources -newer "$stamp")" ]
 }
 
-# build PROJECT: builds it in Release, and says on standard error how far it is.
+# sources [TEST...]: lists the files from which the command and the server are built.
+sources() {
+  find AspNetCore Cli Client Core Grains Grains.Interfaces Remote RuleFiles Server Shared Silo Directory.* global.json samples/rules.yaml \
+    \( -name bin -o -name obj -o -path Silo/data \) -prune -o -type f "$@" -print 2>/dev/null || true
+}
+
+# Builds the command and the server in Release, and says on standard error how far it is.
 build() {
   local log started=$SECONDS
   log=$(mktemp)
-  echo "Building $1; the first time takes about half a minute." >&2
+  echo "Building Throttle; the first time takes about a minute on two cores." >&2
+  mkdir -p "$(dirname "$stamp")"
+  sources | cksum >"$stamp.$$"
   # Each project that is done is a line of its own.
   # The compiler runs too briefly to gain from profiling itself, and one compiler process for all projects warms up only once.
-  if ! DOTNET_TieredPGO=0 dotnet msbuild "$1" -restore -m -p:Configuration=Release -p:UseSharedCompilation=true -v:minimal -nologo 2>&1 | tee "$log" >&2; then
+  if ! DOTNET_TieredPGO=0 dotnet msbuild Cli -restore -m -p:Configuration=Release -p:UseSharedCompilation=true -v:minimal -nologo 2>&1 | tee "$log" >&2; then
     # The last line is the first error. There is none when the SDK itself refuses, and says why above.
     local first
     first=$(grep -m 1 -E '(error [A-Z]+[0-9]+:|: error )' "$log" || true)
-    rm -f "$log"
+    rm -f "$log" "$stamp.$$"
     echo "Not started: the build failed${first:+: $first}" >&2
     exit 1
   fi
 
   rm -f "$log"
+  mv "$stamp.$$" "$stamp"
   [ $((SECONDS - started)) -lt 5 ] || echo "Built in $((SECONDS - started)) s." >&2
 }

@@ -29,6 +29,30 @@ public sealed class ScriptTests : IDisposable
         Assert.Contains(expected, Assert.Single(run.Error.TrimEnd().Split('\n')), StringComparison.Ordinal);
     }
 
+    [UnixFact]
+    public async Task Throttle_AfterRun_BuildsOnlyIfASourceHasChanged()
+    {
+        Directory.CreateDirectory(_folder.PathOf("my sources/Server"));
+        var source = _folder.Write("my sources/Server/console.js", "");
+        Assert.True(await BuildsAsync("run"));
+        Assert.False(await BuildsAsync("throttle"));
+        Assert.False(await BuildsAsync("run"));
+
+        File.SetLastWriteTimeUtc(source, File.GetLastWriteTimeUtc(source).AddHours(1));
+        Assert.True(await BuildsAsync("throttle"));
+
+        File.Delete(source);
+        Assert.True(await BuildsAsync("throttle"));
+        Assert.False(await BuildsAsync("run"));
+    }
+
+    private async Task<bool> BuildsAsync(string script)
+    {
+        var run = await RunAsync(script);
+        Assert.True(run.ExitCode == 0, run.Error);
+        return run.Error.Contains("Building", StringComparison.Ordinal);
+    }
+
     private Task<ProgramRun> RunAsync(string script, string sdk = "10.0.100", string runtime = "Microsoft.AspNetCore.App")
     {
         _folder.Write("dotnet", $$"""
