@@ -8,7 +8,7 @@ public sealed class ScriptTests : IDisposable
     public ScriptTests()
     {
         Directory.CreateDirectory(_folder.PathOf("my sources/scripts"));
-        foreach (var script in new[] { "run", "throttle", "test", "scripts/build.sh", "scripts/sdk.sh" })
+        foreach (var script in new[] { "run", "throttle", "test", "scripts/build.sh", "scripts/sdk.sh", "scripts/suites.sh" })
         {
             File.Copy(Path.Combine(Repository.Root, script), _folder.PathOf($"my sources/{script}"));
         }

@@ -2,9 +2,10 @@ using Throttle.Testing.Book;
 
 namespace Throttle.Tests.Simulation;
 
+[Trait("Category", "Exhaustive")]
 public sealed class BookTests
 {
-    /// <summary>The seeds of the account book that every run of the tests uses, and that must find the book's mutants. The single ones found a fault.</summary>
+    /// <summary>The seeds of the account book that <c>./check</c> runs, and that must find the book's mutants. The single ones found a fault.</summary>
     internal const string Seeds = "1-100,4698,5311,11186,13529,14762,22413,23209,30647,31670,31985,"
         + "40561,43233,43764,51110,53595,62040,62986,64130,71716,74420,81155,83948,84830,94620,96213,111522,149102,166769,810171";
 

@@ -1,6 +1,7 @@
 namespace Throttle.Tests.Simulation;
 
 /// <summary>Checks the Promela models of the shard protocol with Spin, which visits every state that they can reach.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ModelTests
 {
     [SpinTheory]

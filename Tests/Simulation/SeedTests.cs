@@ -3,6 +3,7 @@ using Throttle.Tests.Simulation.Stories;
 namespace Throttle.Tests.Simulation;
 
 /// <summary>Every promise holds for a fixed set of seeds. The output of a failed one has a short story, and a command that runs it again.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SeedTests(SimulatedSeeds seeds) : IClassFixture<SimulatedSeeds>
 {
     public static TheoryData<int> Seeds => [.. SimulatedSeeds.All];

@@ -6,7 +6,7 @@ namespace Throttle.Tests.Simulation;
 /// <summary>Runs the fixed seeds once, in a process of their own, and keeps what it printed about each.</summary>
 public sealed partial class SimulatedSeeds : IAsyncLifetime
 {
-    /// <summary>The seeds that every run of the tests uses. Each one above 100 has found a fault that the first 100 miss; add any other that does.</summary>
+    /// <summary>The seeds that <c>./check</c> runs. Each one above 100 has found a fault that the first 100 miss; add any other that does.</summary>
     public static readonly IReadOnlyList<int> All = [.. Enumerable.Range(1, 100), 119, 121, 123, 453, 100128, 100214, 400074, 400912, 500188, 500299];
 
     private readonly Dictionary<int, string> _reports = [];

@@ -4,6 +4,7 @@ using Throttle.Tests.Simulation.Stories;
 namespace Throttle.Tests.Simulation;
 
 /// <summary>The stories and the account book on silos whose buckets sleep.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SleepTests
 {
     internal const string Seeds = "1-30";
