@@ -103,9 +103,12 @@ public class SleepingBucketTests
     public async Task Acquire_FloodOfTenTimesTheActivationsThatFit_CountsEveryKey(int callsOfKey)
     {
         await using var cluster = await StartAsync(options => (options.MaxBuckets, options.AreRowsLight) = (200, true));
+        var room = cluster.Silos[0].Owned().Room;
 
         for (var call = 0; call < 2_000 * callsOfKey; call++)
         {
+            // Evicted activations end in the background. In so small a room, a busy thread pool lets the caller outrun them.
+            await Eventually.IsTrueAsync(() => !room.IsCrowdedBy(activations: 2), "the evicted activations have freed their room");
             Assert.Equal(9 - (call % callsOfKey), await cluster.TakeAsync($"{call / callsOfKey}"));
         }
 
