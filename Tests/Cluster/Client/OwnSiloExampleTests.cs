@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 using Throttle.Client;
 using Throttle.Core.Queues;
-using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Client;
 

@@ -11,12 +11,10 @@ using Throttle.Grains;
 using Throttle.Server;
 using Throttle.Server.Hosting;
 using Throttle.Tests.Cluster.Silo;
-using Throttle.Tests.Cluster.Stores;
 
 namespace Throttle.Tests.Cluster.Guest;
 
 /// <summary>An own silo in one cluster with servers.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class JoiningServersTests : IDisposable
 {
     private const string Rules = "{ version: 1, rules: [{ id: prepaid, key: user, on-error: deny, limit: { algorithm: credits, max: 100, initial: 100 } }] }";

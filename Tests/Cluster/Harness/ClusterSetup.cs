@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Runtime.GrainDirectory;
 using Orleans.Runtime.Placement;
@@ -333,8 +332,6 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
     private static void ConfigureSilo(ISiloBuilder silo, ClusterSetup setup, TestClock clock, CallWatch calls)
     {
-        // Orleans forces full collections whenever a silo starts. Each would scan 18 MB of empty cache for every silo of the process.
-        silo.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 20_000);
         UseClock(silo.Services, clock);
         silo.AddIncomingGrainCallFilter(calls);
         silo.AddOutgoingGrainCallFilter(calls);

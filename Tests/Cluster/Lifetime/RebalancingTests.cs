@@ -18,8 +18,16 @@ public sealed class RebalancingTests
     [Fact]
     public async Task Join_OfTwoSilos_GivesEachItsShareOfTheLiveKeysWithTheirCounts()
     {
-        await using var cluster = await ThrottleCluster.StartAsync(
-            new() { Silos = 1, Rules = [Burst, Daily, Late], Buckets = options => options.RebalanceInterval = TimeSpan.FromMilliseconds(200) });
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = [Burst, Daily, Late],
+            Buckets = options =>
+            {
+                options.RebalanceInterval = TimeSpan.FromMilliseconds(200);
+                options.OpensUnusedShards = true;
+            },
+        });
         ThrottleRequest[] requests = [.. Enumerable.Range(0, Keys).Select(i => new ThrottleRequest([("user", $"{i}")]))];
         await cluster.Throttle.ReserveEachAsync(requests);
 

@@ -1,12 +1,10 @@
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using Throttle.Tests.Cluster.Releases.Harness;
-using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Releases;
 
 /// <summary>Today's server opens the data of each release, and must answer as that release did after a restart. Answers may gain fields.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class StoredDataTests
 {
     [Fact]

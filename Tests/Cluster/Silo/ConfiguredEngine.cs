@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Server.Hosting;
 using Throttle.Silo;
-using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Silo;
 

@@ -8,7 +8,6 @@ using Throttle.Silo;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>A server that runs alone and keeps its data in a folder.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class DataNodeTests : IDisposable
 {
     private const string Rules = """

@@ -5,7 +5,6 @@ using Throttle.Server;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>The dashboard for Grafana and the alerts for Prometheus.</summary>
-[Collection(SiloCollection.Name)]
 public sealed partial class MonitoringTests
 {
     private const string Rules = """

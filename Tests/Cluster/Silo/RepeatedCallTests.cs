@@ -6,7 +6,6 @@ using Throttle.Silo;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>Calls with an idempotency key whose repeat reaches another process.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class RepeatedCallTests
 {
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -13,7 +13,6 @@ using Throttle.Silo;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>What settings may be, and what may not stand together.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class SettingsTests
 {
     private static readonly IPAddress Found = IPAddress.Parse("10.0.0.7");

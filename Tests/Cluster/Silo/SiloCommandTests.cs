@@ -6,7 +6,6 @@ using Throttle.Silo;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>What the command line says, and what it says when nothing can be started.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class SiloCommandTests
 {
     [Fact]

@@ -19,7 +19,6 @@ using Throttle.Silo;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>A node in this process, on free ports, as a user sees it.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class SiloNodeTests
 {
     private const string Token = "s3cret-token";

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Server;
+using Throttle.Silo;
 
 namespace Throttle.Tests.Cluster.Silo;
 
@@ -31,7 +32,8 @@ internal static class SiloServer
             values[key] = value;
         }
 
-        var server = new ServerBuilder(ConfiguredEngine.Around(new(() => IPAddress.Loopback, hasCommonClock: virtualClock is not null), addServices));
+        var engine = new SiloEngine(() => IPAddress.Loopback, hasCommonClock: virtualClock is not null);
+        var server = new ServerBuilder(ConfiguredEngine.Around(engine, addServices));
         server.Bind("/no/such/folder", values);
         server.Options.VirtualClock = virtualClock;
         configure?.Invoke(server);

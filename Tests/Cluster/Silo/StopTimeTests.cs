@@ -7,7 +7,6 @@ using Throttle.Server.Hosting;
 
 namespace Throttle.Tests.Cluster.Silo;
 
-[Collection(SiloCollection.Name)]
 public sealed class StopTimeTests
 {
     [Theory]

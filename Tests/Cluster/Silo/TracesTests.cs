@@ -7,7 +7,6 @@ using Throttle.Server;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>The trace of a request to a silo.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class TracesTests
 {
     private const string Rules = """

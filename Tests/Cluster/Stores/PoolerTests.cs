@@ -1,11 +1,9 @@
 using Throttle.Core;
 using Throttle.Silo.Stores;
-using Throttle.Tests.Cluster.Silo;
 using Throttle.Tests.Cluster.Upkeep;
 
 namespace Throttle.Tests.Cluster.Stores;
 
-[Collection(SiloCollection.Name)]
 public sealed class PoolerTests
 {
     [PgBouncerFact]

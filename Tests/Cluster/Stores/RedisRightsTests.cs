@@ -1,12 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Grains.Storage;
 using Throttle.Server.Hosting;
-using Throttle.Tests.Cluster.Silo;
 using Throttle.Tests.Cluster.Upkeep;
 
 namespace Throttle.Tests.Cluster.Stores;
 
-[Collection(SiloCollection.Name)]
 public sealed class RedisRightsTests
 {
     [RedisFact]

@@ -7,7 +7,6 @@ using Throttle.Tests.Cluster.Silo;
 namespace Throttle.Tests.Cluster.Stores;
 
 /// <summary>A server whose start fails after it has entered the membership table.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class RefusedStartTests
 {
     [RedisFact]

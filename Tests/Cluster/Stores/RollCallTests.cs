@@ -5,13 +5,11 @@ using Orleans.Configuration;
 using Throttle.Core.Time;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Stores;
-using Throttle.Tests.Cluster.Silo;
 using Throttle.Tests.Cluster.Upkeep;
 
 namespace Throttle.Tests.Cluster.Stores;
 
 /// <summary>Whether the silos of a membership table use this store.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class RollCallTests
 {
     private const string Server = RollCall.ServerName + "1";

@@ -14,7 +14,6 @@ using Throttle.Tests.Cluster.Silo;
 namespace Throttle.Tests.Cluster.Stores;
 
 /// <summary>Servers whose store goes away, and comes back empty.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class StoreLossTests : IDisposable
 {
     private const string Rules = """

@@ -1,12 +1,9 @@
 using Microsoft.Data.Sqlite;
 using Throttle.Silo.Backups;
-using Throttle.Tests.Cluster.Silo;
-using Throttle.Tests.Cluster.Stores;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>Each method of docs/backup.md, while the server writes. The original still runs when a server starts on the copy.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class BackupMethodTests
 {
     [Fact]

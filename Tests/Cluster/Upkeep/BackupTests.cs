@@ -7,11 +7,9 @@ using Throttle.Silo.Data;
 using Throttle.Silo.Stores;
 using Throttle.Tests.Cluster.Releases;
 using Throttle.Tests.Cluster.Releases.Harness;
-using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
-[Collection(SiloCollection.Name)]
 public sealed class BackupTests
 {
     [BothStoresFact]

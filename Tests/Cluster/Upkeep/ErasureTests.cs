@@ -7,11 +7,9 @@ using Throttle.Core.Rules;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Data;
 using Throttle.Tests.Cluster.Harness;
-using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
-[Collection(SiloCollection.Name)]
 public sealed class ErasureTests
 {
     private const string Override = "PUT /v1/overrides/daily/Quentin {'limit':{'limit':1,'calendar':'day'}}";

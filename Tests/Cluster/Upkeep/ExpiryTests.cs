@@ -9,11 +9,9 @@ using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Backups;
 using Throttle.Tests.Cluster.Releases;
-using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
-[Collection(SiloCollection.Name)]
 public sealed class ExpiryTests
 {
     private static readonly TimeSpan Tick = TimeSpan.FromTicks(1);

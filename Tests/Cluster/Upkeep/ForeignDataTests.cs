@@ -6,13 +6,11 @@ using StackExchange.Redis;
 using Throttle.Grains.Storage;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Backups;
-using Throttle.Tests.Cluster.Silo;
 using Throttle.Tests.Cluster.Stores;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>Everything that deletes or overwrites runs beside the data of others, which must stay the same byte for byte.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class ForeignDataTests
 {
     private static readonly RecordName[] Names =

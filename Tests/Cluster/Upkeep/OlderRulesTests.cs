@@ -1,12 +1,10 @@
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Backups;
-using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>A store whose rules are older than its buckets.</summary>
-[Collection(SiloCollection.Name)]
 public sealed class OlderRulesTests
 {
     [Theory]

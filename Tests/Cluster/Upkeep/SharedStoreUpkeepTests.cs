@@ -1,9 +1,5 @@
-using Throttle.Tests.Cluster.Silo;
-using Throttle.Tests.Cluster.Stores;
-
 namespace Throttle.Tests.Cluster.Upkeep;
 
-[Collection(SiloCollection.Name)]
 public sealed class SharedStoreUpkeepTests
 {
     [RedisFact]

@@ -3,11 +3,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Data;
-using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
-[Collection(SiloCollection.Name)]
 public sealed class StoredListTests
 {
     [Fact]

@@ -1,10 +1,8 @@
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Backups;
-using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
-[Collection(SiloCollection.Name)]
 public sealed class SweepClockTests
 {
     private const long Minute = TimeSpan.TicksPerMinute;

@@ -1,11 +1,9 @@
 using Throttle.Grains.Upkeep;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Backups;
-using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
-[Collection(SiloCollection.Name)]
 public sealed class UnreadableRecordTests
 {
     [Fact]

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using StackExchange.Redis;
 using Throttle.Tests.Server.Clients;
