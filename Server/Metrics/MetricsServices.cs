@@ -18,6 +18,10 @@ internal static class MetricsServices
     private const string RuntimeMeter = "System.Runtime";
     private const string ThreadPoolMeter = "Throttle.ThreadPool";
 
+    /// <summary>Each server reserves some 30 MB for its series. Throttle's own tests start thousands of servers, so they set a lower limit.</summary>
+    /// <remarks>It leaves Envoy's metrics alone, because a test counts their series.</remarks>
+    private static readonly int? MostSeriesInTests = AppContext.GetData("Throttle.Tests.MostSeries") as int?;
+
     /// <summary>Adds the metrics. A protocol adds its own meter with <c>ConfigureOpenTelemetryMeterProvider</c>.</summary>
     public static void AddThrottleMetrics(this IServiceCollection services)
     {
@@ -62,6 +66,8 @@ internal static class MetricsServices
             // These have no label for the rule, so they need no room for 10,000 series.
             (_, ThrottleInstruments.MeterName, "throttle.waiters" or "throttle.silos.unreachable" or "throttle.decision.duration" or "throttle.buckets.max"
                 or "throttle.rules.version" or "throttle.requests" or "throttle.requests.unmatched" or "throttle.clock.difference") => new() { CardinalityLimit = 100 },
+            (_, _, var name) when MostSeriesInTests is not null && !name.StartsWith("throttle.envoy.", StringComparison.Ordinal) =>
+                new() { CardinalityLimit = MostSeriesInTests },
             (_, ThrottleInstruments.MeterName, var name) => new() { CardinalityLimit = MaxRules * OutcomesOf(name) },
             _ => null,
         };

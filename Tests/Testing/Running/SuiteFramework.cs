@@ -9,7 +9,11 @@ namespace Throttle.Testing;
 public sealed class SuiteFramework : XunitTestFramework
 {
     public SuiteFramework(IMessageSink messageSink)
-        : base(messageSink) => StartupHook.Initialize();
+        : base(messageSink)
+    {
+        StartupHook.Initialize();
+        AppContext.SetData("Throttle.Tests.MostSeries", 200);
+    }
 
     protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
         new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
