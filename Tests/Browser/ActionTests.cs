@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Throttle.Tests.Browser;
 
 /// <summary>An operator changes rules and limits in the console, on one node and in a cluster.</summary>
-public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
+public sealed class ActionTests(Chromium chromium) : BrowserTest(chromium)
 {
     private const string Acme = """{"path":"/api/x","customer":"acme"}""";
 
@@ -16,7 +16,7 @@ public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
     {
         await using var server = await ConsoleServer.StartAsync(silos);
         Assert.Equal(3, await server.AskAsync(Acme, 8));
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
         await server.EnterAsync(page);
 
         await ConsoleServer.ShowAsync(page, "Keys");
@@ -40,7 +40,7 @@ public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
     {
         await using var server = await ConsoleServer.StartAsync(silos: 0);
         await server.AskAsync(Acme, 5);
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
         await server.EnterAsync(page);
         await page.GetByLabel("Find a customer").FillAsync("acme");
         await page.Keyboard.PressAsync("Enter");
@@ -64,7 +64,7 @@ public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
     public async Task Rule_IsEditedWithADifferenceAndRolledBack(int silos)
     {
         await using var server = await ConsoleServer.StartAsync(silos);
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
         await server.EnterAsync(page);
         await ConsoleServer.ShowAsync(page, "Rules");
         await page.GetByRole(AriaRole.Link, new() { Name = "api", Exact = true }).ClickAsync();
@@ -98,7 +98,7 @@ public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
     public async Task Dialogs_OfARuleWithBalances_WarnBeforehand()
     {
         await using var server = await ConsoleServer.StartAsync(silos: 0);
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
         await server.EnterAsync(page);
         await page.GotoAsync(new Uri(server.Address, "/console#/rule").ToString());
         await page.GetByLabel("Rule", new() { Exact = true }).FillAsync("id: paid\nkey: [user]\nlimit: { algorithm: credits, max: 100 }");
@@ -123,7 +123,7 @@ public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
     public async Task AccessLog_ShowsWhoWouldWinAndLose()
     {
         await using var server = await ConsoleServer.StartAsync(silos: 0);
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
         await server.EnterAsync(page);
         await ConsoleServer.ShowAsync(page, "What if");
         const string Line = """192.0.2.7 - ada [17/May/2026:10:05:03 +0000] "GET /pages/a HTTP/1.1" 200 12 "-" "curl/8" """;
@@ -141,7 +141,7 @@ public sealed class ActionTests(Chromium chromium) : IClassFixture<Chromium>
     public async Task SignIn_WorksByKeyboardAndKeepsTheTokenFromScripts()
     {
         await using var server = await ConsoleServer.StartAsync(silos: 0);
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
         await page.GotoAsync(new Uri(server.Address, "/console").ToString());
         await Expect(page.GetByLabel("Token")).ToBeFocusedAsync();
         await page.Keyboard.TypeAsync("wrong");

@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 namespace Throttle.Tests.Browser;
 
 /// <summary>The Blazor page of the sample Portal, which has the hub filter and allows each address 30 requests a minute.</summary>
-public sealed class BlazorTests(Chromium chromium) : IClassFixture<Chromium>
+public sealed class BlazorTests(Chromium chromium) : BrowserTest(chromium)
 {
     [BrowserTheory]
     [InlineData(false)]
@@ -11,7 +11,7 @@ public sealed class BlazorTests(Chromium chromium) : IClassFixture<Chromium>
     public async Task Page_WithMoreClicksThanTheLimit_KeepsCounting(bool polls)
     {
         await using var sample = await SampleProcess.StartAsync("Portal");
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
         await (polls ? page.AddInitScriptAsync("window.WebSocket = undefined;") : Task.CompletedTask);
         await page.GotoAsync($"{sample.Client.BaseAddress}");
 
@@ -32,7 +32,7 @@ public sealed class BlazorTests(Chromium chromium) : IClassFixture<Chromium>
         string[] rule = ["id=circuit", "match:hub=ComponentHub", "limit:algorithm=credits", "limit:max=2", "limit:initial=2"];
         await using var sample = await SampleProcess.StartAsync(
             "Portal", [.. rule.Select(field => $"--Throttle:Rules:0:{field}"), "--Logging:LogLevel:Microsoft.AspNetCore.SignalR=Debug"]);
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
 
         await page.GotoAsync($"{sample.Client.BaseAddress}");
 

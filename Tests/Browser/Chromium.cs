@@ -2,13 +2,13 @@ using Microsoft.Playwright;
 
 namespace Throttle.Tests.Browser;
 
-/// <summary>The browser of the machine, which all tests of a class share. Each test gets a window with cookies of its own.</summary>
+/// <summary>The browser of the machine, which all tests share. Each test gets a window with cookies of its own.</summary>
 public sealed class Chromium : IAsyncLifetime
 {
     /// <summary>The reason for skipped tests.</summary>
     public const string Missing = "Chromium is not installed; apt-get install chromium.";
 
-    private const float PatienceMs = 120_000;
+    private static readonly float PatienceMs = (float)Patience.OfTest.TotalMilliseconds;
     private IPlaywright? _playwright;
     private IBrowser? _browser;
 
@@ -27,7 +27,7 @@ public sealed class Chromium : IAsyncLifetime
         _playwright = await Playwright.CreateAsync();
 
         // Without its sandbox, the browser also starts in a container. It opens only pages of these tests.
-        _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Program, Args = ["--no-sandbox"] });
+        _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Program, Args = ["--no-sandbox", "--disable-gpu"] });
     }
 
     /// <summary>Opens a window.</summary>
@@ -46,6 +46,8 @@ public sealed class Chromium : IAsyncLifetime
         context.SetDefaultTimeout(PatienceMs);
         return await context.NewPageAsync();
     }
+
+    public Task CloseWindowsAsync() => Task.WhenAll(_browser!.Contexts.Select(context => context.CloseAsync()));
 
     /// <inheritdoc/>
     public async Task DisposeAsync()

@@ -9,7 +9,7 @@ using static Throttle.Tests.Browser.ActionTests;
 namespace Throttle.Tests.Browser;
 
 /// <summary>The person on call finds a customer, and no action does more than its dialog says.</summary>
-public sealed class OnCallTests(Chromium chromium) : IClassFixture<Chromium>
+public sealed class OnCallTests(Chromium chromium) : BrowserTest(chromium)
 {
     private const string Rules = """
         version: 1
@@ -201,7 +201,7 @@ public sealed class OnCallTests(Chromium chromium) : IClassFixture<Chromium>
 
     private async Task<IPage> EnterAsync(ConsoleServer server)
     {
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
         await server.EnterAsync(page);
         return page;
     }

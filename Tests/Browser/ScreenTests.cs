@@ -1,10 +1,10 @@
-using Deque.AxeCore.Playwright;
+using Deque.AxeCore.Commons;
 using Microsoft.Playwright;
 
 namespace Throttle.Tests.Browser;
 
 /// <summary>Every screen, as different operators see it. The pictures are in <c>artifacts/console</c>, for people to look at.</summary>
-public sealed class ScreenTests(Chromium chromium) : IClassFixture<Chromium>
+public sealed class ScreenTests(Chromium chromium) : BrowserTest(chromium)
 {
     /// <summary>The address of each screen, and a text that it has once it has loaded.</summary>
     private static readonly (string Name, string Address, string Text)[] Screens =
@@ -34,7 +34,7 @@ public sealed class ScreenTests(Chromium chromium) : IClassFixture<Chromium>
         await server.AskAsync("""{"path":"/api/x","customer":"acme"}""", 12);
         await server.AskAsync("""{"path":"/api/x","customer":"globex"}""", 7);
         await server.AskAsync("""{"path":"/login","ip":"192.0.2.7"}""", 4);
-        var page = await chromium.OpenAsync(width, isDark);
+        var page = await Browser.OpenAsync(width, isDark);
         var faults = new List<string>();
         page.PageError += (_, error) => faults.Add(error);
         page.Console += (_, message) => faults.AddRange(message.Type == "error" && !message.Text.Contains("401", StringComparison.Ordinal) ? [message.Text] : []);
@@ -55,7 +55,7 @@ public sealed class ScreenTests(Chromium chromium) : IClassFixture<Chromium>
     {
         await using var server = await ConsoleServer.StartAsync(silos: 1);
         await using var other = await server.StartProcessAsync();
-        var page = await chromium.OpenAsync();
+        var page = await Browser.OpenAsync();
         await server.EnterAsync(page);
         await ConsoleServer.ShowAsync(page, "Cluster");
         await Assertions.Expect(page.GetByText("All 2 nodes answer")).ToBeVisibleAsync();
@@ -72,6 +72,15 @@ public sealed class ScreenTests(Chromium chromium) : IClassFixture<Chromium>
         await other.WaitForExitAsync();
     }
 
+    [BrowserFact]
+    public async Task Check_OfAButtonWithoutAName_FindsIt()
+    {
+        var page = await Browser.OpenAsync();
+        await page.SetContentAsync("<button id='mute'></button>");
+
+        Assert.Contains(await FindViolationsAsync(page), violation => violation.EndsWith(": #mute", StringComparison.Ordinal));
+    }
+
     /// <summary>Takes a picture of what another test has led to, and checks it like a screen.</summary>
     internal static async Task CheckAsync(IPage page, string name)
     {
@@ -82,9 +91,22 @@ public sealed class ScreenTests(Chromium chromium) : IClassFixture<Chromium>
     private static async Task<IEnumerable<string>> FaultsAsync(IPage page, string screen)
     {
         var excess = await page.EvaluateAsync<int>("document.documentElement.scrollWidth - innerWidth");
-        var result = await page.RunAxe();
-        return result.Violations.Where(violation => violation.Impact is "serious" or "critical")
-            .Select(violation => $"{screen}: {violation.Help}: {string.Join(' ', violation.Nodes.Select(node => node.Target))}")
-            .Concat(excess > 0 ? [$"{screen}: {excess} pixels are beside the window."] : []);
+        var violations = await FindViolationsAsync(page);
+        return violations.Select(violation => $"{screen}: {violation}").Concat(excess > 0 ? [$"{screen}: {excess} pixels are beside the window."] : []);
+    }
+
+    /// <summary>Loads axe once for each document. The library's <c>RunAxe</c> would load it twice for each check, once in a new window.</summary>
+    private static async Task<string[]> FindViolationsAsync(IPage page)
+    {
+        if (await page.EvaluateAsync<bool>("window.axe === undefined"))
+        {
+            await page.EvaluateAsync(new BundledAxeScriptProvider().GetScript());
+        }
+
+        return await page.EvaluateAsync<string[]>("""
+            async () => (await axe.run({ resultTypes: ['violations'] })).violations
+                .filter(violation => ['serious', 'critical'].includes(violation.impact))
+                .map(violation => `${violation.help}: ${violation.nodes.map(node => node.target).join(' ')}`)
+            """);
     }
 }
