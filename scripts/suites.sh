@@ -30,7 +30,7 @@ build() {
   fi
 }
 
-# run SUITE FILTER [OPTION...]: runs the matching tests. A test that hangs is named and fails, instead of keeping everybody waiting.
+# run SUITE FILTER [OPTION...]: runs the matching tests.
 run() {
   local suite=$1 filter=$2
   shift 2
@@ -39,8 +39,7 @@ run() {
   # 0x400 calls, and compiled code is not mapped a second time.
   if ! DOTNET_TC_CallCountThreshold=400 DOTNET_EnableWriteXorExecute=0 \
     dotnet test "Tests/$suite/bin/Checked/net10.0/Throttle.Tests.$suite.dll" --filter "$filter" --results-directory "$results" \
-    --logger "trx;LogFileName=$suite.trx" --logger 'console;verbosity=normal' --blame-hang-timeout 5m --blame-hang-dump-type none "$@" \
-    >"$results/$suite.log" 2>&1; then
+    --logger "trx;LogFileName=$suite.trx" --logger 'console;verbosity=normal' "$@" >"$results/$suite.log" 2>&1; then
     touch "$results/failed"
     say "$suite has failed; see $results/$suite.log."
     awk '/^  Failed |[Aa]borted|^[Ee]rror|^Incorrect/ { shown = 1 } /^  (Passed|Skipped) |^\[xUnit/ { shown = 0 } shown' "$results/$suite.log"

@@ -5,7 +5,7 @@ using Xunit.Sdk;
 
 namespace Throttle.Testing;
 
-/// <summary>Runs every suite: xunit, with the time-outs of <see cref="Patience"/> and with <see cref="DecisionErrors"/>.</summary>
+/// <summary>Runs every suite: xunit, with the time-outs of <see cref="Patience"/>, <see cref="DecisionErrors"/> and a <see cref="HangWatch"/>.</summary>
 public sealed class SuiteFramework : XunitTestFramework
 {
     public SuiteFramework(IMessageSink messageSink)
@@ -26,7 +26,7 @@ public sealed class SuiteFramework : XunitTestFramework
         {
             var errors = new DecisionErrors(executionMessageSink);
             RuleDecision.Undecided += errors.Note;
-            base.RunTestCases(testCases, errors, executionOptions);
+            base.RunTestCases(testCases, new HangWatch(errors), executionOptions);
         }
     }
 }
