@@ -30,7 +30,8 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
     // A starting silo calls GC.GetTotalMemory(true), which repeats full collections until the heap changes by less than 5 %. While other tests
     // allocate, only a large heap does that at once. Nothing touches these pages, so they take no physical memory.
-    private static readonly byte[] Ballast = GC.AllocateUninitializedArray<byte>(512 << 20, pinned: true);
+    private static readonly long[] Ballast = GC.AllocateUninitializedArray<long>(
+        (int)(Math.Min(6L << 30, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4) / sizeof(long)), pinned: true);
 
     private readonly ConcurrentDictionary<IServiceProvider, CountedThrottle> _throttles = [];
     private readonly GatewayWatch _gateways;
