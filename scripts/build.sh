@@ -26,8 +26,7 @@ build() {
   mkdir -p "$(dirname "$stamp")"
   sources | cksum >"$stamp.$$"
   # Each project that is done is a line of its own.
-  # The compiler runs too briefly to gain from profiling itself, and one compiler process for all projects warms up only once.
-  if ! DOTNET_TieredPGO=0 dotnet msbuild Cli -restore -m -p:Configuration=Release -p:UseSharedCompilation=true -v:minimal -nologo 2>&1 | tee "$log" >&2; then
+  if ! compile Cli -graph -p:Configuration=Release -p:QuickBuild=true -v:minimal 2>&1 | tee "$log" >&2; then
     # The last line is the first error. There is none when the SDK itself refuses, and says why above.
     local first
     first=$(grep -m 1 -E '(error [A-Z]+[0-9]+:|: error )' "$log" || true)

@@ -20,10 +20,7 @@ say() { printf '[%2d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }
 build() {
   local first
   say "Building."
-
-  # One compiler process for all projects: without it, each compiler warms up anew, which takes half as long again.
-  if ! dotnet msbuild Throttle.Orleans.sln -restore -m -p:Configuration=Checked -p:UseSharedCompilation=true -v:quiet -nologo "$@" 2>&1 |
-    tee "$results/build"; then
+  if ! compile Throttle.Orleans.sln -p:Configuration=Checked -v:quiet "$@" 2>&1 | tee "$results/build"; then
     first=$(grep -m 1 -E '(error [A-Z]+[0-9]+:|: error )' "$results/build")
     echo "Not tested: the build failed${first:+: $first}" >&2
     exit 1

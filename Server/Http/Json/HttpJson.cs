@@ -4,7 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Throttle.Server.Http;
 
 /// <summary>The list of bodies for the serializer's generated code.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+/// <remarks>Generated writers would never run, because the server's options have an encoder of their own.</remarks>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(Bodies.AcquireRequest))]
 [JsonSerializable(typeof(Bodies.Answer))]
 [JsonSerializable(typeof(Bodies.PauseAnswer))]
