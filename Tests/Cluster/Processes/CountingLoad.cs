@@ -9,6 +9,9 @@ internal sealed class CountingLoad : IAsyncDisposable
     // Without a pause the callers would take the processors from the silos.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
 
+    // Still far more calls than the rules allow, but they leave the processors to the silos that start.
+    private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromMilliseconds(25);
+
     private readonly ConcurrentDictionary<(string Attribute, int User), LoadCount> _counts = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task[] _callers;
@@ -49,9 +52,10 @@ internal sealed class CountingLoad : IAsyncDisposable
         var count = default(LoadCount);
         while (!_stopping.IsCancellationRequested)
         {
-            count = count.With(await throttle.AcquireAsync([(attribute, $"{user}")]));
+            var decision = await throttle.AcquireAsync([(attribute, $"{user}")]);
+            count = count.With(decision);
             _counts[(attribute, user)] = count;
-            await Task.Delay(Pause, TimeProvider.System);
+            await Task.Delay(decision.IsAllowed ? Pause : PauseAfterRefusal, TimeProvider.System);
         }
     }
 }

@@ -37,6 +37,7 @@ internal sealed class SiloProcess(string? redis, string rules) : IAsyncDisposabl
                     ? new[] { "--primary", FormattableString.Invariant($"127.0.0.1:{_ports[1]}") }
                     : ["--redis", redis, "--advertised-address", "127.0.0.1"],
             ]);
+        await _process.WaitForOutputAsync("throttle listens on");
         await Eventually.IsTrueAsync(IsReadyAsync, $"the silo at {Url} is ready");
     }
 
