@@ -36,7 +36,7 @@ internal sealed class Machine(string name, IPAddress address)
 
     private Task NftAsync(string rules)
     {
-        var command = Run("nft", rules);
+        var command = Run(InstalledPrograms.Find("nft")!, rules);
         return InstalledPrograms.RunAsync(command[0], command[1..]);
     }
 }
