@@ -45,7 +45,7 @@ internal sealed class LightHosts : IObserver<DiagnosticListener>, IObserver<KeyV
 
     private static void Lighten(IServiceCollection services)
     {
-        // Orleans forces full collections whenever a silo starts. Each would scan 18 MB of empty cache for every silo of the process.
+        // The default cache takes 18 MB while it is empty.
         SetDefault<GrainDirectoryOptions>(services, directory => directory.CacheSize = 5_000);
         SetDefault<TypeManifestOptions>(services, types => types.EnableConfigurationAnalysis = false);
         SetDefault<BucketGrainOptions>(services, buckets => buckets.OpensUnusedShards = false);

@@ -28,11 +28,6 @@ public sealed class ThrottleCluster : IAsyncDisposable
     // Longer than any bucket of the tests needs to be new.
     private static readonly TimeSpan LongEnough = TimeSpan.FromDays(100);
 
-    // A starting silo calls GC.GetTotalMemory(true), which repeats full collections until the heap changes by less than 5 %. While other tests
-    // allocate, only a large heap does that at once. Nothing touches these pages, so they take no physical memory.
-    private static readonly long[] Ballast = GC.AllocateUninitializedArray<long>(
-        (int)(Math.Min(6L << 30, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4) / sizeof(long)), pinned: true);
-
     private readonly ConcurrentDictionary<IServiceProvider, CountedThrottle> _throttles = [];
     private readonly GatewayWatch _gateways;
 
@@ -65,7 +60,6 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
     public static async Task<ThrottleCluster> StartAsync(ClusterSetup? setup = null)
     {
-        GC.KeepAlive(Ballast);
         setup ??= new();
         var time = new VirtualTimeProvider(setup.Start);
         var calls = new CallWatch();
