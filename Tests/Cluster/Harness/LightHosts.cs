@@ -45,6 +45,8 @@ internal sealed class LightHosts : IObserver<DiagnosticListener>, IObserver<KeyV
 
     private static void Lighten(IServiceCollection services)
     {
+        SharedTypeNames.AddTo(services);
+
         // The default cache takes 18 MB while it is empty.
         SetDefault<GrainDirectoryOptions>(services, directory => directory.CacheSize = 5_000);
         SetDefault<TypeManifestOptions>(services, types => types.EnableConfigurationAnalysis = false);
