@@ -78,7 +78,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
             client.Services.AddThrottleClient();
         });
 
-        var host = builder.Build();
+        var host = ClusterPorts.Build(builder);
         await EndsAsync(host.DeployAsync(), "the cluster to start");
         return new(host, setup, time, calls, gateways);
     }
