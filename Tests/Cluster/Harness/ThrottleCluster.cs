@@ -28,8 +28,11 @@ public sealed class ThrottleCluster : IAsyncDisposable
     // Longer than any bucket of the tests needs to be new.
     private static readonly TimeSpan LongEnough = TimeSpan.FromDays(100);
 
+    private static readonly Type Activations = Type.GetType("Orleans.Runtime.ActivationDirectory, Orleans.Runtime", throwOnError: true)!;
+
     private readonly ConcurrentDictionary<IServiceProvider, CountedThrottle> _throttles = [];
     private readonly GatewayWatch _gateways;
+    private HashSet<GrainType>? _bucketTypes;
 
     private ThrottleCluster(InProcessTestCluster host, ClusterSetup setup, VirtualTimeProvider time, CallWatch calls, GatewayWatch gateways) =>
         (Host, Setup, Time, Calls, _gateways) = (host, setup, time, calls, gateways);
@@ -115,11 +118,9 @@ public sealed class ThrottleCluster : IAsyncDisposable
     /// <summary>Ends every bucket's activation, as if it were collected.</summary>
     public async Task EndBucketsAsync()
     {
-        foreach (var type in Wire.WireTypes.Grains.Select(Types.GetGrainType).Where(t => t.ToString() is not ("throttle-rules" or "throttle-shard")))
-        {
-            var buckets = await Client.GetGrain<IManagementGrain>(0).GetActiveGrains(type);
-            await EndsAsync(Task.WhenAll(buckets.Select(Host.DeactivateAsync)), $"the grains of the type {type} to end");
-        }
+        _bucketTypes ??= [.. Wire.WireTypes.Grains.Select(Types.GetGrainType).Where(t => $"{t}" is not ("throttle-rules" or "throttle-shard"))];
+        var active = Silos.SelectMany(ActivationsOf).Select(activation => activation.Key).Where(grain => _bucketTypes.Contains(grain.Type));
+        await EndsAsync(Task.WhenAll(active.Select(Host.DeactivateAsync)), "the grains of the buckets to end");
     }
 
     /// <summary>Returns once every silo works with these rules.</summary>
@@ -271,6 +272,10 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
         await EndsAsync(Host.DisposeAsync().AsTask(), "the cluster to end");
     }
+
+    // The management grain would need a call to every silo for each type of grain, before each of thousands of tests.
+    private static IEnumerable<KeyValuePair<GrainId, IGrainContext>> ActivationsOf(InProcessSiloHandle silo) =>
+        (IEnumerable<KeyValuePair<GrainId, IGrainContext>>)silo.ServiceProvider.GetRequiredService(Activations);
 
     private static OwnedBuckets OwnedOf(InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<OwnedBuckets>();
 
