@@ -30,7 +30,7 @@ internal sealed partial class RuleGrain(
     public const string StateName = "rules";
 
     // Orleans logs a warning for calls that take 20 seconds.
-    private static readonly TimeSpan Slice = TimeSpan.FromSeconds(15);
+    internal static readonly TimeSpan Slice = TimeSpan.FromSeconds(15);
     private static readonly RuleSetWire None = new(0, []);
     private readonly SemaphoreSlim _editing = new(1);
     private readonly StoredRuleHistory _history = new(context.Storage, grainContext.GrainId);

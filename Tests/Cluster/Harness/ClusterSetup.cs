@@ -40,6 +40,9 @@ public sealed record ClusterSetup
     /// <summary>The clock of the external client's time-outs; null for real time.</summary>
     public SkippingClock? ClientTimeouts { get; init; }
 
+    /// <summary>The clock of the silos' time-outs.</summary>
+    public SkippingClock SiloTimeouts { get; } = new();
+
     /// <summary>Returns the throttle that tests ask in a silo or in the client.</summary>
     public Func<IServiceProvider, IThrottle> Throttle { get; init; } = services => services.GetRequiredService<IThrottle>();
 

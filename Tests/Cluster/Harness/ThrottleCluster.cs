@@ -15,6 +15,7 @@ using Throttle.Grains;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Rules;
 using Throttle.Grains.Shards;
 
 namespace Throttle.Tests.Cluster.Harness;
@@ -121,6 +122,14 @@ public sealed class ThrottleCluster : IAsyncDisposable
         _bucketTypes ??= [.. Wire.WireTypes.Grains.Select(Types.GetGrainType).Where(t => $"{t}" is not ("throttle-rules" or "throttle-shard"))];
         var active = Silos.SelectMany(ActivationsOf).Select(activation => activation.Key).Where(grain => _bucketTypes.Contains(grain.Type));
         await EndsAsync(Task.WhenAll(active.Select(Host.DeactivateAsync)), "the grains of the buckets to end");
+    }
+
+    /// <summary>Ends the activation of the rules. Orleans waits for the open calls of their watchers, so their time is skipped.</summary>
+    public Task EndRuleGrainAsync()
+    {
+        var ending = Host.DeactivateAsync(Client.GetRuleGrain());
+        Setup.SiloTimeouts.Skip(RuleGrain.Slice);
+        return EndsAsync(ending, "the grain of the rules to end");
     }
 
     /// <summary>Returns once every silo works with these rules.</summary>
@@ -333,6 +342,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
     private static void ConfigureSilo(ISiloBuilder silo, ClusterSetup setup, TestClock clock, CallWatch calls)
     {
         UseClock(silo.Services, clock);
+        silo.Services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, setup.SiloTimeouts);
         silo.AddIncomingGrainCallFilter(calls);
         silo.AddOutgoingGrainCallFilter(calls);
         silo.Services.AddKeyedSingleton<IGrainStorage>("throttle", setup.Storage);

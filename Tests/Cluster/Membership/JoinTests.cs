@@ -105,7 +105,7 @@ public sealed class JoinTests
 
         cluster.Storage.Lose();
         var grain = cluster.Client.GetRuleGrain();
-        await cluster.Host.DeactivateAsync(grain);
+        await cluster.EndRuleGrainAsync();
 
         await Eventually.IsTrueAsync(async () => (await grain.GetAsync()).Version == edited.Version, "somebody offers the rules to the cluster again");
         var next = await ThrottleCluster.RulesOf(cluster.Silos[1]).ReplaceAsync([LimitBy.TokenBucket("next", 5, "1/s", "user")], edited.Version);

@@ -27,7 +27,7 @@ public sealed class ClusterHistoryTests(SharedCluster shared) : IClassFixture<Sh
             await Cluster.Rules.ReplaceAsync([.. Enumerable.Range(i, 3).Select(RuleOf)], note: new("anna", $"edit {i}"));
         }
 
-        await Cluster.Host.DeactivateAsync(Cluster.Client.GetRuleGrain());
+        await Cluster.EndRuleGrainAsync();
 
         var versions = await History.ListAsync(null, 25);
         Assert.Equal(Enumerable.Range(1, 25).Reverse().Select(i => (first + i, "anna", (string?)$"edit {i}")), versions.Select(v => (v.Number, v.Note.Author, v.Note.Comment)));

@@ -25,7 +25,7 @@ public sealed class ClusterOverridesTests(SharedCluster shared) : IClassFixture<
         await Cluster.Rules.SetOverrideAsync(Of("1"));
         await Cluster.Rules.SetOverrideAsync(Of("2"));
         Assert.Equal(Of("1"), await Cluster.Rules.RemoveOverrideAsync("api", "1"));
-        await Cluster.Host.DeactivateAsync(Grain);
+        await Cluster.EndRuleGrainAsync();
 
         await Cluster.Rules.SetOverrideAsync(Of("3"));
 
@@ -65,7 +65,7 @@ public sealed class ClusterOverridesTests(SharedCluster shared) : IClassFixture<
         await Cluster.EveryoneHasOverridesAsync(Cluster.Rules);
 
         Cluster.Storage.Lose();
-        await Cluster.Host.DeactivateAsync(Grain);
+        await Cluster.EndRuleGrainAsync();
 
         await Eventually.IsTrueAsync(
             async () => (await Grain.GetOverridesAsync(0)).Pages.Any(page => page.Overrides.Any(one => one.Key == "1")), "a node has offered its overrides");
