@@ -147,6 +147,9 @@ public sealed class FailoverTests
     private static async Task<RedisServer> StartSentinelAsync(RedisServer primary)
     {
         var sentinel = await RedisServer.StartAsync("--sentinel");
+
+        // After a delay of 2 s, Sentinel would suspend failovers for 30 s. Redis before version 7 refuses this command.
+        await sentinel.TellAsync($"SENTINEL DEBUG TILT-TRIGGER {(int)Patience.OfTest.TotalMilliseconds}");
         await sentinel.TellAsync($"SENTINEL MONITOR main 127.0.0.1 {primary.Port} 2");
         return sentinel;
     }
