@@ -1,5 +1,6 @@
 using Npgsql;
 using StackExchange.Redis;
+using Throttle.Server.Hosting;
 using Throttle.Silo;
 using Throttle.Silo.Backups;
 using Throttle.Silo.Data;
@@ -72,8 +73,15 @@ public sealed class StoreTests
         Assert.DoesNotContain("rule/ann", full.ToString(), StringComparison.Ordinal);
 
         await redis.TellAsync("CONFIG SET requirepass right");
-        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(RedisAddress.Parse($"{redis.ConnectionString},password=wrong")));
-        await Assert.ThrowsAsync<StoreRefusedException>(() => ConnectAsync(RedisAddress.Parse(redis.ConnectionString)));
+        await Task.WhenAll(ExpectRefusalAsync(",password=wrong"), ExpectRefusalAsync(""));
+
+        // The client waits out its whole time-out after a refusal. It may keep its default, because a start ends only for a refusal.
+        async Task ExpectRefusalAsync(string password)
+        {
+            var member = new MemberOptions { Redis = $"127.0.0.1:{redis.Port},connectRetry=1{password}" };
+            var start = Members.WaitForStoreAsync(member, _ => { }, CancellationToken.None);
+            await Assert.ThrowsAsync<ServerStartException>(() => start.WaitAsync(Patience.OfTest));
+        }
     }
 
     [RedisFact]
