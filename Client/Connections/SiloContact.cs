@@ -22,10 +22,14 @@ public static class SiloContact
     /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <returns>Whether the silo answers.</returns>
     /// <exception cref="AuthenticationException">The two refuse each other. The message says why.</exception>
-    public static async Task<bool> TryAsync(IPEndPoint silo, CertificateFiles? certificate, CancellationToken cancellationToken)
+    public static Task<bool> TryAsync(IPEndPoint silo, CertificateFiles? certificate, CancellationToken cancellationToken) =>
+        TryAsync(silo, certificate, TimeProvider.System, cancellationToken);
+
+    internal static async Task<bool> TryAsync(
+        IPEndPoint silo, CertificateFiles? certificate, TimeProvider time, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(silo);
-        using var patience = new CancellationTokenSource(Patience, TimeProvider.System);
+        using var patience = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
         using var socket = new Socket(silo.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try

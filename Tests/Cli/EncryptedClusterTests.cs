@@ -124,10 +124,21 @@ public sealed partial class EncryptedClusterTests : IAsyncLifetime
     public async Task Client_AtThePortForSilos_IsRefused()
     {
         var silo = await StartAsync("own/a");
-        Assert.True(await SiloContact.TryAsync(GatewayOf(silo), FilesOf("own/client"), default));
-        var port = silo.Services.GetRequiredService<IOptions<EndpointOptions>>().Value.SiloPort;
-        Assert.True(await SiloContact.TryAsync(new(IPAddress.Loopback, port), FilesOf("own/b"), default));
-        await Assert.ThrowsAsync<AuthenticationException>(() => SiloContact.TryAsync(new(IPAddress.Loopback, port), FilesOf("own/client"), default));
+        await ConnectAsync(silo, "own/client");
+        Assert.True(await SiloContact.TryAsync(SiloPortOf(silo), FilesOf("own/b"), default));
+        await Assert.ThrowsAsync<AuthenticationException>(() => SiloContact.TryAsync(SiloPortOf(silo), FilesOf("own/client"), default));
+    }
+
+    [Fact]
+    public async Task Contact_WithAGatewayThatWaitsForTheClient_CountsAsAnswered()
+    {
+        var silo = await StartAsync("own/a");
+        var clock = new SkippingClock();
+
+        // A skip before the handshake counts as no answer.
+        await Eventually.IsTrueAsync(
+            () => clock.SkipUntilAsync(SiloContact.TryAsync(GatewayOf(silo), FilesOf("own/client"), clock, default)),
+            "the gateway accepts the certificate");
     }
 
     [Fact]
@@ -175,7 +186,7 @@ public sealed partial class EncryptedClusterTests : IAsyncLifetime
             {
                 try
                 {
-                    return await SiloContact.TryAsync(GatewayOf(silo), FilesOf("foreign/client"), default);
+                    return await SiloContact.TryAsync(SiloPortOf(silo), FilesOf("foreign/b"), default);
                 }
                 catch (AuthenticationException)
                 {
@@ -183,6 +194,7 @@ public sealed partial class EncryptedClusterTests : IAsyncLifetime
                 }
             },
             "the silo has the new certificate");
+        await ConnectAsync(silo, "foreign/client");
         await Assert.ThrowsAsync<AuthenticationException>(() => SiloContact.TryAsync(GatewayOf(silo), FilesOf("own/client"), default));
     }
 
@@ -191,6 +203,16 @@ public sealed partial class EncryptedClusterTests : IAsyncLifetime
 
     private static IPEndPoint GatewayOf(ThrottleServer silo) =>
         new(IPAddress.Loopback, silo.Services.GetRequiredService<IOptions<EndpointOptions>>().Value.GatewayPort);
+
+    private static IPEndPoint SiloPortOf(ThrottleServer silo) =>
+        new(IPAddress.Loopback, silo.Services.GetRequiredService<IOptions<EndpointOptions>>().Value.SiloPort);
+
+    private async Task ConnectAsync(ThrottleServer silo, string certificate)
+    {
+        using var client = NewClient(GatewayOf(silo), certificate);
+        await client.StartAsync();
+        await client.StopAsync();
+    }
 
     private string Shown(string message, ThrottleServer silo)
     {
