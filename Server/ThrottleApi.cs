@@ -64,6 +64,9 @@ public static class ThrottleApi
     public static IEndpointRouteBuilder MapThrottle(this IEndpointRouteBuilder routes)
     {
         ArgumentNullException.ThrowIfNull(routes);
+
+        // The container disposes only of services that it has handed out.
+        _ = routes.ServiceProvider.GetService<Callers>();
         foreach (var front in routes.ServiceProvider.GetServices<IFront>())
         {
             front.MapEndpoints(routes);

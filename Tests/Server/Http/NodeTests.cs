@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using Throttle.Core.Rules;
@@ -129,6 +131,31 @@ public sealed class NodeTests
         await node.Node.StopAsync();
 
         await Assert.ThrowsAnyAsync<HttpRequestException>(() => waiting);
+    }
+
+    [Fact]
+    public async Task Dispose_OfAServerThatNobodyAsked_EndsAllItsMetrics()
+    {
+        var isOurs = new AsyncLocal<bool>();
+        var open = new ConcurrentDictionary<Instrument, bool>();
+        using var listener = new MeterListener();
+        listener.MeasurementsCompleted = (instrument, _) => open.TryRemove(instrument, out bool _);
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (isOurs.Value && instrument.Meter.Name == "Throttle")
+            {
+                open[instrument] = true;
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.Start();
+        isOurs.Value = true;
+        var node = await TestNode.StartAsync();
+        Assert.NotEmpty(open);
+
+        await node.DisposeAsync();
+
+        Assert.Empty(open.Keys.Select(instrument => instrument.Name));
     }
 
     /// <summary>Waits until nobody listens at the address.</summary>
