@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.Hosting;
+using Throttle.Server.Http;
 
 namespace Throttle.Server.Hosting;
 
@@ -7,7 +8,8 @@ namespace Throttle.Server.Hosting;
 /// Stops the fronts before the engine. First the server reports that it is not ready. After a delay it refuses new connections, and
 /// requests in flight finish. They get at most two thirds of the time, so that a silo can hand over its buckets in the rest.
 /// </summary>
-internal sealed class RequestDrain(IServer server, IHostApplicationLifetime lifetime, ServerOptions options) : IHostedLifecycleService
+internal sealed class RequestDrain(IServer server, IHostApplicationLifetime lifetime, ServerOptions options, ThrottleApiOptions api)
+    : IHostedLifecycleService
 {
     private int _hasDelayed;
 
@@ -18,11 +20,11 @@ internal sealed class RequestDrain(IServer server, IHostApplicationLifetime life
         // The host can be stopped twice, for example once more when it is disposed.
         if (Interlocked.Exchange(ref _hasDelayed, 1) == 0)
         {
-            await Task.Delay(options.DrainDelay, TimeProvider.System, cancellationToken)
+            await Task.Delay(options.DrainDelay, api.RealTime, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        using var share = new CancellationTokenSource(options.DrainTimeout * 2 / 3, TimeProvider.System);
+        using var share = new CancellationTokenSource(options.DrainTimeout * 2 / 3, api.RealTime);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(share.Token, cancellationToken);
         await server.StopAsync(either.Token).ConfigureAwait(false);
     }

@@ -35,8 +35,7 @@ public sealed partial class PatienceTests
         ("FixtureServer.cs", "Timeout"),
         ("RedisCluster.cs", "--cluster-node-timeout"),
 
-        // No clock reaches the host's stop or a command's start. Nothing ever answers these waits, so the machine's speed does not matter.
-        ("NodeTests.cs", "DrainTimeout"),
+        // No clock reaches a command's start. Nothing ever answers these waits, so the machine's speed does not matter.
         ("SiloCommandTests.cs", "--join-timeout"),
         ("SiloCommandTests.cs", "connectRetry=0"),
     ];

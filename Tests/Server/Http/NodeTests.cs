@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core.Rules;
 using Throttle.Server.Hosting;
+using Throttle.Server.Http;
 
 namespace Throttle.Tests.Server.Http;
 
@@ -121,15 +123,22 @@ public sealed class NodeTests
             rules:
               - { id: jobs, limit: { algorithm: concurrency, limit: 1, lease: 1h } }
             """,
-            o => o.Options.DrainTimeout = TimeSpan.FromMilliseconds(100));
+            o => o.Options.DrainTimeout = TimeSpan.FromHours(1));
+        var clock = new SkippingClock();
+        node.Node.Services.GetRequiredService<ThrottleApiOptions>().RealTime = clock;
         await node.AskAsync("""{"attributes":{}}""");
         using var client = node.NewClient();
         var waiting = client.PostAsync("/v1/acquire", new StringContent("""{"attributes":{},"wait":"5s"}"""));
         var engine = Assert.IsType<Throttle.Core.Local.LocalThrottle>(node.Node.Throttle);
         await Eventually.IsTrueAsync(() => engine.WaiterCount == 1, "the request waits in the engine");
 
-        await node.Node.StopAsync();
+        var stop = node.Node.StopAsync();
+        await RefusedAsync(client.BaseAddress!);
+        clock.Skip(TimeSpan.FromMinutes(30));
+        Assert.False(waiting.IsCompleted);
+        clock.Skip(TimeSpan.FromMinutes(10));
 
+        await stop.WaitAsync(Patience.OfTest);
         await Assert.ThrowsAnyAsync<HttpRequestException>(() => waiting);
     }
 
