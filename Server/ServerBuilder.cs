@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Server.Hosting;
 using Throttle.Server.Metrics;
 using Throttle.Server.Webhooks;
@@ -40,6 +41,9 @@ public sealed class ServerBuilder
 
     /// <summary>The standard variables <c>OTEL_*</c>, which say where metrics and traces are sent.</summary>
     internal IConfiguration Telemetry { get; set; } = OtlpServices.ReadVariables();
+
+    /// <summary>Adds services before those of the engine. Only tests set it.</summary>
+    internal Action<IServiceCollection>? AddServices { get; init; }
 
     internal bool LogsJson => LogFormat.IsJson(_configuration);
 

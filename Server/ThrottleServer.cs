@@ -209,6 +209,7 @@ public sealed partial class ThrottleServer : IAsyncDisposable
         builder.Services.AddThrottleWebhooks(_api.Clock, options.Webhooks);
         builder.Services.AddThrottleApi(_api, _parts);
         builder.AddOtlp(options.Telemetry, _parts.SelectMany(part => part.Traces));
+        options.AddServices?.Invoke(builder.Services);
         await _engine.AddToAsync(builder, new(_options, _api.Clock, _rules.Current, _rules.Path, configuration, say), cancellationToken).ConfigureAwait(false);
         AddRules(builder.Services);
         AddReloading(builder.Services, options);

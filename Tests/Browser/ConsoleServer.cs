@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Throttle.Server;
 using Throttle.Server.Local;
@@ -12,9 +13,6 @@ namespace Throttle.Tests.Browser;
 internal sealed class ConsoleServer : IAsyncDisposable
 {
     private const string Token = "the-operator's-token";
-
-    /// <summary>Long enough for a silo that does not answer to stay a member until the test has seen it.</summary>
-    private const string DetectionTime = "2m";
 
     private const string Rules = """
         version: 1
@@ -39,6 +37,9 @@ internal sealed class ConsoleServer : IAsyncDisposable
     /// <summary>The services of the first server.</summary>
     public IServiceProvider Services => _servers[0].Services;
 
+    /// <summary>The clock of the silos' time-outs.</summary>
+    public SkippingClock Timeouts { get; } = new();
+
     /// <summary>Starts the servers.</summary>
     /// <param name="silos">The number of silos; 0 for a node without Orleans.</param>
     /// <param name="text">The rule file.</param>
@@ -49,7 +50,10 @@ internal sealed class ConsoleServer : IAsyncDisposable
         var rules = server._folder.Write("rules.yaml", text);
         for (var i = 0; i < Math.Max(1, silos); i++)
         {
-            var builder = new ServerBuilder(silos == 0 ? new LocalEngine() : new SiloEngine());
+            var builder = new ServerBuilder(silos == 0 ? new LocalEngine() : new SiloEngine())
+            {
+                AddServices = services => services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, server.Timeouts),
+            };
             var options = new Dictionary<string, string?>
             {
                 ["Urls"] = "http://127.0.0.1:0",
@@ -64,7 +68,7 @@ internal sealed class ConsoleServer : IAsyncDisposable
                 options["Cluster:Primary"] = $"127.0.0.1:{server._primary}";
                 options["Cluster:SiloPort"] = i == 0 ? server._primary : FreePorts.Take().ToString(CultureInfo.InvariantCulture);
                 options["Cluster:GatewayPort"] = "0";
-                options["Cluster:DetectionTime"] = DetectionTime;
+                options["Cluster:DetectionTime"] = Patience.OfDetection;
             }
 
             builder.Bind("/no/such/folder", options);
@@ -88,7 +92,7 @@ internal sealed class ConsoleServer : IAsyncDisposable
             "--primary", $"127.0.0.1:{_primary}",
             "--silo-port", FreePorts.Take().ToString(CultureInfo.InvariantCulture),
             "--gateway-port", "0",
-            "--detection-time", DetectionTime);
+            "--detection-time", Patience.OfDetection);
         await silo.WaitForOutputAsync("throttle listens on");
         return silo;
     }

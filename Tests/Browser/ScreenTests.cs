@@ -62,14 +62,16 @@ public sealed class ScreenTests(Chromium chromium) : BrowserTest(chromium)
 
         other.Freeze();
 
-        await Assertions.Expect(page.GetByText("1 of 2 nodes does not answer")).ToBeVisibleAsync();
+        await SkipUntilShownAsync("1 of 2 nodes does not answer");
         await ConsoleServer.ShowAsync(page, "Overview");
-        await Assertions.Expect(page.GetByText("does not answer. The numbers lack its part.")).ToBeVisibleAsync();
+        await SkipUntilShownAsync("does not answer. The numbers lack its part.");
 
         // If the other silo were killed, the first would wait half a minute for it when it stops.
         other.Thaw();
         other.Terminate();
         await other.WaitForExitAsync();
+
+        Task SkipUntilShownAsync(string text) => server.Timeouts.SkipUntilAsync(Assertions.Expect(page.GetByText(text)).ToBeVisibleAsync());
     }
 
     [BrowserFact]

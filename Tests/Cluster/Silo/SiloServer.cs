@@ -33,7 +33,7 @@ internal static class SiloServer
         }
 
         var engine = new SiloEngine(() => IPAddress.Loopback, hasCommonClock: virtualClock is not null);
-        var server = new ServerBuilder(ConfiguredEngine.Around(engine, addServices));
+        var server = new ServerBuilder(engine) { AddServices = addServices };
         server.Bind("/no/such/folder", values);
         server.Options.VirtualClock = virtualClock;
         configure?.Invoke(server);
