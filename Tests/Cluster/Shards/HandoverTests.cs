@@ -160,7 +160,7 @@ public sealed class HandoverTests
             },
             Buckets = options =>
             {
-                (options.RebalanceInterval, options.OpensUnusedShards) = (TimeSpan.FromMilliseconds(200), false);
+                options.RebalanceInterval = TimeSpan.FromMilliseconds(200);
                 configure?.Invoke(options);
             },
         });

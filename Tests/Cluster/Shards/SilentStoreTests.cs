@@ -116,7 +116,6 @@ public sealed class SilentStoreTests
         Services = services => services.AddSingleton(log).AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, new SkippingClock()),
         Buckets = options =>
         {
-            options.OpensUnusedShards = false;
             configure(options);
         },
     });
