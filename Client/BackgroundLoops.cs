@@ -42,7 +42,8 @@ internal sealed partial class BackgroundLoops(TimeProvider time, ILogger log, Ca
         return Task.CompletedTask;
     });
 
-    /// <summary>Runs a loop that waits by itself, such as the reader of a stream, until it returns. It must observe <see cref="Stopping"/>.</summary>
+    /// <summary>Runs a loop that waits by itself, such as the reader of a stream, until it returns.</summary>
+    /// <remarks>The loop must observe <see cref="Stopping"/>.</remarks>
     public void Run(string job, Func<Task> loop)
     {
         var running = SuperviseAsync(job, loop);

@@ -34,7 +34,9 @@ internal sealed partial class BackgroundStart(IHostedService client, TimeSpan ti
 
     /// <summary>Returns the filter for failed connections. Orleans' own gives up after three minutes.</summary>
     public static IClientConnectionRetryFilter FilterOf(IServiceProvider services, IClientConnectionRetryFilter usual) =>
-        OptionsOf(services).StartsWithoutCluster ? new EndlessRetries(ClockOf(services), services.GetRequiredService<ILogger<BackgroundStart>>()) : usual;
+        OptionsOf(services).StartsWithoutCluster
+            ? new EndlessRetries(ClockOf(services), services.GetRequiredService<ILogger<BackgroundStart>>())
+            : usual;
 
     /// <summary>Waits for one time-out at most, so that a healthy cluster decides the first requests.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)

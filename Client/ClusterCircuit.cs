@@ -55,7 +55,8 @@ internal sealed partial class ClusterCircuit(
         }
 
         var answered = WhenAnsweredAsync();
-        await answered.WaitAsync(Timeouts.OfCall(options.Value.Timeout, time), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var timeout = Timeouts.OfCall(options.Value.Timeout, time);
+        await answered.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         return answered.IsCompleted;
     }

@@ -55,7 +55,12 @@ internal sealed partial class ClusterFormat(
 
         async Task FollowAsync<T>(IAsyncEnumerable<T>? updates)
         {
-            await foreach (var _ in (manifests is null || updates is null ? AsyncEnumerable.Empty<T>() : updates).WithCancellation(loops.Stopping).ConfigureAwait(false))
+            if (manifests is null || updates is null)
+            {
+                return;
+            }
+
+            await foreach (var _ in updates.WithCancellation(loops.Stopping).ConfigureAwait(false))
             {
                 Has(Latest);
             }

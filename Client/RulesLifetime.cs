@@ -10,7 +10,8 @@ namespace Throttle.Client;
 /// Starts and stops the rules together with the cluster client, or with a silo that lacks Throttle's grains, in whatever order the services were
 /// registered. A silo that has the grains starts its rules itself.
 /// </summary>
-internal sealed class RulesLifetime(IServiceProvider services, ClusterCircuit circuit, IOptions<ThrottleClientOptions> options, ContactClock? clock = null)
+internal sealed class RulesLifetime(
+    IServiceProvider services, ClusterCircuit circuit, IOptions<ThrottleClientOptions> options, ContactClock? clock = null)
     : ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleParticipant<ISiloLifecycle>
 {
     public void Participate(IClusterClientLifecycle lifecycle) => Subscribe(

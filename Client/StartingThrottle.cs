@@ -32,7 +32,8 @@ internal sealed class StartingThrottle(IThrottle engine, Task ready, ThrottleCli
         cancellationToken.ThrowIfCancellationRequested();
         if (!ready.IsCompleted && !_isLate)
         {
-            await ready.WaitAsync(Timeouts.OfCall(options.Timeout, time), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var timeout = Timeouts.OfCall(options.Timeout, time);
+            await ready.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
             _isLate = true;
         }

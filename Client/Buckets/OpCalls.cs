@@ -17,7 +17,8 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls)
     private int _repeating;
 
     /// <summary>Runs an operation. A withdrawal cannot be cancelled.</summary>
-    public ValueTask<Answer<TResult>> RunAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
+    public ValueTask<Answer<TResult>> RunAsync<TResult>(
+        KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
         op is WithdrawOp ? WithdrawAsync(bucket, call, op) : SendAsync(bucket, call, op, cancellationToken);
 
     /// <summary>Updates the rules of this process after a bucket has reported that it has others.</summary>

@@ -77,7 +77,8 @@ internal sealed partial class RecordSweep(
         {
             if (markedAt is null || context.RealTime.GetElapsedTime(markedAt.Value) > SweepPause)
             {
-                (trusted, markedAt) = (await clock.AdvanceAsync(context.Clock.Now, _loops.Stopping).ConfigureAwait(false), context.RealTime.GetTimestamp());
+                trusted = await clock.AdvanceAsync(context.Clock.Now, _loops.Stopping).ConfigureAwait(false);
+                markedAt = context.RealTime.GetTimestamp();
             }
 
             var began = context.RealTime.GetTimestamp();

@@ -61,7 +61,8 @@ internal sealed class RedisPrimary : IAsyncDisposable
         try
         {
             var server = sentinels is null ? null : await sentinels.First.ConfigureAwait(false);
-            return new(options, unusedKey, loops, sentinels, server, await ConnectionMultiplexer.ConnectAsync(OptionsFor(options, server)).ConfigureAwait(false));
+            var redis = await ConnectionMultiplexer.ConnectAsync(OptionsFor(options, server)).ConfigureAwait(false);
+            return new(options, unusedKey, loops, sentinels, server, redis);
         }
         catch
         {
