@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.Hosting;
-using Throttle.Server.Http;
 
 namespace Throttle.Server.Hosting;
 
@@ -8,8 +7,7 @@ namespace Throttle.Server.Hosting;
 /// Stops the fronts before the engine. First the server reports that it is not ready. After a delay it refuses new connections, and
 /// requests in flight finish. They get at most two thirds of the time, so that a silo can hand over its buckets in the rest.
 /// </summary>
-internal sealed class RequestDrain(IServer server, IHostApplicationLifetime lifetime, ServerOptions options, ThrottleApiOptions api)
-    : IHostedLifecycleService
+internal sealed class RequestDrain(IServer server, IHostApplicationLifetime lifetime, ServerOptions options) : IHostedLifecycleService
 {
     private int _hasDelayed;
 
@@ -20,11 +18,11 @@ internal sealed class RequestDrain(IServer server, IHostApplicationLifetime life
         // The host can be stopped twice, for example once more when it is disposed.
         if (Interlocked.Exchange(ref _hasDelayed, 1) == 0)
         {
-            await Task.Delay(options.DrainDelay, api.RealTime, cancellationToken)
+            await Task.Delay(options.DrainDelay, options.DrainClock, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        using var share = new CancellationTokenSource(options.DrainTimeout * 2 / 3, api.RealTime);
+        using var share = new CancellationTokenSource(options.DrainTimeout * 2 / 3, options.DrainClock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(share.Token, cancellationToken);
         await server.StopAsync(either.Token).ConfigureAwait(false);
     }

@@ -144,6 +144,9 @@ public sealed class ServerOptions : IValidatableObject
     /// <summary>The <see cref="DrainTimeout"/> if it was set.</summary>
     internal TimeSpan? ChosenDrainTimeout { get; private set; }
 
+    /// <summary>The clock of the wait for requests at a stop. Only tests replace it.</summary>
+    internal TimeProvider DrainClock { get; set; } = TimeProvider.System;
+
     /// <summary>The time for which a stopping server still accepts requests.</summary>
     [Option("--drain-delay", "DURATION", "A stopping server reports that it is not ready, but still accepts requests for this long. Load balancers need this time to notice.")]
     [Range(typeof(TimeSpan), "0:00:00", "1:00:00")]

@@ -28,8 +28,8 @@ public sealed class ThrottleApiOptions
     /// </summary>
     public TimeProvider Clock { get; set; } = TimeProvider.System;
 
-    /// <summary>The clock of the waits for other nodes, and for requests at a stop. Only tests replace it.</summary>
-    internal TimeProvider RealTime { get; set; } = TimeProvider.System;
+    /// <summary>The clock of the wait for other nodes. Only tests replace it.</summary>
+    internal TimeProvider RealTime { get; init; } = TimeProvider.System;
 
     /// <summary>Returns the fault of the current rule file. The function may be null; it returns null while the file is valid.</summary>
     public Func<Exception?>? RuleFileError { get; set; }

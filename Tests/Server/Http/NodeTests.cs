@@ -5,7 +5,6 @@ using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core.Rules;
 using Throttle.Server.Hosting;
-using Throttle.Server.Http;
 
 namespace Throttle.Tests.Server.Http;
 
@@ -125,7 +124,7 @@ public sealed class NodeTests
             """,
             o => o.Options.DrainTimeout = TimeSpan.FromHours(1));
         var clock = new SkippingClock();
-        node.Node.Services.GetRequiredService<ThrottleApiOptions>().RealTime = clock;
+        node.Node.Services.GetRequiredService<ServerOptions>().DrainClock = clock;
         await node.AskAsync("""{"attributes":{}}""");
         using var client = node.NewClient();
         var waiting = client.PostAsync("/v1/acquire", new StringContent("""{"attributes":{},"wait":"5s"}"""));
