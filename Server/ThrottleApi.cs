@@ -36,8 +36,8 @@ public static class ThrottleApi
         services.AddSingleton(provider => new AdminBuckets(
             provider.GetRequiredService<IThrottle>(), provider.GetRequiredService<IRules>(), provider.GetRequiredService<AuditTrail>(), options.Clock));
         services.AddSingleton<AnswerReplay>().AddSingleton<GrpcReplay>();
-        var callers = new Callers(() => options.AdminToken, options.Tokens, TimeProvider.System);
-        services.AddSingleton(_ => callers).AddTokenPolicies(callers);
+        services.AddSingleton(_ => new Callers(() => options.AdminToken, options.Tokens, TimeProvider.System));
+        services.AddTokenPolicies();
         services.ConfigureOpenTelemetryMeterProvider(metrics => metrics.AddMeter([.. fronts.SelectMany(front => front.Meters)]));
         foreach (var front in fronts)
         {
@@ -64,9 +64,6 @@ public static class ThrottleApi
     public static IEndpointRouteBuilder MapThrottle(this IEndpointRouteBuilder routes)
     {
         ArgumentNullException.ThrowIfNull(routes);
-
-        // The container disposes only of services that it has handed out.
-        _ = routes.ServiceProvider.GetService<Callers>();
         foreach (var front in routes.ServiceProvider.GetServices<IFront>())
         {
             front.MapEndpoints(routes);

@@ -39,7 +39,7 @@ public static class TokenPolicies
     internal static readonly AccessToken LocalToken = new(Callers.Local, AccessScopes.Admin, "");
 
     /// <summary>Adds the policies for the scopes.</summary>
-    internal static void AddTokenPolicies(this IServiceCollection services, Callers callers)
+    internal static void AddTokenPolicies(this IServiceCollection services)
     {
         foreach (var (policy, scope) in new[]
         {
@@ -48,8 +48,13 @@ public static class TokenPolicies
         {
             services.AddTokenPolicy(policy, token =>
             {
-                (token.Scope, token.AllowsPassword) = (scope, scope == AccessScopes.Read);
-                (token.HaveTokens, token.Check) = (() => callers.HaveTokens, callers.Check);
+                token.Scope = scope;
+                token.AllowsPassword = scope == AccessScopes.Read;
+            });
+            services.AddOptions<TokenOptions>(policy).Configure<Callers>((token, callers) =>
+            {
+                token.HaveTokens = () => callers.HaveTokens;
+                token.Check = callers.Check;
             });
         }
     }
