@@ -8,15 +8,12 @@ using Throttle.Tests.Server.Http;
 namespace Throttle.Tests.Server.Gubernator;
 
 /// <summary>gubernator's published answers, over HTTP and over gRPC; each row after those of its case before it.</summary>
-public sealed class GubernatorTableTests : IAsyncLifetime
+public sealed class GubernatorTableTests(GubernatorTableTests.SharedServer server) : IClassFixture<GubernatorTableTests.SharedServer>
 {
     private const string Table = "gubernator.tsv";
+    private static readonly TimeSpan Week = TimeSpan.FromDays(7);
     private static int s_keys;
-    private TestNode? _node;
-
-    public async Task InitializeAsync() => _node = await TestNode.StartAsync(configure: GrpcCaller.Listen);
-
-    public async Task DisposeAsync() => await _node!.DisposeAsync();
+    private readonly TestNode _node = server.Node!;
 
     [Theory]
     [MemberData(nameof(TableReader.Rows), Table, MemberType = typeof(TableReader))]
@@ -30,7 +27,11 @@ public sealed class GubernatorTableTests : IAsyncLifetime
     {
         var rows = TableReader.Read(Table).Where(r => string.Equals(r["case"], name, StringComparison.Ordinal)).Take(row + 1).ToArray();
         var key = $"account:{Interlocked.Increment(ref s_keys)}";
-        var clock = _node!.Node.VirtualClock!;
+        var clock = _node.Node.VirtualClock!;
+
+        // Each row has its own key, and begins at the same time of the week.
+        var timeOfWeek = TimeSpan.FromTicks((clock.GetUtcNow() - TestNode.Start).Ticks % Week.Ticks);
+        clock.Advance(Week - timeOfWeek);
         var began = clock.GetUtcNow();
         foreach (var current in rows)
         {
@@ -61,7 +62,7 @@ public sealed class GubernatorTableTests : IAsyncLifetime
 
     private async Task<JsonElement> AskGrpcAsync(string key, IReadOnlyDictionary<string, string> row)
     {
-        using var caller = new GrpcCaller(_node!.Node);
+        using var caller = new GrpcCaller(_node.Node);
         var answer = await caller.AskAsync<GetRateLimitsReq, GetRateLimitsResp>("pb.gubernator.V1/GetRateLimits", GetRateLimitsReq.Parser.ParseJson(BodyOf(key, row)));
         var json = new JsonFormatter(JsonFormatter.Settings.Default.WithFormatDefaultValues(true).WithPreserveProtoFieldNames(true));
         using var document = JsonDocument.Parse(json.Format(Assert.Single(answer.Responses)));
@@ -70,7 +71,7 @@ public sealed class GubernatorTableTests : IAsyncLifetime
 
     private async Task<JsonElement> AskAsync(string key, IReadOnlyDictionary<string, string> row)
     {
-        var (status, body) = await _node!.AskAsync(BodyOf(key, row), "/v1/GetRateLimits");
+        var (status, body) = await _node.AskAsync(BodyOf(key, row), "/v1/GetRateLimits");
         Assert.True(status == 200, body);
         using var document = JsonDocument.Parse(body);
         return document.RootElement.GetProperty("responses")[0].Clone();
@@ -79,4 +80,13 @@ public sealed class GubernatorTableTests : IAsyncLifetime
     private static string? Text(JsonElement answer, string name) => answer.GetProperty(name).GetString();
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+
+    public sealed class SharedServer : IAsyncLifetime
+    {
+        internal TestNode? Node { get; private set; }
+
+        public async Task InitializeAsync() => Node = await TestNode.StartAsync(configure: GrpcCaller.Listen);
+
+        public async Task DisposeAsync() => await Node!.DisposeAsync();
+    }
 }

@@ -7,35 +7,48 @@ public sealed class PublishedTests
     private const string Crab = "throttlecrab.tsv";
     private const string Gcra = "gcra.tsv";
 
+    /// <summary>The replies to each case. Its rows share one replay.</summary>
+    private static readonly Dictionary<(string File, string Name), List<string>> Replies = [];
+
     [Theory]
     [MemberData(nameof(Rows), Cell)]
-    public Task RedisCell_Row_IsAnsweredAsPublished(string name, int row) => ReplayAsync(Cell, name, row);
+    public Task RedisCell_Row_IsAnsweredAsPublished(string name, int row) => CheckAsync(Cell, name, row);
 
     [Theory]
     [MemberData(nameof(Rows), Crab)]
-    public Task Throttlecrab_Row_IsAnsweredAsPublished(string name, int row) => ReplayAsync(Crab, name, row);
+    public Task Throttlecrab_Row_IsAnsweredAsPublished(string name, int row) => CheckAsync(Crab, name, row);
 
     [Theory]
     [MemberData(nameof(Rows), Gcra)]
-    public Task Gcra_Row_IsAnsweredAsPublished(string name, int row) => ReplayAsync(Gcra, name, row);
+    public Task Gcra_Row_IsAnsweredAsPublished(string name, int row) => CheckAsync(Gcra, name, row);
 
     public static TheoryData<string, int> Rows(string file) => PublishedTable.Rows(file);
 
-    private static async Task ReplayAsync(string file, string name, int last)
+    private static async Task CheckAsync(string file, string name, int row)
+    {
+        var rows = PublishedTable.Case(file, name);
+        if (!Replies.TryGetValue((file, name), out var replies))
+        {
+            replies = await ReplayAsync(rows);
+            Replies.Add((file, name), replies);
+        }
+
+        AssertIs(rows[row].Reply, replies[row]);
+    }
+
+    private static async Task<List<string>> ReplayAsync(PublishedTable.Row[] rows)
     {
         await using var node = await RedisNode.StartAsync();
         using var client = node.Connect();
-        var rows = PublishedTable.Case(file, name);
-        for (var i = 0; i <= last; i++)
+        var replies = new List<string>();
+        for (var i = 0; i < rows.Length; i++)
         {
             node.Clock.Advance(rows[i].At - (i == 0 ? TimeSpan.Zero : rows[i - 1].At));
             client.Send(rows[i].Command + "\r\n");
-            var reply = client.Read();
-            if (i == last)
-            {
-                AssertIs(rows[i].Reply, reply);
-            }
+            replies.Add(client.Read());
         }
+
+        return replies;
     }
 
     private static void AssertIs(string expected, string actual)
