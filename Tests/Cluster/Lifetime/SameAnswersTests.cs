@@ -34,20 +34,14 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task Steps_WhereverTheBucketIs_GetTheSameAnswers(string algorithm, Durability durability)
-    {
-        for (var seed = 0; seed < 8; seed++)
-        {
-            var logs = await Task.WhenAll(silos.All.Select(cluster => RunAsync(cluster, Algorithms[algorithm], durability, seed)));
-            for (var step = 0; step < logs[0].Count; step++)
-            {
-                if (logs.Any(log => log[step] != logs[0][step]))
-                {
-                    Assert.Fail(string.Join('\n', [$"seed {seed}, after", .. logs[0][..step].TakeLast(7), "these differ:", .. logs.Select(log => log[step])]));
-                }
-            }
-        }
-    }
+    public Task Steps_WhereverTheBucketIs_GetTheSameAnswers(string algorithm, Durability durability) =>
+        CompareAsync(algorithm, durability, seeds: [0, 1]);
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    [Trait("Category", "Exhaustive")]
+    public Task Steps_OfMoreSeeds_GetTheSameAnswers(string algorithm, Durability durability) =>
+        CompareAsync(algorithm, durability, seeds: [2, 3, 4, 5, 6, 7]);
 
     [Theory]
     [InlineData(Durability.Memory, 0)]
@@ -89,6 +83,21 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
             await ThrottleCluster.RulesOf(cluster.Silos[0]).ReplaceAsync([rule with { Limit = LimitBy.TokenBucket("r", 60, "1/h", "user").Limit }]);
 
             Assert.Equal(29, await cluster.TakeAsync(user));
+        }
+    }
+
+    private async Task CompareAsync(string algorithm, Durability durability, int[] seeds)
+    {
+        foreach (var seed in seeds)
+        {
+            var logs = await Task.WhenAll(silos.All.Select(cluster => RunAsync(cluster, Algorithms[algorithm], durability, seed)));
+            for (var step = 0; step < logs[0].Count; step++)
+            {
+                if (logs.Any(log => log[step] != logs[0][step]))
+                {
+                    Assert.Fail(string.Join('\n', [$"seed {seed}, after", .. logs[0][..step].TakeLast(7), "these differ:", .. logs.Select(log => log[step])]));
+                }
+            }
         }
     }
 
