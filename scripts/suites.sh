@@ -33,8 +33,9 @@ run() {
   shift 2
 
   # The tests start hundreds of short processes, which spend most of their time in the JIT compiler. So a method is optimized only after
-  # 0x400 calls, and compiled code is not mapped a second time.
-  if ! DOTNET_TC_CallCountThreshold=400 DOTNET_EnableWriteXorExecute=0 \
+  # 0x400 calls, and compiled code is not mapped a second time. Calls are counted at once: .NET would wait until no new method
+  # is being compiled, which hardly ever happens in a suite.
+  if ! DOTNET_TC_CallCountThreshold=400 DOTNET_TC_CallCountingDelayMs=0 DOTNET_EnableWriteXorExecute=0 \
     dotnet test "Tests/$suite/bin/Checked/net10.0/Throttle.Tests.$suite.dll" --filter "$filter" --results-directory "$results" \
     --logger "trx;LogFileName=$suite.trx" --logger 'console;verbosity=normal' "$@" >"$results/$suite.log" 2>&1; then
     touch "$results/failed"

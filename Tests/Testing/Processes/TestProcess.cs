@@ -195,6 +195,9 @@ public sealed class TestProcess : IAsyncDisposable
             start.Environment.Remove(name);
         }
 
+        // ./test sets it for the suites. It slows down a program that runs for seconds.
+        start.Environment.Remove("DOTNET_TC_CallCountingDelayMs");
+
         // The upgrade test compiles this file without the hook.
         if (typeof(TestProcess).Assembly.GetType("StartupHook") is { } hook)
         {
