@@ -80,7 +80,9 @@ public sealed class StoreTests
         {
             var member = new MemberOptions { Redis = $"127.0.0.1:{redis.Port},connectRetry=1{password}" };
             var start = Members.WaitForStoreAsync(member, _ => { }, CancellationToken.None);
-            await Assert.ThrowsAsync<ServerStartException>(() => start.WaitAsync(Patience.OfTest));
+            var refusal = await Assert.ThrowsAsync<ServerStartException>(() => start.WaitAsync(Patience.OfTest));
+            Assert.Contains("authentication failed", refusal.Message, StringComparison.Ordinal);
+            Assert.DoesNotContain("--join-timeout", refusal.Message, StringComparison.Ordinal);
         }
     }
 
