@@ -29,11 +29,12 @@ internal sealed class ApplicationCluster : IAsyncDisposable, ILogger, ILoggerPro
 
         // The test host has no public switch for the directory that applications have in production.
         typeof(InProcessTestClusterOptions).GetProperty("UseTestClusterGrainDirectory", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(builder.Options, false);
-        _cluster = builder.ConfigureSilo((_, silo) =>
+        builder.ConfigureSilo((_, silo) =>
         {
             silo.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 1_000).ConfigureLogging(logging => logging.AddProvider(this));
             _next?.Invoke(silo);
-        }).Build();
+        });
+        _cluster = ClusterPorts.Build(builder);
     }
 
     public Rule[] Rules { get; set; }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
 using Throttle.Core;
+using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Guest;
 
@@ -11,7 +12,7 @@ public sealed class KitCluster : IAsyncLifetime
     {
         var builder = new InProcessTestClusterBuilder { Options = { ConfigureFileLogging = false } };
         Kit = builder.AddThrottle();
-        Host = builder.Build();
+        Host = ClusterPorts.Build(builder);
     }
 
     public ThrottleTestKit Kit { get; }

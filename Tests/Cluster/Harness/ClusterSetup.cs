@@ -41,7 +41,7 @@ public sealed record ClusterSetup
     public SkippingClock? ClientTimeouts { get; init; }
 
     /// <summary>The clock of the silos' time-outs.</summary>
-    public SkippingClock SiloTimeouts { get; } = new();
+    public SkippingClock SiloTimeouts { get; init; } = new();
 
     /// <summary>Returns the throttle that tests ask in a silo or in the client.</summary>
     public Func<IServiceProvider, IThrottle> Throttle { get; init; } = services => services.GetRequiredService<IThrottle>();

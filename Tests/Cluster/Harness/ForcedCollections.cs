@@ -5,8 +5,8 @@ namespace Throttle.Tests.Cluster.Harness;
 
 /// <summary>
 /// Makes <see cref="GC.GetTotalMemory"/> collect nothing in this process. Orleans calls it whenever a silo starts, ignores the result, and has no
-/// option against it. With hundreds of silos, those full collections would take a third of the suite's time. A test that measures memory calls
-/// <see cref="GC.Collect()"/> itself.
+/// option against it. With hundreds of silos, those full collections would take a third of the suite's time. A test that measures memory
+/// needs a process of its own.
 /// </summary>
 internal static class ForcedCollections
 {

@@ -27,7 +27,8 @@ public sealed class ClusterContactTests
         {
             Silos = 1,
             Rules = [LimitBy.TokenBucket("fast", 10, "1/m", "user") with { OnError = OnError.Deny, Durability = Durability.Memory }],
-            Services = services => StopWatching(services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, timeouts)),
+            SiloTimeouts = timeouts,
+            Services = services => StopWatching(services),
         });
         var services = cluster.Silos[0].ServiceProvider;
         var owned = services.GetRequiredService<OwnedBuckets>();

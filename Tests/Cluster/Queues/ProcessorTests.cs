@@ -62,7 +62,7 @@ public sealed class ProcessorTests
             host.ConfigureContainer(new DefaultServiceProviderFactory(new() { ValidateScopes = true }));
             AddTo(host.Services);
         });
-        await using var cluster = builder.Build();
+        await using var cluster = ClusterPorts.Build(builder);
         await cluster.DeployAsync();
 
         await cluster.Client.GetLeakyBucket("mail", "1").EnqueueAsync("first", "hello");
