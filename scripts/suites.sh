@@ -63,7 +63,7 @@ show_progress() {
   local next=$((SECONDS + 30))
 
   # Ctrl+C does not reach the background jobs of a script.
-  trap 'jobs -pr | stop; exit 130' INT TERM
+  trap 'jobs -pr | stop; say "Interrupted."; exit 130' INT TERM
   say "Running the tests."
   while [ -n "$(jobs -pr)" ]; do
     sleep 1
