@@ -46,6 +46,14 @@ public sealed class ScriptTests : IDisposable
         Assert.False(await BuildsAsync("run"));
     }
 
+    [UnixFact]
+    public async Task Run_FromAnotherFolder_SaysWhereRelativePathsStart()
+    {
+        var run = await RunAsync("run");
+
+        Assert.Contains("my sources, so relative paths start there.", run.Error, StringComparison.Ordinal);
+    }
+
     private async Task<bool> BuildsAsync(string script)
     {
         var run = await RunAsync(script);
