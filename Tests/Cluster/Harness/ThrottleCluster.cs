@@ -6,6 +6,7 @@ using Orleans.Runtime.Placement;
 using Orleans.Storage;
 using Orleans.TestingHost;
 using Throttle.Client;
+using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Queues;
@@ -108,6 +109,9 @@ public sealed class ThrottleCluster : IAsyncDisposable
         await DropRowsAsync();
         await Rules.ReplaceAsync(rules);
         await EveryoneHasAsync(Rules.Current.Version);
+
+        // The client may not have heard of an override that a silo has just set.
+        await ((ClusterRules)Rules).EnsureOverridesAsync(long.MaxValue);
         foreach (var old in Rules.Overrides.All())
         {
             await Rules.RemoveOverrideAsync(old.Rule, old.Key);
