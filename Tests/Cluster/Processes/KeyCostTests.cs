@@ -1,17 +1,23 @@
+using System.Diagnostics;
 using System.Globalization;
+using System.Reflection;
 
 namespace Throttle.Tests.Cluster.Processes;
 
 /// <summary>Counts bytes in a process of its own, where no other test allocates.</summary>
 public sealed class KeyCostTests
 {
+    /// <summary>A plain <c>dotnet test</c> builds Debug, in which each call of an async method allocates.</summary>
+    private static bool IsDebug => typeof(KeyCostTests).Assembly.GetCustomAttribute<DebuggableAttribute>()!.IsJITOptimizerDisabled;
+
     [Theory]
-    [InlineData("first-request", 10_000, 25_000)]
-    [InlineData("first-request-long-tail", 10_000, 14_000)]
-    [InlineData("sleeping-row", 40_000, 250)]
-    [InlineData("sleeping-row-long-tail", 40_000, 250)]
-    public async Task RareKey_OnAServerWithData_CostsNoMoreBytesThanItsBudget(string what, int keys, int budget)
+    [InlineData("first-request", 10_000, 25_000, 31_000)]
+    [InlineData("first-request-long-tail", 10_000, 14_000, 16_000)]
+    [InlineData("sleeping-row", 40_000, 250, 250)]
+    [InlineData("sleeping-row-long-tail", 40_000, 250, 250)]
+    public async Task RareKey_OnAServerWithData_CostsNoMoreBytesThanItsBudget(string what, int keys, int optimized, int inDebug)
     {
+        var budget = IsDebug ? inDebug : optimized;
         await using var run = TestProcess.Start("dotnet", FaultTests.Harness, "key-cost", what, $"{keys}");
 
         Assert.True(await run.WaitForExitAsync() == 0, run.Error);
