@@ -56,6 +56,9 @@ public sealed class FirstRequestTests
         }
     }
 
+    /// <summary>
+    /// Postpones timers of a second or more. A silo asks again for a shard that takes a second to open, and each of its keys then sets a timer.
+    /// </summary>
     private sealed class CountingClock : TimeProvider
     {
         private int _timers;
@@ -65,7 +68,8 @@ public sealed class FirstRequestTests
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
             Interlocked.Increment(ref _timers);
-            return System.CreateTimer(callback, state, dueTime, period);
+            var delay = dueTime >= TimeSpan.FromSeconds(1) ? Patience.OfTest : TimeSpan.Zero;
+            return System.CreateTimer(callback, state, dueTime + delay, period);
         }
     }
 }
