@@ -4,12 +4,31 @@ namespace Throttle.Tests.Simulation;
 [Trait("Category", "Exhaustive")]
 public sealed class ModelTests
 {
+    private static readonly string[] Events = ["JOINS", "MOVES", "MISHAPS", "STOPS", "CRASHES", "CUTS", "TWINS"];
+
+    public static TheoryData<string, string> PairsOfEvents()
+    {
+        var pairs = new TheoryData<string, string>();
+
+        // Only one silo can join.
+        for (var second = 1; second < Events.Length; second++)
+        {
+            pairs.Add("shards", $"{Events[second]}=2");
+            foreach (var first in Events[..second])
+            {
+                pairs.Add("shards", $"{first}=1 {Events[second]}=1");
+            }
+        }
+
+        return pairs;
+    }
+
     [SpinTheory]
+    [MemberData(nameof(PairsOfEvents))]
     [InlineData("shards", "MOVES=3 MISHAPS=1")]
-    [InlineData("shards", "STOPS=2")]
-    [InlineData("shards", "STOPS=1 MISHAPS=1")]
+    [InlineData("shards", "STOPS=2 JOINS=1")]
+    [InlineData("shards", "STOPS=2 JOINS=1 CRASHES=1")]
     [InlineData("shards", "CRASHES=1 MOVES=1 MISHAPS=1")]
-    [InlineData("shards", "CUTS=1 MOVES=1")]
     [InlineData("shards", "TWINS=1 MOVES=1 MISHAPS=1")]
     [InlineData("shards", "JOINS=1 MOVES=2")]
     [InlineData("quota", "WITHOUT=0")]
@@ -31,6 +50,12 @@ public sealed class ModelTests
     [InlineData("shards", "JOINS=1 MOVES=2", "CatchUp")]
     [InlineData("shards", "CUTS=1", "Fence")]
     [InlineData("shards", "STOPS=1", "GoodbyeWhenEmpty")]
+    [InlineData("shards", "CRASHES=1 MOVES=1", "RowCount")]
+    [InlineData("shards", "CRASHES=1 MOVES=1", "LossByShard")]
+    [InlineData("shards", "CRASHES=1 MOVES=1", "LossMoves")]
+    [InlineData("shards", "CRASHES=1 MOVES=1", "PagesKept")]
+    [InlineData("shards", "STOPS=2 JOINS=1", "Snapshot")]
+    [InlineData("shards", "STOPS=2 JOINS=1", "WaitForSnapshot")]
     [InlineData("quota", "", "GrainAfterFailure")]
     [InlineData("quota", "", "ExactWrite")]
     [InlineData("quota", "", "UnstoredStateMoves")]

@@ -1,8 +1,9 @@
 /*
- * The opening, closing and handover of one shard with one key, on three silos. docs/shards.md describes the protocol.
+ * The opening, handover, loss and snapshot of one shard with one key, on three silos. docs/shards.md describes the protocol.
  *
- * Safety: each grant is made on the key's latest state, or on a bucket that starts empty because the silo knows of a loss. The manual states a
- * bound for a silo that was declared dead, so its grants are not checked, but the overlap must end.
+ * Upper bound: each grant is made on the key's latest state. A new bucket may take its place only if a lost silo had the key, and the shard
+ * counts as lost. The manual states a bound for a silo that was declared dead, so its grants are not checked, but the overlap must end.
+ * Lower bound: a shard counts as lost only if a lost silo had a part of it, if it was never open, or if it was empty and its only page was lost.
  * Progress: there is no cycle, and in every final state each stop has ended and the key has one owner.
  *
  * A call is one step unless it is lost or late. ModelTests sets the numbers below, and removes each guard with -DWITHOUT=guard.
@@ -39,6 +40,12 @@
 #define CatchUp 7
 #define Fence 8
 #define GoodbyeWhenEmpty 9
+#define RowCount 10
+#define LossByShard 11
+#define LossMoves 12
+#define PagesKept 13
+#define Snapshot 14
+#define WaitForSnapshot 15
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -66,12 +73,22 @@
 #define Row 1
 #define Awake 2
 
+/* The bits of a seal, which a closed shard sends with each page. */
+#define Sealed 1
+#define CountsRow 2
+#define WasLost 4
+
 typedef Silo {
     unsigned status : 2;        /* in the membership table */
     unsigned view : 6;          /* the table as this silo has read it */
     bit runs;
     bit saidGoodbye;
+    bit isStoring;              /* it writes its snapshot, and answers no opening */
+    bit isRestored;             /* it has taken the snapshots, or knows that there are none */
     bit shard;
+    bit isWhole;                /* the shard has opened here, and nothing has left since */
+    bit isLost;
+    unsigned seal : 3;
     unsigned grain : 2;
     unsigned toAsk : 3;
     unsigned holders : 3;
@@ -88,6 +105,11 @@ typedef Silo {
 
 Silo s[N];
 byte grants;
+byte storedRow = Nothing, storedSeal;
+
+/* The truth, which no silo can read. */
+bit keyWasLost, shardWasLost = 1;
+
 byte moves = MOVES, mishaps = MISHAPS, stops = STOPS, crashes = CRASHES, cuts = CUTS, twins = TWINS;
 
 /* One late request and one late answer. */
@@ -101,20 +123,24 @@ byte answerTo = Nobody, answerValue;
 #define IsMember(h) (s[h].runs && IsHost(s[h].status))
 #define SeesLoss(h, x) (Sees(h, x) == Dead && !s[x].saidGoodbye)
 #define KnowsLoss(h) (SeesLoss(h, 0) || SeesLoss(h, 1) || SeesLoss(h, 2))
-#define HostBit(h, x) ((x != h && IsHost(Sees(h, x))) << x)
+#define HostBit(h, x) ((x != h && IsHost(Sees(h, x)) && !s[x].saidGoodbye) << x)
 #define First(set) (set & 1 -> 0 : (set & 2 -> 1 : 2))
-#define Holds(h) (s[h].entry != NoEntry || s[h].parcel != Nothing)
+#define HasKey(h) (s[h].entry != NoEntry || s[h].parcel != Nothing)
+#define Holds(h) (HasKey(h) || s[h].isWhole || s[h].seal != 0)
+#define SeesActive(h) (Sees(h, 0) == Active || Sees(h, 1) == Active || Sees(h, 2) == Active)
+#define MayStore(h, x) (HostBit(h, x) && (!s[x].runs || s[x].isStoring || Sees(x, h) == Absent))
+#define IsComplete(h) (s[h].seal != 0 && (s[h].parcel != Nothing || !(s[h].seal & CountsRow) || !Has(RowCount)))
 #define HasGrain(h) (s[h].grain != NoGrain && s[h].status != Dead)
 #define Grains (HasGrain(0) + HasGrain(1) + HasGrain(2))
 #define Answers(h) (s[h].runs && (s[h].shard == Open || s[h].entry == Awake))
 
-#define Listens(h, from) (s[h].runs && Sees(h, from) != Dead && (s[h].grain == NoGrain || !Has(LiveRefusal)))
+#define Listens(h, from) (s[h].runs && s[h].isRestored && !s[h].isStoring && Sees(h, from) != Dead && (s[h].grain == NoGrain || !Has(LiveRefusal)))
 #define Takes(h, x) (s[h].holders != 0 && x == First(s[h].holders) && s[h].grain == Taking && Listens(x, h))
 #define KnowsAsker(h, from) (Sees(h, 0) >= Sees(from, 0) && Sees(h, 1) >= Sees(from, 1) && Sees(h, 2) >= Sees(from, 2) || !Has(CatchUp))
 
 inline beginRound(h) {
-    s[h].grain = Asking;
-    s[h].toAsk = HostBit(h, 0) | HostBit(h, 1) | HostBit(h, 2) | 1 << h;
+    s[h].grain = (Sees(h, h) == Active -> Asking : NoGrain);
+    s[h].toAsk = (Sees(h, h) == Active -> HostBit(h, 0) | HostBit(h, 1) | HostBit(h, 2) : 0);
     s[h].holders = 0;
     s[h].toAcknowledge = 0
 }
@@ -129,6 +155,20 @@ inline endGrain(h) {
 inline close(h) {
     s[h].shard = Closed;
     s[h].drains = s[h].entry != NoEntry
+}
+
+inline sealShard(h) {
+    if
+    :: s[h].isWhole ->
+        s[h].seal = Sealed | (s[h].parcel != Nothing -> CountsRow : 0) | (s[h].isLost && Has(LossMoves) -> WasLost : 0);
+        s[h].isWhole = 0; s[h].isLost = 0
+    :: else
+    fi
+}
+
+inline lose(h) {
+    keyWasLost = keyWasLost || HasKey(h);
+    shardWasLost = shardWasLost || Holds(h)
 }
 
 inline acknowledge(h, id) {
@@ -146,6 +186,8 @@ inline numberPage(h) {
 }
 
 inline vanish(h) {
+    lose(h);
+    s[h].isStoring = 0; s[h].isRestored = 0; s[h].isWhole = 0; s[h].isLost = 0; s[h].seal = 0;
     endGrain(h);
     s[h].runs = 0; s[h].view = 0; s[h].shard = Closed; s[h].isStarting = 0; s[h].hasWaiter = 0;
     s[h].drains = 0; s[h].entry = NoEntry; s[h].value = 0; s[h].parcel = Nothing; s[h].page = 0; s[h].pages = 0
@@ -153,7 +195,9 @@ inline vanish(h) {
 
 inline takeKey(h) {
     if
-    :: s[h].entry == NoEntry -> s[h].value = (KnowsLoss(h) -> grants : 0)
+    :: s[h].entry == NoEntry ->
+        assert(!s[h].isLost || shardWasLost || !IsMember(h));
+        s[h].value = (s[h].isLost && keyWasLost -> grants : 0)
     :: else
     fi;
     s[h].entry = Awake
@@ -163,21 +207,38 @@ inline takeKey(h) {
 inline between(h, x) {
     if
     /* The opener asks each host for its consent. */
-    :: d_step { s[h].grain == Asking && s[h].toAsk & 1 << x && (h == x || Listens(x, h) && KnowsAsker(x, h)) ->
+    :: d_step { s[h].grain == Asking && s[h].toAsk & 1 << x && Listens(x, h) && KnowsAsker(x, h) ->
         s[h].toAsk = s[h].toAsk & ~(1 << x);
-        s[h].holders = s[h].holders | (h != x && (s[x].shard == Open || Holds(x))) << x }
-    :: d_step { (s[h].toAsk | s[h].holders) & 1 << x && h != x && Sees(h, x) == Dead -> beginRound(h) }
+        s[h].holders = s[h].holders | Holds(x) << x }
+    :: d_step { (s[h].toAsk | s[h].holders) & 1 << x && (Sees(h, x) == Dead || s[x].saidGoodbye) -> beginRound(h) }
 
     /* When all have consented, it takes the pages. The first request closes the shard, and each later one acknowledges the last page. */
     :: d_step { Takes(h, x) && (s[x].shard == Open || s[x].entry != NoEntry && !s[x].drains) -> close(x) }
     :: Takes(h, x) && s[x].shard == Closed && s[x].entry == NoEntry;
+        sealShard(x);
         acknowledge(x, s[h].toAcknowledge);
         if
-        :: s[x].parcel == Nothing -> s[h].holders = s[h].holders & ~(1 << x); s[h].toAcknowledge = 0
+        /* The pages of other keys follow. */
+        :: s[x].parcel == Nothing && s[h].toAcknowledge != 0 -> s[h].toAcknowledge = 0
+        :: s[x].parcel == Nothing && s[h].toAcknowledge == 0 ->
+            if
+            :: s[h].seal = s[h].seal | s[x].seal; s[h].holders = s[h].holders & ~(1 << x)
+            :: mishaps > 0 -> mishaps--; shardWasLost = shardWasLost || s[x].seal == Sealed; beginRound(h)
+            fi;
+            s[x].seal = 0;
+            if
+            :: s[h].status == Dead -> lose(h)
+            :: else
+            fi
         :: else ->
             numberPage(x);
             if
-            :: s[h].parcel = s[x].parcel; s[h].toAcknowledge = s[x].page
+            :: s[h].parcel = s[x].parcel; s[h].seal = s[h].seal | s[x].seal; s[h].toAcknowledge = s[x].page;
+                if
+                :: s[h].status == Dead -> lose(h)
+                :: else
+                fi;
+                s[h].parcel = (KnowsLoss(h) && !Has(PagesKept) -> Nothing : s[h].parcel)
             :: mishaps > 0 -> mishaps--; beginRound(h)
             :: mishaps > 0 && answerTo == Nobody -> mishaps--; answerTo = h; answerValue = s[x].parcel; endGrain(h)
             fi;
@@ -188,7 +249,7 @@ inline between(h, x) {
         fi
 
     /* A request is lost or late, and the opener begins again. */
-    :: d_step { mishaps > 0 && requestFrom == Nobody && h != x &&
+    :: d_step { mishaps > 0 && requestFrom == Nobody &&
             (s[h].grain == Asking && s[h].toAsk & 1 << x || s[h].grain == Taking && s[h].holders != 0 && x == First(s[h].holders)) ->
         mishaps--;
         requestFrom = h; requestTo = x; requestTakes = s[h].grain == Taking; requestAcknowledges = s[h].toAcknowledge;
@@ -229,7 +290,7 @@ inline calls(h) {
 inline shardGrain(h) {
     if
     /* Orleans places the grain on any active silo. An earlier page must not count as delivered, because it may come back in this opening. */
-    :: s[h].runs && s[h].status == Active && s[h].grain == NoGrain && (Grains == 0 || twins > 0);
+    :: s[h].isRestored && s[h].status == Active && s[h].grain == NoGrain && (Grains == 0 || twins > 0);
         twins = twins - (Grains > 0);
         s[h].page = 0;
         if
@@ -241,6 +302,13 @@ inline shardGrain(h) {
         s[h].grain = Serving;
         s[h].shard = Open;
         s[h].drains = 0;
+        if
+        :: s[h].isWhole
+        :: else -> s[h].isLost = (IsComplete(h) && Has(LossByShard) -> (s[h].seal & WasLost) != 0 : KnowsLoss(h))
+        fi;
+        shardWasLost = shardWasLost && (s[h].isLost || s[h].status == Dead || crashes != CRASHES || cuts != CUTS);
+        s[h].isWhole = 1;
+        s[h].seal = 0;
         if
         :: s[h].parcel != Nothing -> s[h].entry = Row; s[h].value = s[h].parcel; s[h].parcel = Nothing
         :: else
@@ -263,12 +331,34 @@ inline membership(h) {
 
     /* A stop that runs out of time is a crash. */
     :: d_step { s[h].runs && s[h].status == Active && stops > 0 -> stops--; s[h].status = ShuttingDown; s[h].view = Table }
-    :: d_step { s[h].runs && s[h].status == ShuttingDown && s[h].grain == NoGrain && !s[h].isStarting &&
-            (!Holds(h) || !Has(GoodbyeWhenEmpty) || s[0].status != Active && s[1].status != Active && s[2].status != Active) ->
-        s[h].saidGoodbye = !Holds(h) || !Has(GoodbyeWhenEmpty); vanish(h); s[h].status = Dead }
+    :: d_step { s[h].runs && s[h].status == ShuttingDown && s[h].grain == NoGrain && !s[h].isStarting && (!Holds(h) || !Has(GoodbyeWhenEmpty)) ->
+        s[h].saidGoodbye = 1; vanish(h) }
     :: d_step { IsMember(h) && crashes > 0 -> crashes--; vanish(h) }
     :: d_step { !s[h].runs && IsHost(s[h].status) -> s[h].status = Dead }
-    :: d_step { IsMember(h) && cuts > 0 -> cuts--; s[h].status = Dead }
+    :: d_step { IsMember(h) && cuts > 0 -> cuts--; lose(h); s[h].status = Dead }
+    fi
+}
+
+inline snapshots(h) {
+    if
+    /* A stopping silo that sees no active one stores what it holds. */
+    :: d_step { IsMember(h) && !SeesActive(h) && s[h].grain == NoGrain && !s[h].isStarting && !s[h].isStoring && Holds(h) ->
+        s[h].isStoring = 1;
+        close(h) }
+    :: d_step { s[h].isStoring && IsMember(h) && s[h].entry == NoEntry && Holds(h) ->
+        sealShard(h);
+        if
+        :: Has(Snapshot) -> storedRow = (s[h].parcel == Nothing -> storedRow : s[h].parcel); storedSeal = storedSeal | s[h].seal
+        :: else
+        fi;
+        s[h].parcel = Nothing; s[h].seal = 0 }
+
+    /* A new silo takes the snapshots once no host can write one. */
+    :: d_step { s[h].runs && Sees(h, h) == Active && !s[h].isRestored &&
+            (!MayStore(h, 0) && !MayStore(h, 1) && !MayStore(h, 2) || !Has(WaitForSnapshot)) ->
+        s[h].isRestored = 1;
+        s[h].parcel = storedRow; s[h].seal = storedSeal;
+        storedRow = Nothing; storedSeal = 0 }
     fi
 }
 
@@ -297,6 +387,7 @@ init {
         for (i : 0 .. N - 1) {
             s[i].parcel = Nothing;
             s[i].runs = i < 2 || !JOINS;
+            s[i].isRestored = s[i].runs;
             s[i].status = (s[i].runs -> Active : Absent)
         }
         for (i : 0 .. N - 1) {
@@ -306,12 +397,13 @@ init {
     }
 
     do
-    :: atomic { between(0, 0) } :: atomic { between(0, 1) } :: atomic { between(0, 2) }
-    :: atomic { between(1, 0) } :: atomic { between(1, 1) } :: atomic { between(1, 2) }
-    :: atomic { between(2, 0) } :: atomic { between(2, 1) } :: atomic { between(2, 2) }
+    :: atomic { between(0, 1) } :: atomic { between(0, 2) }
+    :: atomic { between(1, 0) } :: atomic { between(1, 2) }
+    :: atomic { between(2, 0) } :: atomic { between(2, 1) }
     :: atomic { calls(0) } :: atomic { calls(1) } :: atomic { calls(2) }
     :: atomic { shardGrain(0) } :: atomic { shardGrain(1) } :: atomic { shardGrain(2) }
     :: atomic { membership(0) } :: atomic { membership(1) } :: atomic { membership(2) }
+    :: atomic { snapshots(0) } :: atomic { snapshots(1) } :: atomic { snapshots(2) }
     :: atomic { network() }
     :: timeout -> break
     od;
