@@ -11,6 +11,9 @@ namespace Throttle.Core.Buckets;
 /// </remarks>
 internal static class ClockSetBack
 {
+    /// <summary>Whether a write lies further in the future than the clocks of silos differ.</summary>
+    public static bool HasHappened(long writtenAt, long now) => writtenAt - now >= Ticks.PerSecond;
+
     /// <summary>Returns the bucket to use. Leases stay as they are, because their holders know their ends.</summary>
     public static Bucket Continue(Bucket stored, long writtenAt, long now)
     {

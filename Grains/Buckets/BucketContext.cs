@@ -23,7 +23,6 @@ internal sealed class BucketContext(
     IServiceProvider services, SiloContext silo, ClusterLosses losses, HandOver handOver, ThrottleInstruments instruments, OwnedBuckets owned)
 {
     private readonly ConcurrentDictionary<BucketOwner, bool> _followers = new();
-    private readonly RecentCache<SleepTerms, SleepTerms> _terms = new(1_000);
 
     /// <summary>The services that all grains of the silo share.</summary>
     public SiloContext Silo { get; } = silo;
@@ -67,9 +66,6 @@ internal sealed class BucketContext(
 
     /// <summary>The buckets in the store; null if it cannot be read without their grains.</summary>
     public IStoredBuckets? Stored { get; } = services.GetService<IStoredBuckets>();
-
-    /// <summary>Returns equal terms that other rows have already, or else these.</summary>
-    public SleepTerms Share(SleepTerms terms) => _terms.Find(terms) ?? _terms.Add(terms, terms);
 
     /// <summary>Registers a bucket that receives new rules at once, not only with its next call, or removes it.</summary>
     public void SetFollowing(BucketOwner owner, bool isFollowing)

@@ -84,14 +84,12 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
     /// <summary>Stores the bucket. Unless it is full, or idle and stored, it then sleeps as a row or moves to another silo.</summary>
     public async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        var (durable, code) = (Owner.Durable, reason.ReasonCode);
-        var isIdle = code == DeactivationReasonCode.ActivationIdle && Owner.State == OwnerState.Leaving;
+        var code = reason.ReasonCode;
+        var stateBefore = Owner.State;
         Owner.End();
 
-        // After an error or a second activation, the state in memory may be wrong. After a kill, there is no time to store it.
-        var isSound = code is not (DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation);
-        var isTrusted = isSound && !cancellationToken.IsCancellationRequested;
-        var hasShard = Owner.Tenancy.Shard is not null;
+        // After a kill, there is no time to store the state.
+        var isTrusted = ReasonOf(code, stateBefore) != LeaveReason.Fault && !cancellationToken.IsCancellationRequested;
         try
         {
             await OnEndAsync(isTrusted, code);
@@ -99,8 +97,8 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
         }
         finally
         {
-            var mustMove = code == DeactivationReasonCode.ShuttingDown || !Owner.Tenancy.MaySleep;
-            Owner.Tenancy.End(isIdle, mustKeep: isSound && hasShard && (durable.Storage is null || mustMove));
+            // The shard may have closed during the writes.
+            Owner.Tenancy.End(ReasonOf(code, stateBefore));
         }
 
         if (isTrusted)
@@ -115,7 +113,7 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
         if (Owner.State != OwnerState.Ended)
         {
             Owner.End();
-            Owner.Tenancy.End(isIdle: false, mustKeep: Owner.Tenancy.Shard is not null);
+            Owner.Tenancy.End(LeaveReason.Evicted);
         }
     }
 
@@ -137,7 +135,14 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
     /// <inheritdoc cref="OpenCall.Begin"/>
     protected OpenCall Admit(int factor = 1) => OpenCall.Begin(Owner, factor);
 
-    /// <summary>A bucket from another silo gets its room, so that it can move again before anybody asks it.</summary>
+    private LeaveReason ReasonOf(DeactivationReasonCode code, OwnerState stateBefore) => code switch
+    {
+        DeactivationReasonCode.ApplicationError or DeactivationReasonCode.DuplicateActivation => LeaveReason.Fault,
+        DeactivationReasonCode.ActivationIdle when stateBefore == OwnerState.Leaving => LeaveReason.Left,
+        DeactivationReasonCode.ShuttingDown => LeaveReason.Evicted,
+        _ => Owner.Tenancy.MaySleep ? LeaveReason.Collected : LeaveReason.Evicted,
+    };
+
     private bool TryBegin()
     {
         if (Owner.Tenancy.TryBegin() is not { } owner)
@@ -146,11 +151,6 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
         }
 
         Owner = owner;
-        if (Owner.Durable.Arrived is not null || Owner.HasWork)
-        {
-            Owner.Tenancy.TakeRoom();
-        }
-
         OnBegin();
         return true;
     }

@@ -32,7 +32,7 @@ internal static class BucketOps
 
         // A record that is not damaged may hold the id of this very reset, and purchases that came after it.
         if (owner is not { State: OwnerState.Unloaded or OwnerState.Loading, Durable: { Bucket: null, Storage: { } storage } }
-            || (op.Op is ResetOnceOp && !owner.Durable.IsDamaged))
+            || (op.Op is ResetOnceOp && !owner.IsRecordDamaged))
         {
             return reply;
         }

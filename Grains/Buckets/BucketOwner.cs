@@ -59,6 +59,12 @@ internal sealed class BucketOwner
     /// <summary>Whether there is queued work that must continue elsewhere when this activation ends.</summary>
     public bool HasWork => Work is { HasMore: true };
 
+    /// <summary>Whether the bucket has come from another process, and has not met its rule here yet.</summary>
+    public bool HasJustArrived => Key is { Followed.Set: null, IsInline: false } && Durable.IsRestored;
+
+    /// <summary>Whether the last read that failed has found a damaged record, unlike a store that does not answer.</summary>
+    public bool IsRecordDamaged { get; private set; }
+
     public long Now => Context.Silo.Clock.Now;
 
     private bool IsLoaded => Key.Rule is { } rule && Durable is { Bucket: not null, MustRead: false } && Work?.IsLoaded(rule) != false;
@@ -173,14 +179,11 @@ internal sealed class BucketOwner
         CloseWaitQueue();
     }
 
-    /// <summary>Whether the next activation would find the same bucket.</summary>
-    public bool CanLeave(long now) => !HasWork && WaitQueue is null && Durable.IsReplaceable(now);
-
     /// <summary>Makes room for other buckets, unless a call has used this one since it was chosen.</summary>
     public void LeaveForRoom()
     {
         using var turn = Enter();
-        if (OpenCalls == 0 && CanLeave(turn.Now))
+        if (OpenCalls == 0 && LeavePolicy.Decide(LeaveReason.Room, this, turn.Now) != Departure.Stay)
         {
             Leave(isIdle: true);
         }
@@ -207,13 +210,13 @@ internal sealed class BucketOwner
             return;
         }
 
-        if (IdlePolicy.MayLeave(this, turn.Now))
+        if (LeavePolicy.Decide(LeaveReason.Idle, this, turn.Now) != Departure.Stay)
         {
             Leave(isIdle: true);
         }
         else if (!Tenancy.IsBrief)
         {
-            IdlePolicy.Prepare(this, turn.Now);
+            IdleOwner.Prepare(this, turn.Now);
         }
     }
 
@@ -291,7 +294,7 @@ internal sealed class BucketOwner
     /// <returns>The reason why the bucket cannot be loaded, or null.</returns>
     private Task<Failure?> LoadAsync()
     {
-        if (Durable.Arrived is not null || HasWork)
+        if (HasWork)
         {
             Tenancy.TakeRoom();
         }
@@ -313,7 +316,7 @@ internal sealed class BucketOwner
         }
         catch (Exception e)
         {
-            Durable.IsDamaged = e is DamagedRecordException or FormatException or ArgumentOutOfRangeException;
+            IsRecordDamaged = e is DamagedRecordException or FormatException or ArgumentOutOfRangeException;
             return Context.Silo.Failures.Tell(FailureReason.Storage, Activation.Id.ToString(), e);
         }
         finally
@@ -352,7 +355,13 @@ internal sealed class BucketOwner
             return;
         }
 
+        var needsCaller = HasJustArrived && Key.Followed.Caller is null;
         Key.FollowRules(now);
+        if (needsCaller)
+        {
+            Key.RecallCaller(Durable.Bucket!, plan: null, now);
+        }
+
         if (Key.Rule is not null)
         {
             Durable.Adapt(now);
@@ -361,7 +370,9 @@ internal sealed class BucketOwner
         {
             WaitQueue?.SendLineAway();
             CloseWaitQueue();
-            if (!bucket.IsBalance && !KeyLimit.IsLasting(bucket, now))
+
+            // A bucket from another silo may belong to a rule that this silo has not heard of yet.
+            if (Key.Version >= Durable.BucketVersion && !bucket.IsBalance && !KeyLimit.IsLasting(bucket, now))
             {
                 Forget();
                 Durable.DropRecord();
@@ -467,7 +478,6 @@ internal sealed class BucketOwner
     [Conditional("DEBUG")]
     private void AssertInvariants(Bucket? bucket, long now)
     {
-        Debug.Assert(bucket is null || Durable.Arrived is null, "A key has one state.");
         Debug.Assert(!IsLoaded || bucket!.Spec.Kind == Key.Rule!.Limit.Kind, "A bucket that answers has the algorithm of its rule.");
         Debug.Assert(!IsLoaded || Durable.Storage is not null || !Key.Rule!.IsPersisted(), "A bucket that answers for a persisted rule has storage.");
         Debug.Assert(WaitQueue is null || (bucket is not null && Key.Rule is not null && State != OwnerState.Ended), "Waiting callers can be served.");

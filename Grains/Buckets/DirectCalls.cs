@@ -101,8 +101,8 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     {
         // A spent bucket stays if it can, because it refuses without a read, also while calls are shed.
         (var wasUsed, _isUsed) = (_isUsed, false);
-        var mayEnd = _terms is null ? owner.Durable.Arrived is not null : isUrgent || (!wasUsed && !IsSpent(_bucket!.Peek(0, now)));
-        if (!mayEnd || !owner.CanLeave(now))
+        var mayEnd = _terms is null ? owner.HasJustArrived : isUrgent || (!wasUsed && !IsSpent(_bucket!.Peek(0, now)));
+        if (!mayEnd || LeavePolicy.Decide(LeaveReason.Room, owner, now) == Departure.Stay)
         {
             return false;
         }

@@ -6,6 +6,7 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
+using Throttle.Grains.Ownership;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Buckets;
@@ -24,30 +25,24 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             return field;
         }
 
-        set;
+        private set;
     }
 
-    public long BucketVersion { get; set; }
+    public long BucketVersion { get; private set; }
 
-    public BucketHome Home { get; set; }
-
-    /// <summary>The state that another silo has handed over, until the bucket is loaded from it.</summary>
-    public MovedBucket? Arrived { get; set; }
+    public BucketHome Home { get; private set; }
 
     /// <summary>The permits that the bucket had used when it began to need its record.</summary>
-    public long UsedUnread { get; set; }
+    public long UsedUnread { get; private set; }
 
     /// <summary>Whether the bucket was restored or moved, not created.</summary>
-    public bool IsRestored { get; set; }
+    public bool IsRestored { get; private set; }
 
-    /// <summary>Whether the bucket was created again after the loss of a silo. It may then lack more permits than it has granted.</summary>
-    public bool IsPresumed { get; set; }
-
-    /// <summary>Whether the last read that failed has found a damaged record, unlike a store that does not answer.</summary>
-    public bool IsDamaged { get; set; }
+    /// <inheritdoc cref="BucketFacts.PresumedAt"/>
+    public long PresumedAt { get; private set; }
 
     /// <summary>The counts of other regions that the bucket was charged for; null for none.</summary>
-    public HeardCounts? Heard { get; set; }
+    public HeardCounts? Heard { get; private set; }
 
     public bool IsInTurn => Monitor.IsEntered(owner.Direct);
 
@@ -63,7 +58,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     bool IStoredBucket.IsInCluster => owner.Context.Owned.IsOpen;
 
-    string? IStoredBucket.Plan => Key.PlanName;
+    string? IStoredBucket.Plan => owner.HasJustArrived ? CallerText.PlanOf(Key.Followed.Caller) : Key.PlanName;
 
     bool IStoredBucket.IsStoreSwept => owner.Context.IsStoreSwept;
 
@@ -92,12 +87,111 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
     }
 
-    /// <summary>Drops the state in memory.</summary>
-    public void Forget() => (Bucket, Heard, IsRestored, IsPresumed, Home) = (null, null, false, false, Storage is null ? BucketHome.Memory : Home);
+    /// <summary>Begins with a bucket that storage does not have.</summary>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="home">Tells whether storage may hold a record of an earlier limit.</param>
+    /// <param name="presumedAt">See <see cref="PresumedAt"/>.</param>
+    public void BeginInMemory(Bucket bucket, BucketHome home, long presumedAt)
+    {
+        Bucket = bucket;
+        BucketVersion = Key.Version;
+        Home = home;
+        UsedUnread = 0;
+        PresumedAt = presumedAt;
+    }
 
-    /// <summary>Whether a new activation would find the same bucket, because it is full or stored.</summary>
-    public bool IsReplaceable(long now) =>
-        Bucket is { } bucket ? bucket.IsFresh(now) || Storage?.IsDurable(bucket, now) == true : Arrived is { IsReplaceable: true };
+    /// <summary>Begins with the result of a read.</summary>
+    /// <param name="bucket">The record's bucket, or a new one.</param>
+    /// <param name="record">The record; null if there is none.</param>
+    /// <param name="isRestored">See <see cref="IsRestored"/>.</param>
+    public void BeginFromStorage(Bucket bucket, BucketRecord? record, bool isRestored)
+    {
+        Bucket = bucket;
+        BucketVersion = record?.RulesVersion ?? Key.Version;
+        Heard = RegionShare.FromWire(record?.Heard);
+        IsRestored = isRestored;
+    }
+
+    /// <summary>Adds the balance and the quotas of the record to a bucket that <see cref="MustRead"/> it.</summary>
+    /// <param name="earlier">The record's bucket; null if there is none.</param>
+    /// <param name="rulesVersion">The version of the rules that applied to it.</param>
+    /// <param name="now">The current instant in ticks.</param>
+    public void Merge(Bucket? earlier, long rulesVersion, long now)
+    {
+        Home = BucketHome.Memory;
+        if (earlier is not null)
+        {
+            var rule = Key.Rule ?? LimitBy.Unlimited("removed") with { OnChange = OnChange.KeepUse };
+            MoveToStorage().Touch(now);
+            KeyLimit.Merge(Bucket!, UsedUnread, (earlier, rulesVersion), rule, Key.Marks, now);
+        }
+
+        Adapt(now);
+    }
+
+    /// <summary>Gives the bucket up, and returns all that <see cref="Restore"/> needs. The owner must have ended.</summary>
+    public BucketSnapshot Capture(long now)
+    {
+        var bucket = Bucket!;
+        var (set, rule, caller) = Key.Followed;
+        var facts = new BucketFacts(owner.Context.Owned, bucket.Spec, BucketVersion, Home)
+        {
+            Set = set,
+            Rule = Key.IsInline ? null : rule,
+            Caller = caller,
+            UsedUnread = UsedUnread,
+            PresumedAt = PresumedAt,
+            Record = Storage?.Describe(bucket, now),
+            Heard = RegionShare.ToWire(Heard),
+            Own = RegionShare.OwnCount(owner),
+        };
+
+        // A write that is under way still uses its bucket, and ids take far less room as bytes. Most other rows end too soon to be worth packing.
+        var isPacked = Storage is not null || bucket is { Ledger: not null, HasWaiting: false };
+        Forget();
+        return new(owner.Context.Owned.Share(facts), isPacked ? bucket.Save() : bucket);
+    }
+
+    /// <summary>Continues exactly where the previous owner stopped. The next call applies the rules that it has missed.</summary>
+    public void Restore(BucketSnapshot snapshot)
+    {
+        using var turn = owner.Enter();
+        var facts = snapshot.Facts;
+        Key.Followed = (facts.Set, Key.IsInline ? InlineCalls.RuleOf(owner, facts.Limit) : facts.Rule, facts.Caller);
+        Bucket = snapshot.Unpack();
+        BucketVersion = facts.RulesVersion;
+        Home = facts.Home;
+        UsedUnread = facts.UsedUnread;
+        PresumedAt = facts.PresumedAt;
+        Heard = RegionShare.FromWire(facts.Heard);
+        IsRestored = true;
+        RegionShare.Adopt(owner, facts.Own, turn.Now);
+        if (facts.Record is { } record)
+        {
+            MoveToStorage().Learn(record);
+        }
+    }
+
+    /// <summary>Drops the state in memory.</summary>
+    public void Forget()
+    {
+        Bucket = null;
+        Heard = null;
+        IsRestored = false;
+        PresumedAt = 0;
+        Home = Storage is null ? BucketHome.Memory : Home;
+    }
+
+    /// <summary>Returns the counts of other regions, for a new charge.</summary>
+    public HeardCounts Listen(long now)
+    {
+        if (Bucket!.IsFresh(now))
+        {
+            PresumedAt = 0;
+        }
+
+        return Heard ??= new();
+    }
 
     /// <summary>Returns the ticks for which the activation must stay: until the bucket is full again, or briefly if its record outlasts it.</summary>
     /// <param name="now">The current instant in ticks.</param>
@@ -109,7 +203,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         var mayLeaveRecord = owner.Context.IsStoreSwept && owner.Work is null && Key.Rule is not ({ AcrossRegions: true } or { Limit: QueueSpec });
         if (Bucket is not { } bucket)
         {
-            return Arrived is null ? KeepAlive.None : mayLeaveRecord && IsReplaceable(now) ? KeepAlive.OfStored : Arrived.ResetAfterTicks;
+            return KeepAlive.None;
         }
 
         var ticks = bucket.Ledger is null ? level.ResetAfterTicks : bucket.FreshAfter(now);

@@ -15,7 +15,7 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
 
     private readonly RowSweep _rows;
     private readonly BucketOwner _owner;
-    private bool _isIdle;
+    private LeaveReason _reason = LeaveReason.Evicted;
 
     // Ends the wait for the grain, which cannot start while its shard waits for this owner to leave.
     private TaskCompletionSource? _leaving;
@@ -70,7 +70,7 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
 
     public void End(bool isIdle)
     {
-        _isIdle = isIdle;
+        _reason = isIdle ? LeaveReason.Left : LeaveReason.Evicted;
         _leaving?.TrySetResult();
     }
 
@@ -121,7 +121,7 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
         {
             _owner.End();
             await BucketLoader.StoreAtEndAsync(_owner);
-            _owner.Tenancy.End(_isIdle, mustKeep: !_isIdle);
+            _owner.Tenancy.End(_reason);
         }
     }
 

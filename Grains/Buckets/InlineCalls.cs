@@ -90,15 +90,9 @@ internal static class InlineCalls
     /// <summary>Continues with the limit that the bucket had before this activation, unless a call brings one meanwhile.</summary>
     private static async Task ReadLimitAsync(BucketOwner owner)
     {
-        var limit = owner.Durable.Arrived?.Limit;
-        if (limit is null)
-        {
-            var record = await owner.Durable.OpenStorage().ReadAsync();
-            await owner.Durable.OpenStorage().RestoreAsync(record, limit: null);
-            limit = record?.Limit;
-        }
-
-        owner.Key.Rule ??= RuleOf(owner, limit?.ToSpec());
+        var record = await owner.Durable.OpenStorage().ReadAsync();
+        await owner.Durable.OpenStorage().RestoreAsync(record, limit: null);
+        owner.Key.Rule ??= RuleOf(owner, record?.Limit?.ToSpec());
     }
 
     private static (BucketReply Reply, bool MustBeStored) Run(BucketOwner owner, BucketTransaction transaction, (LimiterSpec? Limit, InlineOp Op) call)
@@ -132,10 +126,10 @@ internal static class InlineCalls
         durable.Adapt(now);
 
         // After the loss of a silo, the bucket only knew how much the limit of its first caller allowed. A new one under this limit may have less.
-        if (durable is { Storage: null, IsPresumed: true, Bucket: { } bucket }
-            && bucket.Peek(0, now).Remaining - BucketLoader.CreateAfterLosses(owner, bucket.Spec, now).Peek(0, now).Remaining is > 0 and var excess)
+        if (durable is { Storage: null, PresumedAt: > 0, Bucket: { } bucket }
+            && BucketLoader.PresumeAfterLosses(owner.Context, bucket.Spec, now) is { } presumed)
         {
-            bucket.TakeUpTo(excess, now);
+            bucket.TakeUpTo(bucket.Peek(0, now).Remaining - presumed.Peek(0, now).Remaining, now);
         }
     }
 }

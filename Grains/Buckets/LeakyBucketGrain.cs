@@ -145,7 +145,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
 
     public void OnRehydrate(IRehydrationContext rehydrationContext) => _migration.Unpack(rehydrationContext);
 
-    protected override void OnBegin() => _migration.CountArrival();
+    protected override void OnBegin() => _migration.Begin();
 
     protected override void OnStored(DeactivationReasonCode reason) => _migration.MoveIfNeeded(this, reason);
 

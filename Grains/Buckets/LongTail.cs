@@ -3,6 +3,7 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Shards;
@@ -50,8 +51,15 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
         }
 
         var presumed = BucketLoader.PresumeAfterLosses(Context, rule.Limit, now);
-        var terms = Context.Share(new(Context, call.Set, rule, caller, rule.Limit, (call.Set.Version, BucketHome.Unread, 0, presumed is not null)));
-        var row = new SleepingBucket(terms, presumed ?? Bucket.Create(rule.Limit, now), now);
+        var facts = new BucketFacts(owned, rule.Limit, call.Set.Version, BucketHome.Unread)
+        {
+            Set = call.Set,
+            Rule = rule,
+            Caller = caller,
+            PresumedAt = presumed is null ? 0 : Context.Losses.LatestLoss,
+        };
+        var bucket = presumed ?? Bucket.Create(rule.Limit, now);
+        var row = new BucketRow(new(owned.Share(facts), bucket), Ticks.Add(now, bucket.FreshAfter(now)), needsGrain: false);
 
         // The caller may lock other buckets, so none is dropped here.
         if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(call.Key, row.StateBytes)) && shard.TryAdd(table, call.Key, row))

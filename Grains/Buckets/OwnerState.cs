@@ -21,6 +21,6 @@ internal enum OwnerState : byte
     /// <summary>The owner has asked Orleans to end the activation, and only answers the grain calls that have begun.</summary>
     Leaving,
 
-    /// <summary>No call comes any more. The bucket is stored, sleeps as a <see cref="SleepingBucket"/>, or moves to another silo.</summary>
+    /// <summary>No call comes any more. The bucket is stored, sleeps as a row, or moves to another silo.</summary>
     Ended,
 }

@@ -12,6 +12,7 @@ internal sealed class QueueMigration(BucketOwner owner)
 
     // The stopping silo whose handover counts this bucket: another one until the activation has started, and this one at its end.
     private SiloAddress? _countedBy;
+    private MovedBucket? _arrived;
 
     /// <summary>Asks Orleans to migrate an activation that ends, unless it is empty, or idle and stored.</summary>
     public void MoveIfNeeded(IGrainBase grain, DeactivationReasonCode reason)
@@ -40,9 +41,10 @@ internal sealed class QueueMigration(BucketOwner owner)
 
     public void Pack(IDehydrationContext context)
     {
-        if (BucketLoader.Pack(owner) is { } moved)
+        if (owner.Durable.Bucket is { } bucket)
         {
-            context.TryAddValue(BucketKey, moved);
+            var now = owner.Now;
+            context.TryAddValue(BucketKey, owner.Durable.Capture(now).ToWire(bucket.FreshAfter(now)));
             if (_countedBy is not null)
             {
                 context.TryAddValue(StoppingKey, _countedBy);
@@ -59,9 +61,8 @@ internal sealed class QueueMigration(BucketOwner owner)
 
     public void Unpack(IRehydrationContext context)
     {
-        if (context.TryGetValue<MovedBucket>(BucketKey, out var moved))
+        if (context.TryGetValue(BucketKey, out _arrived))
         {
-            BucketLoader.Arrive(owner, moved!);
             context.TryGetValue(StoppingKey, out _countedBy);
         }
 
@@ -71,9 +72,21 @@ internal sealed class QueueMigration(BucketOwner owner)
         }
     }
 
-    /// <summary>Counts the bucket for the stopping silo that has sent it. Call it when the activation has started.</summary>
-    public void CountArrival()
+    /// <summary>Continues with a bucket that has arrived, and counts it for its stopping silo. Call it when the activation has started.</summary>
+    public void Begin()
     {
+        if (_arrived is not null && owner.Context.Owned.Reader.TryRead(owner.Key.Name.RuleId, _arrived) is { } snapshot)
+        {
+            owner.Durable.Restore(snapshot);
+        }
+
+        // With its room, it can move again before anybody asks it.
+        if (owner.Durable.IsRestored || owner.HasWork)
+        {
+            owner.Tenancy.TakeRoom();
+        }
+
+        _arrived = null;
         if (_countedBy is { } stopping)
         {
             _countedBy = null;

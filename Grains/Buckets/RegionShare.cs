@@ -29,11 +29,12 @@ internal static class RegionShare
         owner.Context.Region?.Find(owner.Key.Name.RuleId, owner.Key.Name.Key) is { } own ? new("", own.Id, own.Consumed, own.Returned) : null;
 
     /// <summary>Continues the bucket's own count, which has come from another silo.</summary>
-    public static void Adopt(BucketOwner owner, MovedBucket moved)
+    public static void Adopt(BucketOwner owner, HeardCountWire? own, long now)
     {
-        if (moved.Own is { } own && owner.Key.Name is var (ruleId, key))
+        if (own is not null)
         {
-            owner.Context.Region?.Adopt(ruleId, key, (own.Count, own.Consumed, own.Returned), Ticks.Add(owner.Now, moved.ResetAfterTicks));
+            var (ruleId, key) = owner.Key.Name;
+            owner.Context.Region?.Adopt(ruleId, key, (own.Count, own.Consumed, own.Returned), Ticks.Add(now, owner.Durable.Bucket!.FreshAfter(now)));
         }
     }
 
@@ -47,12 +48,11 @@ internal static class RegionShare
         }
 
         var (durable, bucket, now, (ruleId, key)) = (owner.Durable, transaction.Bucket, transaction.Now, owner.Key.Name);
-        durable.IsPresumed &= !bucket.IsFresh(now);
-        durable.Heard ??= new();
+        var heard = durable.Listen(now);
         foreach (var charge in charges)
         {
             var entry = new RegionEntry("", "", charge.Count, 0, 0, charge.Consumed, charge.Returned, charge.Outstanding);
-            var permits = durable.Heard.Hear(charge.Region, entry, charge.HasFollowed, durable.IsPresumed ? bucket.Run(new MissingOp(), now) : 0);
+            var permits = heard.Hear(charge.Region, entry, charge.HasFollowed, durable.PresumedAt > 0 ? bucket.Run(new MissingOp(), now) : 0);
             bucket.Run(new ChargeOp(permits), now);
         }
 

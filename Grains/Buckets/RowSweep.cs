@@ -89,26 +89,26 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
     {
         lock (row.Bucket)
         {
-            if (row.Bucket is SleepingBucket busy && now - busy.RepeatedAt < silo.Options.IdleTime.Ticks)
+            if (row.Bucket is BucketRow busy && now - busy.RepeatedAt < silo.Options.IdleTime.Ticks)
             {
                 return false;
             }
 
             // If it has a plan, or if there are few, a full bucket stays as long as its activation would.
-            var mayEnd = row.Bucket is not SleepingBucket { FullAt: var fullAt } || now - fullAt >= OwnedBucket.CollectionAge
+            var mayEnd = row.Bucket is not BucketRow { EndsAt: var fullAt } || now - fullAt >= OwnedBucket.CollectionAge
                 || (now < _crowdedUntil && !row.Bucket.HasPlan);
             if (mayEnd && row.Table.Drop(row.Key, row.Bucket, now, isUrgent: false) > 0)
             {
                 return true;
             }
 
-            var packed = row.Bucket is SleepingBucket { Room: > 0 } sleeping ? sleeping.Pack() : 0;
-            if (packed > 0)
+            var isPacked = row.Bucket is BucketRow { Room: > 0 } sleeping && sleeping.TryPack();
+            if (isPacked)
             {
-                row.Table.Share.Resize(row.Bucket, owned.Room.OfRowWith(row.Key, packed));
+                row.Table.Share.Resize(row.Bucket, owned.Room.OfRowWith(row.Key, row.Bucket.StateBytes));
             }
 
-            return packed > 0;
+            return isPacked;
         }
     }
 

@@ -26,6 +26,9 @@ internal sealed class Tenancy(BucketOwner owner)
     /// <summary>Whether the key stays on this silo without an activation.</summary>
     public bool MaySleep => Shard?.State == ShardState.Open;
 
+    /// <summary>Whether the key's rule has so few rows that each stored bucket can have one.</summary>
+    public bool HasFewRows => _table?.Asleep < Context.Silo.Options.FewActivations;
+
     private BucketContext Context => owner.Context;
 
     private string Key => owner.Key.Name.Key;
@@ -60,7 +63,7 @@ internal sealed class Tenancy(BucketOwner owner)
         // Queues have their own bound on memory.
         if (owner.Work is null)
         {
-            var wasAsleep = previous is SleepingBucket or MovedRow;
+            var wasAsleep = previous is BucketRow;
             Watch(MaySleep && !(previous?.WakeAt <= owner.Now) && Context.Idle.ExpectsOneCall(owner.Activation.Id, wasAsleep));
         }
 
@@ -82,19 +85,14 @@ internal sealed class Tenancy(BucketOwner owner)
     public void FreeRoom() => _table?.Vacate(owner.Direct);
 
     /// <summary>Gives the key up, after the owner's last write.</summary>
-    /// <param name="isIdle">Whether the owner has left by itself, so that a row keeps what it would have kept.</param>
-    /// <param name="mustKeep">Whether a row must keep the whole state, because the owner had to end.</param>
-    public void End(bool isIdle, bool mustKeep)
+    public void End(LeaveReason reason)
     {
         if (_watched is not null)
         {
             Context.Idle.Remove(_watched);
         }
 
-        var row = _taken is not null && owner.Durable.Storage is { HasRead: false } ? _taken.Retried(owner.Now)
-            : isIdle && owner.Work is null ? CreateRow(owner.Now)
-            : mustKeep ? CreateMovedRow(owner.Now)
-            : null;
+        var row = Shard is null ? null : CreateRow(reason, owner.Now);
         if (row is null)
         {
             _table?.TryReplace(Key, owner.Direct, null);
@@ -147,13 +145,9 @@ internal sealed class Tenancy(BucketOwner owner)
             }
         }
 
-        if (previous is SleepingBucket row)
+        if (previous is BucketRow row)
         {
-            WakeFrom(row);
-        }
-        else if (previous is MovedRow moved)
-        {
-            BucketLoader.Arrive(owner, moved.Bucket);
+            owner.Durable.Restore(row.Snapshot);
         }
         else
         {
@@ -165,71 +159,39 @@ internal sealed class Tenancy(BucketOwner owner)
         return true;
     }
 
-    /// <summary>Continues exactly where the previous owner stopped. The next call applies the rules that it has missed.</summary>
-    private void WakeFrom(SleepingBucket row)
+    private OwnedBucket? CreateRow(LeaveReason reason, long now)
     {
-        using var turn = owner.Enter();
-        var (durable, terms) = (owner.Durable, row.Terms);
-        owner.Key.Followed = (terms.Set, owner.Key.IsInline ? InlineCalls.RuleOf(owner, terms.Limit) : terms.Rule, terms.Caller);
-        (durable.BucketVersion, durable.Home, durable.UsedUnread, durable.IsPresumed) = terms.Facts;
-        (durable.Bucket, durable.Arrived) = (row.Unpack(), null);
-    }
+        var durable = owner.Durable;
+        if (_taken is not null && durable.Storage is { HasRead: false })
+        {
+            return _taken.Retried(now);
+        }
 
-    /// <summary>Looks at the bucket again, because a call filter can delay a call until the owner has decided to leave.</summary>
-    private OwnedBucket? CreateRow(long now)
-    {
-        if (owner.Durable is not { Bucket: { } bucket } durable || (bucket.IsFresh(now) && !(MaySleep && durable.Storage is null && owner.Direct.HasPlan)))
+        var departure = LeavePolicy.Decide(reason, owner, now);
+        if (departure == Departure.Drop)
         {
             return null;
         }
 
+        var bucket = durable.Bucket!;
+        var kept = bucket.FreshAfter(now);
+        var needsGrain = durable.Storage is not null && !Context.IsStoreSwept && kept != Ticks.Never;
         if (durable.Storage is not null)
         {
-            return owner.Direct.Room > 0 ? CreateStoredRow(bucket, now) : null;
+            var timeToKeep = durable.TimeToKeep(now, bucket.Peek(0, now), isInUse: false);
+            kept = Math.Min(kept, Math.Max(OwnedBucket.CollectionAge, timeToKeep));
         }
 
-        var (set, rule, caller) = owner.Key.Followed;
-        var facts = (durable.BucketVersion, durable.Home, durable.UsedUnread, durable.IsPresumed);
-        durable.Forget();
-        return new SleepingBucket(Context.Share(new(Context, set, owner.Key.IsInline ? null : rule, caller, bucket.Spec, facts)), bucket, now);
-    }
-
-    /// <summary>Beyond the first keys of a rule, most stored buckets need no row. Their next owner reads the record if the rule is persisted.</summary>
-    private StoredRow? CreateStoredRow(Bucket bucket, long now)
-    {
-        var level = bucket.Peek(0, now);
-        if (!owner.Direct.IsSpent(level) && Context.IsStoreSwept && !owner.Key.IsInline && _table!.Asleep >= Context.Silo.Options.FewActivations)
+        if (departure == Departure.StoredRow)
         {
-            return null;
+            return new StoredRow(bucket.Peek(0, now).Remaining, Ticks.Add(now, kept), needsGrain);
         }
 
-        var fullAfter = bucket.FreshAfter(now);
-        var kept = Math.Min(fullAfter, Math.Max(OwnedBucket.CollectionAge, owner.Durable.TimeToKeep(now, level, isInUse: false)));
-        return new(level.Remaining, Ticks.Add(now, kept), needsGrain: !Context.IsStoreSwept && fullAfter != Ticks.Never);
-    }
-
-    private MovedRow? CreateMovedRow(long now)
-    {
-        if (owner.Durable.Arrived is { } unused)
-        {
-            return new(unused, remaining: 0, now, needsGrain: true);
-        }
-
-        if (owner.Durable is not { Bucket: { } bucket } durable || bucket.IsFresh(now))
-        {
-            return null;
-        }
-
-        var (moved, level) = (BucketLoader.Pack(owner)!, bucket.Peek(0, now));
-        var (isExact, fullAfter) = (durable.Storage?.IsExact(bucket, now) != false, moved.ResetAfterTicks);
-        var kept = durable.Storage is null ? fullAfter : Math.Min(fullAfter, durable.TimeToKeep(now, level, isInUse: false));
-        var needsGrain = durable.Storage is not null && !Context.IsStoreSwept && fullAfter != Ticks.Never;
-
-        // The row must have the only copy.
-        durable.Forget();
-        return moved.Own is not null || !isExact
-            ? new(moved, level.Remaining, now, needsGrain: true)
-            : new(moved, level.Remaining, Ticks.Add(now, kept), needsGrain);
+        var mustWrite = durable.Storage?.IsExact(bucket, now) == false;
+        var snapshot = durable.Capture(now);
+        return mustWrite || (snapshot.Facts.Own is not null && reason != LeaveReason.Left)
+            ? new BucketRow(snapshot, now, needsGrain: true)
+            : new BucketRow(snapshot, Ticks.Add(now, kept), needsGrain);
     }
 
     private void Leave(OwnedBucket row)

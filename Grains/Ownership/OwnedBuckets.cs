@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Throttle.Core;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
@@ -11,7 +13,8 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Grains.Ownership;
 
 /// <summary>The buckets that live on this silo. Safe for concurrent use.</summary>
-internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options) : IOwnedBuckets
+internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options, ILogger<OwnedBuckets> log)
+    : IOwnedBuckets
 {
     private readonly ConcurrentDictionary<string, BucketTable> _rules = new(StringComparer.Ordinal);
 
@@ -20,6 +23,7 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
 
     // After an edit of its rule, a key can have both kinds of grain for a while.
     private readonly ConcurrentDictionary<string, BucketTable> _queues = new(StringComparer.Ordinal);
+    private readonly RecentCache<BucketFacts, BucketFacts> _facts = new(1_000);
     private volatile bool _isClosed;
     private long _openUntil = Ticks.Never;
 
@@ -54,6 +58,8 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
 
     public BucketRoom Room => room;
 
+    public SnapshotReader Reader => field ??= new(this, log);
+
     /// <summary>Answers rare keys; null unless the option is on and the silo runs.</summary>
     public ILongTail? LongTail { get; set; }
 
@@ -65,6 +71,9 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
         .. _rules.Concat(_spaces).SelectMany(table => table.Value.Entries.KeysIn(shard).Select(key => (Table: table.Value, Key: key)))
             .OrderBy(entry => entry.Key, StringComparer.Ordinal).ThenBy(entry => entry.Table.Owner, StringComparer.Ordinal),
     ];
+
+    /// <summary>Returns equal facts that other rows have already, or else these.</summary>
+    public BucketFacts Share(BucketFacts facts) => facts.AreCommon ? _facts.Find(facts) ?? _facts.Add(facts, facts) : facts;
 
     /// <summary>Whether a key has an owner on this silo, not just a row.</summary>
     public bool IsAwake(string owner, string key) => TableOf(owner).Entries.Find(key) is { IsAsleep: false };

@@ -194,8 +194,11 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             var items = _parcel?.Items ?? [];
             foreach (var item in items)
             {
-                _hasKeys = true;
-                owned.TableOf(item.Owner).AddRow(item.Key, item.ToRow());
+                if (owned.Reader.TryReadRow(item) is { } row)
+                {
+                    _hasKeys = true;
+                    owned.TableOf(item.Owner).AddRow(item.Key, row);
+                }
             }
 
             (_parcel, _leaving, _state) = (null, null, ShardState.Open);

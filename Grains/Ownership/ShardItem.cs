@@ -18,7 +18,4 @@ internal sealed record ShardItem(
     [property: Id(2)] MovedBucket? Bucket,
     [property: Id(3)] long Remaining,
     [property: Id(4)] long EndsAt,
-    [property: Id(5)] bool NeedsGrain)
-{
-    public OwnedBucket ToRow() => Bucket is null ? new StoredRow(Remaining, EndsAt, NeedsGrain) : new MovedRow(Bucket, Remaining, EndsAt, NeedsGrain);
-}
+    [property: Id(5)] bool NeedsGrain);

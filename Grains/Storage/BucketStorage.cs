@@ -61,6 +61,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     // Storage can take a while to accept a write, and direct calls must not wait for that.
     protected override bool IsDeferred => owner.IsInTurn;
 
+    /// <summary>Returns one object for each limit, so a message holds it once for all buckets that share it.</summary>
+    public static LimitWire WireOf(LimiterSpec limit) => Wires.GetValue(limit, LimitWire.From);
+
     /// <summary>Restores a bucket. It shares the object of an equal limit.</summary>
     public static Bucket Restore(LimitWire wire, LimiterSpec limit, byte[] state, IEnumerable<LedgerEntry>? paged = null)
     {
@@ -184,24 +187,21 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         return null;
     }
 
-    /// <summary>Adds the facts of the record to a bucket that moves to another silo.</summary>
-    public MovedBucket Describe(MovedBucket moved) => moved with
-    {
-        IsPersisted = true,
-        Etag = Record.Etag,
-        HasRecord = Record.HasRecord,
-        Pages = _pages?.All,
-        Sequence = _last.Sequence,
-        WrittenAt = _last.At,
-    };
+    /// <summary>Returns the facts of the record, for the next owner.</summary>
+    public RecordFacts Describe(Bucket bucket, long now) =>
+        new(Record.Etag, Record.HasRecord, IsDurable(bucket, now), _pages?.All, _last.Sequence, _last.At);
 
-    /// <summary>Continues with a record that another silo has read or written.</summary>
-    public void Learn(MovedBucket moved)
+    /// <summary>Continues with a record that an earlier owner has read or written.</summary>
+    public void Learn(RecordFacts record)
     {
-        Record.Learn(moved.Etag, moved.HasRecord);
-        _last = _inherited = (moved.Sequence, moved.WrittenAt);
-        _pages = moved.Pages is null ? null : new(Silo, Grain);
-        _pages?.Drop(moved.Pages);
+        Record.Learn(record.Etag, record.Exists);
+        _last = _inherited = (record.Sequence, record.WrittenAt);
+        _pages = record.Pages is null ? null : new(Silo, Grain);
+        _pages?.Drop(record.Pages);
+        if (!record.CoversGrants)
+        {
+            Touch(Silo.Clock.Now);
+        }
     }
 
     protected override Task WriteAsync()
@@ -279,8 +279,6 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// <summary>The sweep deletes the record of a window, after its margin. Without the record, a clock that is behind would grant the window again.</summary>
     private bool NeedsNoRecord(Bucket bucket, long now) =>
         bucket.IsFresh(now) && !(Record.HasRecord && owner.IsStoreSwept && bucket.Spec is FixedWindowSpec or SlidingWindowSpec);
-
-    private static LimitWire WireOf(LimiterSpec limit) => Wires.GetValue(limit, LimitWire.From);
 
     private static InvalidOperationException NoBucket() => new("the grain no longer has the bucket");
 

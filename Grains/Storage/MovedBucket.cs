@@ -2,7 +2,7 @@ using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Storage;
 
-/// <summary>A bucket on its way to another silo.</summary>
+/// <summary>The serialized form of a bucket between two owners.</summary>
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.MovedBucket")]
@@ -67,6 +67,14 @@ internal sealed record MovedBucket
     /// <summary>The instant of the last write, in ticks.</summary>
     [Id(14)]
     public long WrittenAt { get; init; }
+
+    /// <summary>The value that chose the last caller's limit, such as its plan; null if it is unknown.</summary>
+    [Id(15)]
+    public string? Caller { get; init; }
+
+    /// <summary>The instant of the loss behind <see cref="IsPresumed"/>, in ticks; 0 from version 0.3.0.</summary>
+    [Id(16)]
+    public long PresumedAt { get; init; }
 
     /// <summary>Whether the record alone would give the next owner all that it needs.</summary>
     internal bool IsReplaceable => IsPersisted && IsStored && Own is null;

@@ -43,7 +43,7 @@ internal static class CrowdedCluster
 
     /// <summary>Counts the rows that hold the state of a bucket.</summary>
     public static int Sleeping(this InProcessSiloHandle silo) =>
-        silo.Owned().Tables.Sum(table => table.Buckets.Count(entry => entry.Value is SleepingBucket or MovedRow));
+        silo.Owned().Tables.Sum(table => table.Buckets.Count(entry => entry.Value is BucketRow));
 
     /// <summary>Lets every owner leave after each call, however busy its key is.</summary>
     public static void SleepAtOnce(BucketGrainOptions options) => (options.FewActivations, options.IdleTime) = (0, TimeSpan.Zero);

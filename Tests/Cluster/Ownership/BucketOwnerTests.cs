@@ -243,7 +243,7 @@ public sealed class BucketOwnerTests
         await bench.AcquireAsync(1);
 
         bench.Owner.End();
-        bench.Owner.Tenancy.End(isIdle: false, mustKeep: false);
+        bench.Owner.Tenancy.End(LeaveReason.Fault);
         bench.Owner.Leave();
         bench.Owner.LeaveForRoom();
 

@@ -1,4 +1,4 @@
-namespace Throttle.Grains.Buckets;
+namespace Throttle.Grains.Ownership;
 
 /// <summary>Tells where the state of a bucket is kept.</summary>
 internal enum BucketHome : byte

@@ -1,0 +1,126 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Grains.Ownership;
+
+/// <summary>
+/// The row that keeps a <see cref="BucketSnapshot"/> until the key's next owner takes it. Lock it, and check its <see cref="OwnedBucket.Room"/>:
+/// without room, it no longer owns the key.
+/// </summary>
+/// <param name="snapshot">The bucket.</param>
+/// <param name="endsAt">See <see cref="EndsAt"/>.</param>
+/// <param name="needsGrain">Whether it must then be woken, to store it, to report to other regions, or to delete its record.</param>
+internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needsGrain) : OwnedBucket
+{
+    private const int OwnFactsBytes = 200;
+
+    private bool _hasAnswered;
+
+    public BucketSnapshot Snapshot { get; private set; } = snapshot;
+
+    /// <summary>The instant from which the row is not needed, or must be woken. A bucket in memory is needed until it is full again.</summary>
+    public long EndsAt { get; private set; } = endsAt;
+
+    /// <summary>The instant of the last call that the row has answered, apart from its first; 0 for none.</summary>
+    public long RepeatedAt { get; private set; }
+
+    public override bool IsAsleep => true;
+
+    public override string? Caller => Facts.Caller;
+
+    public override long WakeAt => needsGrain ? EndsAt : base.WakeAt;
+
+    public override int StateBytes => ((Snapshot.State as byte[])?.Length ?? UsualStateBytes) + (Facts.AreCommon ? 0 : OwnFactsBytes);
+
+    public override long LastRemaining
+    {
+        get
+        {
+            lock (this)
+            {
+                return Room > 0 ? Snapshot.Unpack().Peek(0, Facts.Owned.Clock.Now).Remaining : 0;
+            }
+        }
+    }
+
+    private BucketFacts Facts => Snapshot.Facts;
+
+    /// <summary>Replaces the bucket by its bytes, which are smaller, if they hold all of it.</summary>
+    /// <returns>Whether the row has changed.</returns>
+    public bool TryPack()
+    {
+        if (Snapshot.State is not Bucket { HasWaiting: false } bucket)
+        {
+            return false;
+        }
+
+        Snapshot = Snapshot with { State = bucket.Save() };
+        return true;
+    }
+
+    public override bool TryAcquire(object terms, long permits, long now, out LimiterDecision decision)
+    {
+        lock (this)
+        {
+            var answers = Answers(terms);
+            decision = answers ? TakeLocked(permits, now) : default;
+            return answers;
+        }
+    }
+
+    public override bool TryPeekLocked(object terms, long permits, long now, out LimiterDecision decision)
+    {
+        decision = default;
+        RepeatedAt = _hasAnswered ? now : 0;
+        return Answers(terms) && Unpack().TryPeek(permits, now, mustBeDurable: false, out decision);
+    }
+
+    public override LimiterDecision TakeLocked(long permits, long now)
+    {
+        var decision = Unpack().Acquire(permits, now);
+        EndsAt = Ticks.Add(now, decision.ResetAfterTicks);
+        RepeatedAt = _hasAnswered ? now : 0;
+        _hasAnswered = true;
+        return decision;
+    }
+
+    public override bool TryEnd(long now, bool isUrgent)
+    {
+        if (isUrgent && Facts is { Record.CoversGrants: true, Own: null })
+        {
+            return true;
+        }
+
+        if (needsGrain || now < EndsAt)
+        {
+            return false;
+        }
+
+        return now - EndsAt >= CollectionAge || (Facts.AreCommon ? Snapshot.Unpack().IsFresh(now) : isUrgent);
+    }
+
+    public override ShardItem? ToItem(string owner, string key, long now)
+    {
+        if (TryEnd(now, isUrgent: false))
+        {
+            return null;
+        }
+
+        var bucket = Snapshot.Unpack();
+        return new(owner, key, Snapshot.ToWire(bucket.FreshAfter(now)), bucket.Peek(0, now).Remaining, EndsAt, needsGrain);
+    }
+
+    private Bucket Unpack()
+    {
+        if (Snapshot.State is not Bucket bucket)
+        {
+            bucket = Snapshot.Unpack();
+            Snapshot = Snapshot with { State = bucket };
+        }
+
+        return bucket;
+    }
+
+    private bool Answers(object terms) => Room > 0 && Facts.Allow(terms) && Unpack() is { HasWaiting: false, Ledger: null };
+}
