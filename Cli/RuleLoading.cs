@@ -15,7 +15,7 @@ internal static class RuleLoading
         try
         {
             var rules = new RuleSet(RuleFileReader.Read(text));
-            foreach (var warning in RuleNames.Warnings(rules.Rules))
+            foreach (var warning in RuleWarnings.Of(rules.Rules))
             {
                 terminal.Error.WriteLine($"warning: {warning}");
             }

@@ -20,6 +20,10 @@ public sealed record OverrideWire(
     [property: Id(3)] long[] Numbers,
     [property: Id(4)] string?[] Texts)
 {
+    /// <summary>The instant in ticks at which the cluster has stored the override; 0 before version 0.4.0.</summary>
+    [Id(5)]
+    public long SetAt { get; init; }
+
     /// <summary>Converts an override to its wire form.</summary>
     public static OverrideWire From(KeyOverride value)
     {

@@ -24,6 +24,10 @@ public sealed record RuleSetWire(
     [Id(3)]
     public Dictionary<string, long>? StoredUntil { get; init; }
 
+    /// <summary>For each id of buckets, the instant before which the loss of a silo has not touched its present limits; null for none.</summary>
+    [Id(4)]
+    public Dictionary<string, long>? MemorySince { get; init; }
+
     /// <summary>Converts a set to its wire form.</summary>
     public static RuleSetWire From(RuleSet set)
     {

@@ -61,6 +61,12 @@ public sealed class BucketGrainOptions
     public bool LongTail { get; set; }
 
     /// <summary>
+    /// The spaces of inline limits whose callers refuse a request after an error; none by default. As under <see cref="OnError.Deny"/>, their
+    /// buckets in memory are presumed used after a crash. Those of other spaces start full.
+    /// </summary>
+    public IReadOnlyList<string> FailClosedSpaces { get; set; } = [];
+
+    /// <summary>
     /// The most keys to remember in order to show those with the most decisions, 0 or more. At 0, the default, the silo does not remember recent
     /// decisions; see <see cref="Core.Usage.IRecentDecisions"/>.
     /// </summary>
@@ -71,7 +77,7 @@ public sealed class BucketGrainOptions
 
     /// <summary>
     /// The latest instant at which the last silo that used the grain storage can have ended, by the machine's clock; null, the default, if the list of
-    /// members says so, or if no silo has used it. Buckets in memory start with the permits that could have refilled since.
+    /// members says so, or if no silo has used it. Unless that silo has left a snapshot, its end counts as a crash.
     /// </summary>
     public DateTimeOffset? LastEnd { get; set; }
 

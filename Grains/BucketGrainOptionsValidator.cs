@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Options;
+using Throttle.Core;
+using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Grains;
@@ -35,6 +37,11 @@ internal sealed class BucketGrainOptionsValidator : IValidateOptions<BucketGrain
         if (options.MonitoredKeys < 0)
         {
             faults.Add($"MonitoredKeys is {options.MonitoredKeys}; use 0 or more.");
+        }
+
+        foreach (var space in options.FailClosedSpaces.Where(space => !InlineCall.IsSpace(space)))
+        {
+            faults.Add($"FailClosedSpaces has '{ShownText.Of(space)}'; use the characters a-z, 0-9 and -.");
         }
 
         return faults.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(faults);

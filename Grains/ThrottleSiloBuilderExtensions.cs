@@ -105,6 +105,8 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<RuleRollout>(provider, provider.GetService<ContactClock>()?.Time ?? TimeProvider.System));
         services.TryAddSingleton<IStorageProbe, StorageProbe>();
         services.TryAddSingleton<QueueMemory>();
+        services.TryAddSingleton<Presumptions>();
+        services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<Presumptions>());
         services.TryAddSingleton<BucketContext>();
         services.TryAddSingleton<IBucketList, ClusterBucketList>();
         services.TryAddSingleton<SiloReports>();

@@ -35,4 +35,12 @@ public sealed class BucketOptions
         "true|false",
         "Answer rare keys without activating their grains. Without --data, it implies --cluster.")]
     public bool LongTail { get; set; }
+
+    /// <summary>The spaces of inline limits whose buckets in memory are presumed used after a crash.</summary>
+    [Option(
+        "--fail-closed-spaces",
+        "SPACE",
+        "The protocols whose callers fail closed. After a crash, the lost buckets of their inline limits are presumed used, and do not start full.",
+        Range = "envoy, gubernator, redis, or a space of your own .NET client")]
+    public IReadOnlyList<string> FailClosedSpaces { get; set; } = [];
 }

@@ -14,7 +14,9 @@ using Orleans.Diagnostics;
 using Throttle.Client;
 using Throttle.Client.Connections;
 using Throttle.Client.Rules;
+using Throttle.Core;
 using Throttle.Core.Certificates;
+using Throttle.Core.Inline;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Grains;
@@ -77,6 +79,11 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         if (_member is { Ca: not null, Certificate: null } && options.Certificate is null)
         {
             yield return "Cluster:Ca (--cluster-ca) needs a certificate of this silo; add Cluster:Certificate (--cluster-certificate) or Certificate (--certificate).";
+        }
+
+        foreach (var space in _buckets.FailClosedSpaces.Where(space => !InlineCall.IsSpace(space)))
+        {
+            yield return $"Buckets:FailClosedSpaces (--fail-closed-spaces) has '{ShownText.Of(space)}'; use names such as envoy, gubernator or redis.";
         }
 
         if (options.VirtualClock is null || _hasCommonClock)

@@ -59,6 +59,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
             grains.MaxBuckets = context.Options.MaxBuckets ?? grains.MaxBuckets;
             grains.AreRowsLight = context.Options.MaxBuckets is null;
             grains.LongTail = buckets.LongTail;
+            grains.FailClosedSpaces = buckets.FailClosedSpaces;
             grains.LastEnd = data?.LastEnd;
             grains.WarnsOfIgnoredRules = false;
             grains.MonitoredKeys = context.Options.TopKeys;

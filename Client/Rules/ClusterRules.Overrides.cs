@@ -18,6 +18,9 @@ public sealed partial class ClusterRules
     /// <inheritdoc cref="Rules.LeftRecords"/>
     internal LeftRecords LeftRecords { get; } = new();
 
+    /// <inheritdoc cref="Rules.MemorySince"/>
+    internal MemorySince MemorySince { get; } = new();
+
     /// <inheritdoc/>
     /// <remarks>The call returns when this process and the silos have the override. Other clients learn about it by their long polls.</remarks>
     public ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default)
@@ -95,6 +98,7 @@ public sealed partial class ClusterRules
             foreach (var page in pages.Where(page => page.Version > (_pages.GetValueOrDefault(page.Number)?.Version ?? 0)))
             {
                 LeftRecords.Take(_pages.GetValueOrDefault(page.Number)?.StoredUntil, page.StoredUntil);
+                MemorySince.Take(_pages.GetValueOrDefault(page.Number)?.Overrides ?? [], page.Overrides);
                 var names = page.Overrides.Select(one => (one.Rule, one.Key)).ToHashSet();
                 foreach (var gone in (_pages.GetValueOrDefault(page.Number)?.Overrides ?? []).Where(one => !names.Contains((one.Rule, one.Key))))
                 {

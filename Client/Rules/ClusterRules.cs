@@ -213,6 +213,7 @@ public sealed partial class ClusterRules : IRules, IDisposable
 
             // The marks come first: a bucket that follows the new rules must find them.
             LeftRecords.Take((known ?? _known)?.Wire.StoredUntil);
+            MemorySince.Take((known ?? _known)?.Wire.MemorySince);
             _known = known ?? _known;
 
             // This comes last: a thread that sees the version must also see its rules.

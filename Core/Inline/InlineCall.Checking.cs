@@ -36,7 +36,7 @@ public readonly partial record struct InlineCall
     /// <exception cref="ArgumentException">A value is out of range; the message names it and the range.</exception>
     public void CheckNames()
     {
-        if (string.IsNullOrEmpty(Space) || Space.Length > MaxSpaceLength || Space.AsSpan().ContainsAnyExcept("abcdefghijklmnopqrstuvwxyz0123456789-"))
+        if (!IsSpace(Space))
         {
             throw new ArgumentException(
                 $"The space is '{ShownText.Of(Space)}'; use 1 to {MaxSpaceLength} of the characters a-z, 0-9 and -.", nameof(Space));
@@ -69,4 +69,7 @@ public readonly partial record struct InlineCall
 
         throw new ArgumentOutOfRangeException(nameof(Action), Action, $"The action is {Action}; use one of {string.Join(", ", Enum.GetNames<InlineAction>())}.");
     }
+
+    internal static bool IsSpace(string? name) =>
+        name is { Length: > 0 and <= MaxSpaceLength } && !name.AsSpan().ContainsAnyExcept("abcdefghijklmnopqrstuvwxyz0123456789-");
 }

@@ -15,6 +15,10 @@ internal static class StateEffects
             .. oldRules.SelectMany(old => after.TryGetValue(old.BucketsId, out var rule) ? OfChange(old, rule) : OfRemoval(old)),
             .. newRules.Where(rule => !before.Contains(rule.BucketsId) && rule.IsPersisted()).Select(rule => new StateEffect(
                 rule.Id, "resumes", false, $"Keys continue with the state that is still kept under '{rule.BucketsId}', if any. All other keys start anew.")),
+            .. from rule in newRules.Except(oldRules)
+               let lockout = RuleWarnings.LockoutAfterCrash(rule)
+               where lockout is not null
+               select new StateEffect(rule.Id, "crash-refuses", true, $"The rule fails closed: {lockout}"),
         ];
     }
 
@@ -66,7 +70,7 @@ internal static class StateEffects
 
         if (old.IsPersisted() && rule.Durability == Durability.Memory)
         {
-            yield return new(rule.Id, "not-stored", true, "With durability memory, a cluster stops storing use and queued work, so a restart loses them. Balances that are stored already stay.");
+            yield return new(rule.Id, "not-stored", true, "With durability memory, a cluster stops storing use and queued work, so a crash loses them. Balances that are stored already stay.");
         }
 
         if (old.Limit != rule.Limit || old.Plans != rule.Plans)

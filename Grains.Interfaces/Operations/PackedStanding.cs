@@ -20,9 +20,19 @@ internal static class PackedStanding
             Array.ForEach(limit.Numbers, pack.Add);
             Array.ForEach(limit.Texts, pack.Add);
         }
+
+        // Earlier releases ignore a further number.
+        if (standing.PresumedAt > 0)
+        {
+            pack.Add(standing.PresumedAt);
+        }
     }
 
-    public static Standing Read(PackReader pack) => new(pack.Flag(), pack.Optional(), pack.Flag() ? ReadLimit(pack) : null);
+    public static Standing Read(PackReader pack)
+    {
+        var standing = new Standing(pack.Flag(), pack.Optional(), pack.Flag() ? ReadLimit(pack) : null);
+        return pack.TryNumber(out var presumedAt) ? standing with { PresumedAt = presumedAt } : standing;
+    }
 
     private static LimiterSpec ReadLimit(PackReader pack)
     {

@@ -35,6 +35,8 @@ internal sealed class BucketContext(
 
     public ClusterLosses Losses { get; } = losses;
 
+    public Presumptions Presumptions { get; } = services.GetRequiredService<Presumptions>();
+
     public ShardDirectory Shards => field ??= services.GetRequiredService<ShardDirectory>();
 
     public HandOver HandOver { get; } = handOver;

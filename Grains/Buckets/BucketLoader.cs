@@ -26,7 +26,7 @@ internal static partial class BucketLoader
             }
             else
             {
-                await CreateInMemoryAsync(owner, limit);
+                await CreateInMemoryAsync(owner, rule!);
             }
         }
 
@@ -82,21 +82,6 @@ internal static partial class BucketLoader
         }
     }
 
-    /// <summary>Returns a bucket that was empty at the latest loss of a silo; null if it would be full by now.</summary>
-    public static Bucket? PresumeAfterLosses(BucketContext context, LimiterSpec limit, long now)
-    {
-        if (context.Losses.LatestLoss is > 0 and var lostAt && now - lostAt <= limit.RefillTicks)
-        {
-            var spent = Bucket.CreateSpent(limit, lostAt);
-            if (!spent.IsFresh(now))
-            {
-                return spent;
-            }
-        }
-
-        return null;
-    }
-
     /// <summary>Continues with the bucket of a record that was read, or creates one if there is none.</summary>
     private static async ValueTask RestoreAsync(BucketOwner owner, LimiterSpec limit, BucketRecord? record)
     {
@@ -109,11 +94,13 @@ internal static partial class BucketLoader
         owner.Durable.Adapt(turn.Now);
     }
 
-    private static async ValueTask CreateInMemoryAsync(BucketOwner owner, LimiterSpec limit)
+    private static async ValueTask CreateInMemoryAsync(BucketOwner owner, Rule rule)
     {
+        var limit = rule.Limit;
         var durable = owner.Durable;
         await owner.Context.Losses.CatchUpAsync(owner.Activation.RegisteredAt);
-        var presumed = PresumeAfterLosses(owner.Context, limit, owner.Now);
+        var lostAt = owner.Context.Presumptions.LossOf(owner.Tenancy.Shard);
+        var presumed = owner.Context.Presumptions.Create(rule, lostAt, owner.Now);
         var mayHaveRecord = owner.Key.MayHaveRecord(owner.Now);
         if (presumed is null && (mayHaveRecord || durable.Storage is not null))
         {
@@ -126,7 +113,7 @@ internal static partial class BucketLoader
         using var turn = owner.Enter();
         var bucket = presumed ?? Bucket.Create(limit, turn.Now);
         var home = mayHaveRecord ? BucketHome.MustRead : InMemory(owner);
-        durable.BeginInMemory(bucket, home, presumed is null ? 0 : owner.Context.Losses.LatestLoss);
+        durable.BeginInMemory(bucket, home, presumed is null ? 0 : lostAt);
         owner.Key.RecallCaller(bucket, plan: null, turn.Now);
         durable.Adapt(turn.Now);
     }

@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Fields;
 using Throttle.Grains.Interfaces;
@@ -59,7 +60,13 @@ internal static class BucketOps
 
             // The first id keeps a bucket in memory from sleeping.
             var hasNoRoomForId = owner.Context.Ids.IsFull || (owner.Durable is { Storage: null, Bucket.Ids: null } && owner.Context.Owned.Room.IsOverdrawn);
-            var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, new(hasNoRoomForId, owner.Key.Plan), out var undo);
+            var context = new OpContext(hasNoRoomForId, owner.Key.Plan, owner.Durable.PresumedAt);
+            var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, context, out var undo);
+            if (op.Op is AcquireOnceOp && effect == OpEffect.None)
+            {
+                owner.Context.Presumptions.CountRefusal(owner, transaction.Now);
+            }
+
             transaction.Record(PendingChange.Of(effect, returned, undo));
             return new(result, owner.Key.Version);
         }

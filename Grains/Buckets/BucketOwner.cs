@@ -409,6 +409,7 @@ internal sealed class BucketOwner
 
         var (hasEnded, bucket) = (State == OwnerState.Ended, Durable.Bucket);
         State = NextState();
+        Durable.CheckPresumption(now);
         var level = bucket?.Peek(0, now) ?? default;
         Context.Ids.Update(ref _countedIds, hasEnded ? null : bucket?.Ids);
         FollowRulesAtOnce(!hasEnded && (WaitQueue is not null || HasWork));

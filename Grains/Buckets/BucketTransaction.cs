@@ -48,6 +48,11 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
             owner.Durable.Storage?.Touch(now);
         }
 
+        if (!decision.IsAllowed && bucketless is null)
+        {
+            owner.Context.Presumptions.CountRefusal(owner, now);
+        }
+
         owner.Direct.NoteCost(decision);
         return new(WithEndOfBlock(decision), owner.Key.Version, owner.Context.Silo.Owner);
     }

@@ -21,6 +21,7 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     private long _remaining;
     private long _cost = 1;
     private bool _isUsed;
+    private bool _isPresumed;
 
     public IActivation Activation => owner.Activation;
 
@@ -40,8 +41,16 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     /// <param name="terms">See <see cref="OwnedBucket.TryAcquire"/>.</param>
     /// <param name="until">An instant until which the activation is certain to stay in memory.</param>
     /// <param name="remaining">The permits that are left.</param>
-    public void Allow(object? terms, long until, long remaining) =>
-        (_terms, _bucket, _storage, _until, _remaining, NeedsTurn) = (terms, owner.Durable.Bucket, owner.Durable.Storage, until, remaining, false);
+    public void Allow(object? terms, long until, long remaining)
+    {
+        _terms = terms;
+        _bucket = owner.Durable.Bucket;
+        _storage = owner.Durable.Storage;
+        _isPresumed = owner.Durable.PresumedAt > 0;
+        _until = until;
+        _remaining = remaining;
+        NeedsTurn = false;
+    }
 
     /// <summary>Notes the cost of a request. The caller holds the lock.</summary>
     public void NoteCost(in LimiterDecision decision) => _cost = decision.IsAllowed ? Math.Max(1, decision.Grant.Permits) : long.MaxValue;
@@ -72,8 +81,14 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     {
         decision = default;
         _cost = permits > 0 ? permits : _cost;
-        return Allows(terms, now) && (_storage is null || permits == 0 || !_bucket!.Spec.RemembersRefusals)
+        var answers = Allows(terms, now) && (_storage is null || permits == 0 || !_bucket!.Spec.RemembersRefusals)
             && _bucket!.TryPeek(permits, now, mustBeDurable: _storage is not null, out decision);
+        if (_isPresumed && answers && !decision.IsAllowed)
+        {
+            owner.Context.Presumptions.CountRefusal(owner, now);
+        }
+
+        return answers;
     }
 
     public override LimiterDecision TakeLocked(long permits, long now)
@@ -81,6 +96,11 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
         var decision = permits == 0 && _storage is not null ? _bucket!.Peek(0, now) : _bucket!.Acquire(permits, now);
         if (decision.Grant.Permits == 0)
         {
+            if (_isPresumed && !decision.IsAllowed)
+            {
+                owner.Context.Presumptions.CountRefusal(owner, now);
+            }
+
             return decision;
         }
 

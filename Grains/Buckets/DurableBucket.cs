@@ -66,6 +66,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     private KeyRule Key => owner.Key;
 
+    private Presumptions Presumptions => owner.Context.Presumptions;
+
     /// <summary>Returns the storage of the key, whether the bucket is kept there or not.</summary>
     public BucketStorage OpenStorage() => _storage ??= new(owner.Context.Silo, owner.Activation.Id, this);
 
@@ -122,6 +124,11 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         if (earlier is not null)
         {
             var rule = Key.Rule ?? LimitBy.Unlimited("removed") with { OnChange = OnChange.KeepUse };
+            if (KeyLimit.IsLasting(earlier, now))
+            {
+                EndPresumption(now);
+            }
+
             MoveToStorage().Touch(now);
             KeyLimit.Merge(Bucket!, UsedUnread, (earlier, rulesVersion), rule, Key.Marks, now);
         }
@@ -183,14 +190,26 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     }
 
     /// <summary>Returns the counts of other regions, for a new charge.</summary>
-    public HeardCounts Listen(long now)
+    public HeardCounts Listen() => Heard ??= new();
+
+    /// <summary>Ends the presumption of a bucket that is full again, or was reset.</summary>
+    public void CheckPresumption(long now)
     {
-        if (Bucket!.IsFresh(now))
+        if (PresumedAt > 0 && Bucket is { Resting: null } bucket && bucket.IsUnused(now))
         {
             PresumedAt = 0;
         }
+    }
 
-        return Heard ??= new();
+    /// <summary>Leaves an inline bucket no more than a new one would have under its new limit. The lost bucket may have had that limit.</summary>
+    public void PresumeAgain(long now)
+    {
+        var lostAt = Presumptions.LossOf(owner.Tenancy.Shard);
+        if (Storage is null && Presumptions.Create(Key.Rule!, lostAt, now) is { } presumed)
+        {
+            Bucket!.TakeUpTo(Bucket.Peek(0, now).Remaining - presumed.Peek(0, now).Remaining, now);
+            PresumedAt = lostAt;
+        }
     }
 
     /// <summary>Returns the ticks for which the activation must stay: until the bucket is full again, or briefly if its record outlasts it.</summary>
@@ -234,6 +253,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
 
         var (version, marks, before) = (BucketVersion, Key.Marks, bucket.Spec);
+        FollowPresumption(rule, now);
         CheckForRecord(now);
         if (marks.PurgedAt > version)
         {
@@ -288,6 +308,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             }
             else
             {
+                FollowPresumption(rule, now);
                 CheckForRecord(now);
                 Bucket = KeyLimit.Follow(bucket, rule.Limit, rule.OnChange, now);
                 Storage?.Touch(now);
@@ -322,7 +343,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
         else if (!MustRead)
         {
-            (Home, UsedUnread) = (BucketHome.MustRead, KeyLimit.CountsUse(Bucket!.Spec) ? Math.Max(0, Bucket.Run(new MissingOp(), now)) : 0);
+            (Home, UsedUnread) = (BucketHome.MustRead, KeyLimit.CountsUse(Bucket!.Spec) ? PresumedUse.CountRealUse(Bucket, PresumedAt, now) : 0);
         }
     }
 
@@ -434,6 +455,24 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         if (changes[0].IsStored)
         {
             Storage?.FlushAsync().Ignore();
+        }
+    }
+
+    /// <summary>Call this before the bucket changes to the rule's limit, so that presumed use never reaches a quota or a record.</summary>
+    private void FollowPresumption(Rule rule, long now)
+    {
+        if (!Presumptions.Holds(rule, PresumedAt))
+        {
+            EndPresumption(now);
+        }
+    }
+
+    private void EndPresumption(long now)
+    {
+        if (PresumedAt > 0)
+        {
+            PresumedUse.Remove(Bucket!, PresumedAt, now);
+            PresumedAt = 0;
         }
     }
 

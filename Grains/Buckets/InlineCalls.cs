@@ -83,9 +83,22 @@ internal static class InlineCalls
         return (limit is null || limit == key.Rule?.Limit ? limit : owner.Context.InlineLimits.Of(limit), new(action, call.Permits));
     }
 
-    public static Rule? RuleOf(BucketOwner owner, LimiterSpec? limit) => limit is null
-        ? null
-        : new() { Id = InlineCall.CountedAs(owner.Key.Name.RuleId[1..]), Limit = owner.Context.InlineLimits.Of(limit), OnChange = OnChange.KeepUse };
+    public static Rule? RuleOf(BucketOwner owner, LimiterSpec? limit)
+    {
+        if (limit is null)
+        {
+            return null;
+        }
+
+        var space = owner.Key.Name.RuleId[1..];
+        return new()
+        {
+            Id = InlineCall.CountedAs(space),
+            Limit = owner.Context.InlineLimits.Of(limit),
+            OnChange = OnChange.KeepUse,
+            OnError = owner.Context.Silo.Options.FailClosedSpaces.Contains(space) ? OnError.Deny : OnError.Allow,
+        };
+    }
 
     /// <summary>Continues with the limit that the bucket had before this activation, unless a call brings one meanwhile.</summary>
     private static async Task ReadLimitAsync(BucketOwner owner)
@@ -124,12 +137,6 @@ internal static class InlineCalls
         var durable = owner.Durable;
         owner.Key.Rule = durable.Bucket!.IsFresh(now) ? rule with { OnChange = OnChange.Reset } : rule;
         durable.Adapt(now);
-
-        // After the loss of a silo, the bucket only knew how much the limit of its first caller allowed. A new one under this limit may have less.
-        if (durable is { Storage: null, PresumedAt: > 0, Bucket: { } bucket }
-            && BucketLoader.PresumeAfterLosses(owner.Context, bucket.Spec, now) is { } presumed)
-        {
-            bucket.TakeUpTo(bucket.Peek(0, now).Remaining - presumed.Peek(0, now).Remaining, now);
-        }
+        durable.PresumeAgain(now);
     }
 }

@@ -50,16 +50,19 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
             return null;
         }
 
-        var presumed = BucketLoader.PresumeAfterLosses(Context, rule.Limit, now);
+        // Only an owner counts presumed refusals.
+        if (Context.Presumptions.Create(rule, shard.LostAt, now) is not null)
+        {
+            return null;
+        }
+
         var facts = new BucketFacts(owned, rule.Limit, call.Set.Version, BucketHome.Unread)
         {
             Set = call.Set,
             Rule = rule,
             Caller = caller,
-            PresumedAt = presumed is null ? 0 : Context.Losses.LatestLoss,
         };
-        var bucket = presumed ?? Bucket.Create(rule.Limit, now);
-        var row = new BucketRow(new(owned.Share(facts), bucket), Ticks.Add(now, bucket.FreshAfter(now)), needsGrain: false);
+        var row = new BucketRow(new(owned.Share(facts), Bucket.Create(rule.Limit, now)), now, needsGrain: false);
 
         // The caller may lock other buckets, so none is dropped here.
         if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(call.Key, row.StateBytes)) && shard.TryAdd(table, call.Key, row))

@@ -48,7 +48,8 @@ internal static class RegionShare
         }
 
         var (durable, bucket, now, (ruleId, key)) = (owner.Durable, transaction.Bucket, transaction.Now, owner.Key.Name);
-        var heard = durable.Listen(now);
+        durable.CheckPresumption(now);
+        var heard = durable.Listen();
         foreach (var charge in charges)
         {
             var entry = new RegionEntry("", "", charge.Count, 0, 0, charge.Consumed, charge.Returned, charge.Outstanding);

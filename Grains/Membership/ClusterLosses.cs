@@ -134,6 +134,6 @@ internal sealed partial class ClusterLosses(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "The cluster has lost {Silo} and the buckets that it kept in memory. These buckets start again empty and refill from now on")]
+    [LoggerMessage(1, LogLevel.Warning, "The cluster has lost {Silo} and the buckets that it kept in memory. They start full again, or are presumed used if their limit fails closed")]
     private static partial void LogLost(ILogger log, SiloAddress silo);
 }

@@ -72,6 +72,11 @@ internal sealed partial class LossWatch(
         {
             losses.Learn(membershipTime.GetUtcNow() - end);
         }
+
+        foreach (var shard in owned.Shards.All.Where(_ => buckets.Value.IsAlone))
+        {
+            shard.TryOpen(grain: null, losses.LatestLoss);
+        }
     }
 
     /// <summary>Refuses hosts that still give each key an entry in Orleans' directory. A silent host is safe, because openings wait for it.</summary>
@@ -89,9 +94,7 @@ internal sealed partial class LossWatch(
     {
         if (report is null)
         {
-            // The silo counts as active but may be dead, unnoticed by the others. Its buckets would then be lost.
-            losses.Learn(TimeSpan.Zero);
-            LogSilent(log);
+            // The table has the deaths that a silent silo knows of. If it is dead itself, no shard opens before the cluster has found that.
             return;
         }
 
@@ -177,9 +180,6 @@ internal sealed partial class LossWatch(
     private long CountInShards() => owned.Count + owned.Shards.All.Sum(shard => shard.Parcel.Length);
 
     private SiloAddress[] Others() => [.. agents.ActiveSilos.Where(silo => !silo.Equals(self.SiloAddress))];
-
-    [LoggerMessage(1, LogLevel.Warning, "A silo did not report the cluster's losses. In-memory buckets that are new to this silo therefore start empty and refill from now on")]
-    private static partial void LogSilent(ILogger log);
 
     [LoggerMessage(2, LogLevel.Warning, "The silo could not hand over {Count} in-memory buckets, so the cluster counts it as lost")]
     private static partial void LogStranded(ILogger log, long count);

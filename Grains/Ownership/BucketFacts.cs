@@ -42,7 +42,7 @@ internal sealed record BucketFacts(OwnedBuckets Owned, LimiterSpec Limit, long R
     /// <summary>Whether a row may answer a direct call with these terms; see <see cref="OwnedBucket.TryAcquire"/>.</summary>
     public bool Allow(object terms)
     {
-        if (Owned.LongTail is null || Home is BucketHome.MustRead or BucketHome.Storage)
+        if (Owned.LongTail is null || PresumedAt > 0 || Home is BucketHome.MustRead or BucketHome.Storage)
         {
             return false;
         }

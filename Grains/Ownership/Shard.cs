@@ -15,6 +15,9 @@ internal sealed class Shard(int number, OwnedBuckets owned)
 
     private volatile ShardState _state;
     private volatile bool _hasKeys;
+
+    // From the opening until all rows are in the parcel, whose seal then says the same.
+    private volatile bool _isWhole;
     private volatile IGrainContext? _grain;
     private volatile ShardParcel? _parcel;
     private long _pages;
@@ -36,6 +39,12 @@ internal sealed class Shard(int number, OwnedBuckets owned)
 
     /// <summary>Whether this silo may have buckets of the shard.</summary>
     public bool HasBuckets => _hasKeys || _parcel is not null;
+
+    /// <summary>Whether the next opening needs anything from this silo, if only the fact that the shard is empty.</summary>
+    public bool IsHeld => _isWhole || HasBuckets;
+
+    /// <summary>The instant in ticks at which the shard last lost buckets with their silo; 0 for never. It is known while the shard is open.</summary>
+    public long LostAt { get; private set; }
 
     /// <summary>The rows in the parcel.</summary>
     public ShardItem[] Parcel
@@ -128,7 +137,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return null;
             }
 
-            return _state == ShardState.Open || HasBuckets;
+            return IsHeld;
         }
     }
 
@@ -159,14 +168,15 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return parcel.NextPage(++_pages);
             }
 
+            var last = new ShardPage(0, [], _parcel?.Seal);
             _parcel = null;
             Signal();
-            return new(0, []);
+            return last;
         }
     }
 
     /// <summary>Puts rows into the parcel, unless the grain that has asked for them has ended. Another silo may have opened the shard since.</summary>
-    public bool TryReceive(IGrainContext? grain, ShardItem[] items)
+    public bool TryReceive(IGrainContext? grain, ShardPage page)
     {
         lock (_gate)
         {
@@ -175,14 +185,18 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return false;
             }
 
-            Array.ForEach(items, item => (_parcel ??= new()).Add(item));
+            _parcel ??= new();
+            _parcel.Seal ??= page.Seal;
+            Array.ForEach(page.Items, _parcel.Add);
             return true;
         }
     }
 
     /// <summary>Opens the shard, after every other host has given up its buckets.</summary>
+    /// <param name="grain">The grain that opens the shard; null on a silo that runs alone.</param>
+    /// <param name="latestLoss">The instant of the cluster's latest loss, which counts unless the shard has arrived whole.</param>
     /// <returns>The rows that have arrived; null if the grain has ended.</returns>
-    public IReadOnlyCollection<ShardItem>? TryOpen(IGrainContext grain)
+    public IReadOnlyCollection<ShardItem>? TryOpen(IGrainContext? grain, long latestLoss)
     {
         lock (_gate)
         {
@@ -191,20 +205,36 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return null;
             }
 
+            if (!_isWhole)
+            {
+                // The clock may have been set back while no silo ran.
+                LostAt = _parcel is { IsWhole: true } ? Math.Min(_parcel.Seal!.LostAt, owned.Clock.Now) : latestLoss;
+                _isWhole = true;
+            }
+
             var items = _parcel?.Items ?? [];
             foreach (var item in items)
             {
-                if (owned.Reader.TryReadRow(item) is { } row)
-                {
-                    _hasKeys = true;
-                    owned.TableOf(item.Owner).AddRow(item.Key, row);
-                }
+                Add(item);
             }
 
             (_parcel, _leaving, _state) = (null, null, ShardState.Open);
             _lastMove = items.Count > 0 ? owned.Shards.CountMove() : _lastMove;
             Signal();
             return items;
+        }
+    }
+
+    private void Add(ShardItem item)
+    {
+        if (owned.Reader.TryReadRow(item) is { } row)
+        {
+            _hasKeys = true;
+            owned.TableOf(item.Owner).AddRow(item.Key, row);
+        }
+        else
+        {
+            LostAt = owned.Clock.Now;
         }
     }
 
@@ -226,7 +256,19 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         _leaving.RemoveAll(entry => TryPack(entry.Table, entry.Key, now, ending));
         _hasKeys = _leaving.Count > 0;
         Debug.Assert(_hasKeys || owned.KeysIn(number).Count == 0, "A closed shard gets no new key.");
-        return _hasKeys ? Task.WhenAll(ending) : null;
+        if (_hasKeys)
+        {
+            return Task.WhenAll(ending);
+        }
+
+        if (_isWhole)
+        {
+            _parcel ??= new();
+            _parcel.Seal = new(_parcel.Items.Count, LostAt);
+            _isWhole = false;
+        }
+
+        return null;
     }
 
     private bool TryPack(BucketTable table, string key, long now, List<Task> ending)

@@ -11,6 +11,11 @@ internal sealed class ShardParcel
 
     public IReadOnlyCollection<ShardItem> Items => _items.Values;
 
+    public ShardSeal? Seal { get; set; }
+
+    /// <summary>Whether the parcel has all rows with which the shard has closed. A lost silo may have taken some.</summary>
+    public bool IsWhole => _items.Count == Seal?.Rows;
+
     /// <summary>Adds a row. A row that comes twice has the same state, because it answers nowhere before all copies but one are deleted.</summary>
     public void Add(ShardItem item) => _items[(item.Owner, item.Key)] = item;
 
@@ -31,7 +36,7 @@ internal sealed class ShardParcel
     public ShardPage NextPage(long id)
     {
         var bytes = 0L;
-        return _sent ??= new(id, [.. _items.Values.Take(MostPageItems).TakeWhile(Fits)]);
+        return _sent ??= new(id, [.. _items.Values.Take(MostPageItems).TakeWhile(Fits)], Seal);
 
         bool Fits(ShardItem item)
         {

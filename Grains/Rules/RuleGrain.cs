@@ -125,8 +125,13 @@ internal sealed partial class RuleGrain(
             }
 
             var set = next(Math.Max(_current.Version, _floor ??= await ReadFloorAsync()) + 1);
-            var storedUntil = LeftRecords.After(_current.StoredUntil, _current.Rules.Select(rule => rule.ToRule()), set, context.Clock.Now);
-            await PutInForceAsync(_current.Follow(set) with { StoredUntil = storedUntil }, set, note);
+            var before = Array.ConvertAll(_current.Rules, rule => rule.ToRule());
+            var wire = _current.Follow(set) with
+            {
+                StoredUntil = LeftRecords.After(_current.StoredUntil, before, set, context.Clock.Now),
+                MemorySince = MemorySince.After(_current.MemorySince, before, set, context.Clock.Now),
+            };
+            await PutInForceAsync(wire, set, note);
             return new(IsConflict: false, _current);
         }
         finally
@@ -141,7 +146,8 @@ internal sealed partial class RuleGrain(
     {
         var isStored = context.Rules.Current is var set && set.Version == _current.Version && set.IndexOfBuckets(rule) is >= 0 and var index
             && set.Rules[index].IsPersisted();
-        var before = await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, isMarked: !isStored, context.Clock.Now));
+        var dated = value is null ? null : value with { SetAt = context.Clock.Now };
+        var before = await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, dated, isMarked: !isStored, context.Clock.Now));
         await rollout.AwaitOverridesAsync(await _overrides.GetVersionAsync());
         return before;
     }

@@ -28,7 +28,7 @@ internal sealed partial class Rebalancer(
         // Orleans starts no grain on a silo that is shutting down. So the shards leave before that, and each answers until its turn.
         lifecycle.Subscribe(nameof(Rebalancer), ServiceLifecycleStage.Active + 1, StartAsync, HandOverAsync);
 
-        // Other shards may have received their first key meanwhile.
+        // Another silo may have joined meanwhile.
         lifecycle.Subscribe(nameof(Rebalancer), ServiceLifecycleStage.GrainDirectoryShutdown, _ => Task.CompletedTask, HandOverAsync);
     }
 
@@ -69,7 +69,7 @@ internal sealed partial class Rebalancer(
             return false;
         }
 
-        return (shard.State == ShardState.Closed && shard.HasBuckets) || !ShardHomes.HomeOf(shard.Number, silos).Equals(directory.Find(shard));
+        return (shard.State == ShardState.Closed && shard.IsHeld) || !ShardHomes.HomeOf(shard.Number, silos).Equals(directory.Find(shard));
     }
 
     private async Task HandOverAsync(CancellationToken cancellationToken)
@@ -79,13 +79,15 @@ internal sealed partial class Rebalancer(
         {
             await agents.AskAsync(agents.ActiveSilos.Except([self.SiloAddress]), agent => agent.ExcludeAsync(self.SiloAddress), cancellationToken)
                 .ConfigureAwait(false);
-            var held = owned.Shards.All.Where(shard => shard.HasBuckets);
+
+            // An empty shard that stayed would take new keys, and so keep the handover from ending.
+            var held = owned.Shards.All.OrderByDescending(shard => shard.HasBuckets).Where(MustLeave);
             foreach (var step in HandoverPace.Stop.Split(held, CountMostOfStep(), silo.RealTime).TakeWhile(_ => MayGoOn()))
             {
                 await MoveAsync(step, MayGoOn).ConfigureAwait(false);
             }
 
-            if (!MayGoOn() || !owned.Shards.All.Any(shard => shard.HasBuckets))
+            if (!MayGoOn() || !owned.Shards.All.Any(MustLeave))
             {
                 return;
             }
@@ -94,6 +96,8 @@ internal sealed partial class Rebalancer(
         }
 
         bool MayGoOn() => owned.IsOpen && homes.Staying.Length > 0 && !cancellationToken.IsCancellationRequested;
+
+        static bool MustLeave(Shard shard) => shard.IsHeld || shard.Grain is not null;
     }
 
     private async Task BringHomeAsync(IEnumerable<Shard> strays, Func<bool> mayGoOn)
@@ -145,7 +149,7 @@ internal sealed partial class Rebalancer(
         }
         while (++attempt < MostEnds && FindMisplacedGrain(shard) is not null);
 
-        if (shard.Changed is var changed && (shard.Grain is null ? shard.HasBuckets : shard.State != ShardState.Open))
+        if (shard.Changed is var changed && (shard.Grain is null ? shard.IsHeld : shard.State != ShardState.Open))
         {
             await changed.ConfigureAwait(false);
         }

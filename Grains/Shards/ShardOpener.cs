@@ -24,7 +24,7 @@ internal sealed class ShardOpener(
         {
             // A lost message should cost little time, but a slow host must be heard in the end.
             var patience = TimeSpan.FromSeconds(Math.Min(failed, MostPatienceSeconds));
-            if (await TryCollectAsync(shard, grain, patience).ConfigureAwait(false) && shard.TryOpen(grain) is { } arrived)
+            if (await TryCollectAsync(shard, grain, patience).ConfigureAwait(false) && shard.TryOpen(grain, losses.LatestLoss) is { } arrived)
             {
                 directory.Learn(shard.Number, self.SiloAddress);
                 Wake(arrived);
@@ -64,7 +64,7 @@ internal sealed class ShardOpener(
         {
             var page = await agents.AskAsync(host, agent => agent.TakePageAsync(shard.Number, self.SiloAddress, received), patience, CancellationToken.None)
                 .ConfigureAwait(false);
-            if (page is null || !shard.TryReceive(grain, page.Items))
+            if (page is null || !shard.TryReceive(grain, page))
             {
                 return false;
             }

@@ -28,7 +28,7 @@ internal sealed partial class RuleWarningLog(IRules rules, IHostApplicationLifet
 
     private void Check(RuleSet set)
     {
-        foreach (var warning in RuleNames.Warnings(set.Rules).Take(MostWarnings))
+        foreach (var warning in RuleWarnings.Of(set.Rules).Take(MostWarnings))
         {
             LogWarning(log, warning);
         }

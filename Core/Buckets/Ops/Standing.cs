@@ -6,4 +6,5 @@ namespace Throttle.Core.Buckets.Ops;
 /// <param name="IsUsed">Whether it differs from the bucket of a key that was never seen.</param>
 /// <param name="Balance">The prepaid balance, which is negative for a debt and may rest under another limit; null if there is none.</param>
 /// <param name="Limit">Its present limit. Only the buckets of a rule with plans are sure to tell it.</param>
-internal sealed record Standing(bool IsUsed, long? Balance, LimiterSpec? Limit);
+/// <param name="PresumedAt">See <see cref="OpContext.PresumedAt"/>.</param>
+internal sealed record Standing(bool IsUsed, long? Balance, LimiterSpec? Limit, long PresumedAt = 0);

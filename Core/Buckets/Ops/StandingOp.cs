@@ -6,7 +6,7 @@ internal sealed record StandingOp : IBucketOp<Standing>
     public bool IsRepeatable => true;
 
     public Standing Run<TState>(ref BucketRef<TState> bucket)
-        where TState : struct => new(!bucket.IsFresh, bucket.Balance, bucket.Spec);
+        where TState : struct => new(!bucket.IsFresh, bucket.Balance, bucket.Spec, bucket.Context.PresumedAt);
 
     public OpEffect EffectOf(Standing result) => OpEffect.None;
 }

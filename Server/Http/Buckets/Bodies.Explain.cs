@@ -60,6 +60,14 @@ internal static partial class Bodies
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public bool? Used { get; init; }
 
+        /// <summary>The loss because of which the bucket is presumed used, in seconds since 1970; missing if it is not.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public decimal? LostAt { get; init; }
+
+        /// <summary>The end of that presumption, in seconds since 1970.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public decimal? PresumedUntil { get; init; }
+
         /// <summary>The prepaid balance, which is negative for a debt; missing if the key has none.</summary>
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public long? Balance { get; init; }

@@ -5,6 +5,7 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
+using Throttle.Server.Http.Buckets;
 
 namespace Throttle.Server.Http;
 
@@ -33,11 +34,13 @@ internal sealed class ExplainEndpoint(IThrottle throttle, IRules rules, Throttle
         var answered = await throttle.RunAsync(id, name, new HoldersOp(), cancellationToken).ConfigureAwait(false);
         var holders = answered is { Error: null, Value: { } held } ? held : new Holders(0, []);
         var standing = await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false);
+        var presumption = Presumption.Of(standing, now);
+        holders = presumption?.Filter(holders) ?? holders;
         var hasBucket = bucket.Error is null && bucket.Rule.Limit.HasBuckets;
         return TypedResults.Ok(new Bodies.Explained(
             new(found),
             name,
-            Explanation.Of(found, bucket, one, holders, standing?.Balance, now),
+            Explanation.Of(found, bucket, one, holders, standing?.Balance, presumption, now),
             one.Rules.All(answer => answer.IsAllowed),
             hasBucket ? bucket.Limiter.Remaining : null,
             hasBucket ? bucket.Limiter.Limit : null,
@@ -51,6 +54,8 @@ internal sealed class ExplainEndpoint(IThrottle throttle, IRules rules, Throttle
             seen is null ? null : Bodies.AskedNodes.Of(seen))
         {
             Used = standing?.IsUsed,
+            LostAt = presumption is null ? null : Ticks.ToUnixSeconds(presumption.LostAt),
+            PresumedUntil = presumption is null ? null : Ticks.ToUnixSeconds(presumption.Until),
             Balance = standing?.Balance,
             Plans = bucket.Rule.Override is { Limit.HasBuckets: true } ? null : standing?.PlansIn(found),
         });

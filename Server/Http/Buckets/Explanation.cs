@@ -4,6 +4,7 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
+using Throttle.Server.Http.Buckets;
 
 namespace Throttle.Server.Http;
 
@@ -16,8 +17,9 @@ internal static class Explanation
     /// <param name="one">The answer to a request for one permit, for this rule alone.</param>
     /// <param name="holders">Who uses the bucket.</param>
     /// <param name="balance">The prepaid balance, if there is one.</param>
+    /// <param name="presumption">The use that is only presumed, if there is any.</param>
     /// <param name="now">The current instant in ticks.</param>
-    public static string Of(Rule rule, RuleDecision bucket, Decision one, Holders holders, long? balance, long now)
+    public static string Of(Rule rule, RuleDecision bucket, Decision one, Holders holders, long? balance, Presumption? presumption, long now)
     {
         if (one.Rules is not [var answer])
         {
@@ -25,6 +27,11 @@ internal static class Explanation
         }
 
         var sentences = new List<string> { AnswerOf(answer, bucket.Limiter) };
+        if (presumption is not null && answer.Rule.Limit.HasBuckets)
+        {
+            sentences.Add($"{presumption}");
+        }
+
         if (balance < 0)
         {
             sentences.Add(Text($"The key has a debt of {-balance}."));

@@ -16,9 +16,9 @@ public sealed class InlineBucketTests
     private static readonly InlineCall Slow = new("redis", "slow", new TokenBucketSpec(1000, new Rate(1000, TimeSpan.TicksPerDay)));
 
     [Fact]
-    public async Task Kill_OfTheOwner_MemoryGivesWhatRefilledSince_NeverASecondBurst()
+    public async Task Kill_OfTheOwner_SpaceThatFailsClosedGivesWhatRefilledSince_NeverASecondBurst()
     {
-        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 3 });
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 3, Buckets = options => options.FailClosedSpaces = [Fast.Space] });
         await PlaceAsync(cluster, cluster.Silos[2], Fast);
         Assert.True((await AskAsync(cluster, Fast with { Permits = 10 })).IsAllowed);
 

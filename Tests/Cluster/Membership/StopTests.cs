@@ -66,7 +66,7 @@ public sealed class StopTests
     [Fact]
     public async Task Stop_WhoseBucketNobodyConfirms_CountsAsALoss()
     {
-        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 2, Rules = [EachKind[0]] });
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 2, Rules = [EachKind[0] with { OnError = OnError.Deny }] });
         var (stays, stopping) = (cluster.Silos[0], cluster.Silos[1]);
         var handOver = stopping.ServiceProvider.GetRequiredService<HandOver>();
         handOver.CountLeaving();

@@ -49,7 +49,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
             .AddSingleton(services => new ThrottleInstruments(services))
             .AddSingleton(workLog, services => ActivatorUtilities.CreateInstance(services, workLog, NullLogger.Instance, Time))
             .AddSingleton<SiloDrain>().AddSingleton<SiloContext>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
-            .AddSingleton<QueueMemory>().AddSingleton<BucketRoom>().AddSingleton<OwnedBuckets>().AddSingleton<IdleBuckets>()
+            .AddSingleton<QueueMemory>().AddSingleton<BucketRoom>().AddSingleton<OwnedBuckets>().AddSingleton<IdleBuckets>().AddSingleton<Presumptions>()
             .AddSingleton(services => ActivatorUtilities.CreateInstance<BucketContext>(services, new HandOver(null!, null!, null!)))
             .BuildServiceProvider();
         Owner = new(_services.GetRequiredService<BucketContext>(), this, isQueue: false);

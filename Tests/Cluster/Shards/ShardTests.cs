@@ -47,7 +47,7 @@ public sealed class ShardTests
     {
         var (page, grain) = (shard.TryTakePage(0, out _)!, NewGrain());
         shard.Begin(grain);
-        shard.TryReceive(grain, page.Items);
+        shard.TryReceive(grain, page);
         shard.End(grain);
 
         Assert.Equal(page.Items, shard.TryTakePage(page.Id, out _)!.Items);
@@ -62,8 +62,8 @@ public sealed class ShardTests
         shard.End(earlier);
         shard.Begin(NewGrain());
 
-        Assert.False(shard.TryReceive(earlier, page.Items));
-        Assert.Null(shard.TryOpen(earlier));
+        Assert.False(shard.TryReceive(earlier, page));
+        Assert.Null(shard.TryOpen(earlier, latestLoss: 0));
         Assert.Equal((false, ShardState.Closed), (shard.HasBuckets, shard.State));
     });
 
@@ -82,6 +82,22 @@ public sealed class ShardTests
         }
 
         Assert.Equal([2_000, 2_000, 1_000], sizes);
+    });
+
+    [Theory]
+    [InlineData(true, true, 5)]
+    [InlineData(false, true, 9)]
+    [InlineData(true, false, 9)]
+    public Task Open_AfterALossInTheCluster_CountsItUnlessTheShardHasArrivedWhole(bool hasRows, bool hasSeal, long lostAt) => RunAsync((owned, shard) =>
+    {
+        shard.TryOpen(grain: null, latestLoss: 5);
+        var page = shard.TryTakePage(0, out _)!;
+        shard.TryTakePage(page.Id, out _);
+
+        shard.TryReceive(grain: null, new(page.Id, hasRows ? page.Items : [], hasSeal ? page.Seal : null));
+        shard.TryOpen(grain: null, latestLoss: 9);
+
+        Assert.Equal(lostAt, shard.LostAt);
     });
 
     private static IGrainContext NewGrain() => Fake.Of<IGrainContext>(_ => throw new NotSupportedException());

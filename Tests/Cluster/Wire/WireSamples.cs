@@ -113,6 +113,7 @@ internal static class WireSamples
         .Append(("LossReport.shards", new LossReport(TimeSpan.FromSeconds(90), []).WithShards()))
         .Append(("ShardItem", new ShardItem("per-client", "42", new() { Limit = Limit, State = [3, 0, 254] }, 7, 639_000_000_000_000_001, NeedsGrain: true)))
         .Append(("ShardPage", new ShardPage(5, [new("@redis", "k", null, 7, 639_000_000_000_000_001, NeedsGrain: false)])))
+        .Append(("ShardSeal", new ShardSeal(5, 639_000_000_000_000_001)))
         .Append(("ShardMoves", new ShardMoves(5, [0, 4095], 7)))
         .Append(("RequestNoteWire", Note))
         .Append(("RuleDecisionWire", new RuleDecisionWire(new("a", [1], []), null, "k", Reply)))
