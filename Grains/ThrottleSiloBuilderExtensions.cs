@@ -24,6 +24,7 @@ using Throttle.Grains.Regions;
 using Throttle.Grains.Reports;
 using Throttle.Grains.Routing;
 using Throttle.Grains.Rules;
+using Throttle.Grains.Snapshots;
 using Throttle.Remote.Hosting;
 
 namespace Throttle.Grains;
@@ -117,6 +118,7 @@ public static class ThrottleSiloBuilderExtensions
             ? null!
             : ActivatorUtilities.CreateInstance<ClusterRecentDecisions>(provider));
         AddMembership(services);
+        AddSnapshots(services);
         AddToLifecycle<RulesLifecycle>(services);
         AddToLifecycle<IdleBuckets>(services);
         AddToLifecycle<RowSweep>(services);
@@ -152,6 +154,15 @@ public static class ThrottleSiloBuilderExtensions
         AddToLifecycle<LossWatch>(services);
         AddToLifecycle<ClusterContact>(services);
         services.TryAddSingleton<IClusterContact>(provider => provider.GetRequiredService<ClusterContact>());
+    }
+
+    private static void AddSnapshots(IServiceCollection services)
+    {
+        services.TryAddSingleton<SiloMemory>();
+        services.TryAddSingleton<SnapshotStore>();
+        services.TryAddSingleton<LeftQueues>();
+        AddToLifecycle<SiloRestore>(services);
+        AddToLifecycle<SiloStop>(services);
     }
 
     /// <summary>Creates a service for which the cluster consists of the silos that host Throttle.</summary>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Globalization;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Throttle.Server.Hosting;
 
@@ -113,10 +114,15 @@ public static class ServeCommand
             if (ownsProcess && !await server.StopsInTimeAsync(stopped).ConfigureAwait(false))
             {
                 // Disposing of the server would wait for the stop.
-                Environment.Exit(Fail(builder, error, ["The stop took longer than --drain-timeout allows, so it counts as a crash."]));
+                Environment.Exit(Fail(builder, error, [StopTime.Overrun]));
             }
 
             await stopped.ConfigureAwait(false);
+            if (server.Services.GetService<IStopResult>()?.Fault is { } fault)
+            {
+                return Fail(builder, error, [fault]);
+            }
+
             Print(builder, output, "Stopped.");
             return 0;
         }

@@ -140,6 +140,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         }
 
         builder.Services.AddThrottleClient(client => (client.Timeout, client.Unmatched) = (_buckets.AnswerTimeout, context.Options.Unmatched));
+        builder.Services.AddSingleton<IStopResult, SiloStopResult>();
         builder.Services.AddSingleton<INodeState, SiloState>().AddSingleton<IRuleFileAgreement, Agreement.RuleFileAgreement>();
     }
 

@@ -37,6 +37,10 @@ internal sealed class BucketContext(
 
     public Presumptions Presumptions { get; } = services.GetRequiredService<Presumptions>();
 
+    public SiloMemory Memory => field ??= services.GetRequiredService<SiloMemory>();
+
+    public LeftQueues LeftQueues => field ??= services.GetRequiredService<LeftQueues>();
+
     public ShardDirectory Shards => field ??= services.GetRequiredService<ShardDirectory>();
 
     public HandOver HandOver { get; } = handOver;

@@ -16,6 +16,12 @@ internal static partial class BucketLoader
     /// <summary>Loads all state that the rule needs. The rules may change in the meantime, so the caller must check them again.</summary>
     public static async Task LoadAsync(BucketOwner owner)
     {
+        // All other buckets wait for the opening of their shard.
+        if (owner.Work is not null)
+        {
+            await owner.Context.Memory.Restored.WaitAsync(owner.Context.Silo.Draining);
+        }
+
         var (durable, rule) = (owner.Durable, owner.Key.Rule);
         var (limit, isPersisted) = (rule?.Limit ?? KeyLimit.None, rule?.IsPersisted() != false);
         if (durable.Bucket is null)
@@ -100,6 +106,13 @@ internal static partial class BucketLoader
         var durable = owner.Durable;
         await owner.Context.Losses.CatchUpAsync(owner.Activation.RegisteredAt);
         var lostAt = owner.Context.Presumptions.LossOf(owner.Tenancy.Shard);
+        if (owner.Work is not null && owner.Context.Memory.MayHaveStoredQueues && await ReadLeftRecordAsync(owner, lostAt) is { } left)
+        {
+            durable.MoveToStorage();
+            await RestoreAsync(owner, limit, left);
+            return;
+        }
+
         var presumed = owner.Context.Presumptions.Create(rule, lostAt, owner.Now);
         var mayHaveRecord = owner.Key.MayHaveRecord(owner.Now);
         if (presumed is null && (mayHaveRecord || durable.Storage is not null))
@@ -116,6 +129,21 @@ internal static partial class BucketLoader
         durable.BeginInMemory(bucket, home, presumed is null ? 0 : lostAt);
         owner.Key.RecallCaller(bucket, plan: null, turn.Now);
         durable.Adapt(turn.Now);
+    }
+
+    /// <summary>Reads the record that a stop has left of a queue's bucket; null if there is none, or if a lost silo may have used it since.</summary>
+    private static async Task<BucketRecord?> ReadLeftRecordAsync(BucketOwner owner, long lostAt)
+    {
+        var storage = owner.Durable.OpenStorage();
+        var record = await storage.ReadAsync();
+        await storage.RestoreAsync(record, limit: null);
+        if (record?.WrittenAt < lostAt)
+        {
+            storage.ClearAsync().Ignore();
+            return null;
+        }
+
+        return record;
     }
 
     private static async Task MergeRecordAsync(BucketOwner owner, LimiterSpec limit)

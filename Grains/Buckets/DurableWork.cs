@@ -78,6 +78,9 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     /// <summary>Whether there is work that must continue elsewhere when this activation ends.</summary>
     public bool HasMore => _arrived is not null || Queue is { Length: > 0 } || (_storage is null && Queue is { FailedCount: > 0 });
 
+    /// <summary>Whether only this activation knows some ids, if only those of finished work.</summary>
+    public bool HasIdsInMemory => _storage is null && Queue?.IsEmpty(owner.Now) == false;
+
     /// <summary>Whether the queue began in memory, and has not looked for work that was stored while its rule was persisted.</summary>
     public bool MayHaveRecord => _stay == Stay.Awake && Queue is not null && _storage is null && _dropped is null;
 
@@ -103,7 +106,20 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
 
     /// <summary>Returns the state to move to another silo; null if there is none. The new silo reads stored work from storage.</summary>
     public WorkRecord? Pack() =>
-        !HasMore ? null : _storage is null && Queue is not null ? WorkRecord.From(Queue.Save()) : _arrived ?? new();
+        !HasMore && !HasIdsInMemory ? null : _storage is null && Queue is not null ? WorkRecord.From(Queue.Save()) : _arrived ?? new();
+
+    /// <summary>Returns a copy of the work that storage lacks; null if there is none.</summary>
+    public WorkQueue? CopyFromMemory()
+    {
+        if (_storage is not null || (Queue?.Save() ?? _arrived?.ToSaved()) is not { } saved)
+        {
+            return null;
+        }
+
+        // The copy is only stored, so any limit will do. Its rule may be gone.
+        var copy = WorkQueue.Restore(new(1, new(1, Ticks.PerSecond)), saved, keepsSlots: true);
+        return copy.IsEmpty(owner.Now) ? null : copy;
+    }
 
     /// <summary>Receives the state from another silo, and keeps it even if its rule is gone.</summary>
     public void Arrive(WorkRecord work)
@@ -147,7 +163,8 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     {
         var spec = (QueueSpec)rule.Limit;
         var isPersisted = rule.IsPersisted();
-        if (isPersisted && _storage is null)
+        var mayBeLeft = Queue is null && _arrived is null && owner.Context.Memory.MayHaveStoredQueues;
+        if ((isPersisted || mayBeLeft) && _storage is null)
         {
             await Memory.ReadAsync(Resident.Rule, () => OpenStorageAsync(spec));
         }
@@ -158,6 +175,11 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         {
             (_storage, _dropped) = (null, left);
             left.ClearAsync().Ignore();
+        }
+
+        if (HasIdsInMemory)
+        {
+            _rememberedUntil = Ticks.Add(owner.Now, WorkLimits.RememberedTicks);
         }
 
         FollowLimit();
@@ -275,11 +297,6 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
                 await Listing.RemoveAsync(Queue, owner.Activation.Id);
             }
         }
-
-        if (HasMore && _storage is null && reason == DeactivationReasonCode.ShuttingDown && !_silo.HasOtherSilos)
-        {
-            LogLost(_silo.Log, Queue?.Length ?? _arrived?.Items.Length ?? 0, owner.Activation.Id);
-        }
     }
 
     /// <summary>Drops all work at once, and then deletes its record and its entry in the index.</summary>
@@ -374,7 +391,4 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
 
     [LoggerMessage(21, LogLevel.Warning, "The work of {Bucket} could not be stored at the end of its activation, so recent deliveries may be repeated: {Reason}")]
     private static partial void LogUnsaved(ILogger log, GrainId bucket, Failure reason);
-
-    [LoggerMessage(22, LogLevel.Warning, "{Count} items of work of {Bucket} were only in memory, and are lost because the last silo stops")]
-    private static partial void LogLost(ILogger log, int count, GrainId bucket);
 }

@@ -14,20 +14,27 @@ internal sealed class QueueMigration(BucketOwner owner)
     private SiloAddress? _countedBy;
     private MovedBucket? _arrived;
 
-    /// <summary>Asks Orleans to migrate an activation that ends, unless it is empty, or idle and stored.</summary>
+    /// <summary>Asks Orleans to migrate an activation that ends, unless it is empty, or idle and stored. The last silo stores it.</summary>
     public void MoveIfNeeded(IGrainBase grain, DeactivationReasonCode reason)
     {
         var durable = owner.Durable;
 
         // Work in memory also moves while its rule is gone, and so is its bucket.
-        var isEmpty = !owner.HasWork && durable.Bucket?.IsFresh(owner.Now) != false;
+        var isStop = reason == DeactivationReasonCode.ShuttingDown;
+        var isEmpty = !owner.HasWork && !(isStop && owner.Work!.HasIdsInMemory) && durable.Bucket?.IsFresh(owner.Now) != false;
         var staysInStorage = durable.Storage is not null && reason == DeactivationReasonCode.ActivationIdle;
         if (isEmpty || staysInStorage)
         {
             return;
         }
 
-        if (durable is { Bucket: not null, Storage: null } && reason == DeactivationReasonCode.ShuttingDown)
+        if (isStop && owner.Context.Memory.TryBeginStoring())
+        {
+            LeaveForStorage();
+            return;
+        }
+
+        if (isStop && durable is { Bucket: not null, Storage: null })
         {
             _countedBy = owner.Context.HandOver.Self;
             owner.Context.HandOver.CountLeaving();
@@ -41,10 +48,9 @@ internal sealed class QueueMigration(BucketOwner owner)
 
     public void Pack(IDehydrationContext context)
     {
-        if (owner.Durable.Bucket is { } bucket)
+        if (Capture() is { } bucket)
         {
-            var now = owner.Now;
-            context.TryAddValue(BucketKey, owner.Durable.Capture(now).ToWire(bucket.FreshAfter(now)));
+            context.TryAddValue(BucketKey, bucket);
             if (_countedBy is not null)
             {
                 context.TryAddValue(StoppingKey, _countedBy);
@@ -91,6 +97,22 @@ internal sealed class QueueMigration(BucketOwner owner)
         {
             _countedBy = null;
             owner.Context.HandOver.CountArrival(stopping);
+        }
+    }
+
+    private MovedBucket? Capture()
+    {
+        var now = owner.Now;
+        return owner.Durable.Bucket is { } bucket ? owner.Durable.Capture(now).ToWire(bucket.FreshAfter(now)) : null;
+    }
+
+    private void LeaveForStorage()
+    {
+        var work = owner.Work!.CopyFromMemory();
+        var bucket = owner.Durable.Storage is null ? Capture() : null;
+        if (work is not null || bucket is not null)
+        {
+            owner.Context.LeftQueues.Add(owner.Activation.Id, bucket, work);
         }
     }
 }

@@ -16,7 +16,8 @@ namespace Throttle.Grains.Hosting;
 /// <summary>Answers the calls of other silos.</summary>
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets,
-    BatchAnswers answers, ShardHomes homes, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost shards)
+    BatchAnswers answers, ShardHomes homes, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost shards,
+    SiloMemory memory)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -41,7 +42,7 @@ internal sealed class SiloAgent(
 
     public Task<ShardMoves> GetMovesAsync(long since) => Task.FromResult(shards.GetMoves(since));
 
-    public Task<LossReport> GetLossesAsync() => Task.FromResult(losses.Report().WithShards());
+    public Task<LossReport> GetLossesAsync() => Task.FromResult(memory.Report());
 
     public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
 
@@ -49,8 +50,11 @@ internal sealed class SiloAgent(
 
     public Task<bool> EnsureOverridesAsync(long version) => rules.EnsureOverridesAsync(version);
 
-    public Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit) =>
-        Task.FromResult(buckets.KeysOf(ruleId, after, Math.Clamp(limit, 1, Core.Local.IBucketList.MaxPage)));
+    public async Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit)
+    {
+        await memory.Restored;
+        return buckets.KeysOf(ruleId, after, Math.Clamp(limit, 1, Core.Local.IBucketList.MaxPage));
+    }
 
     public Task<string[]> ListDeadLetterKeysAsync(string ruleId, string? after) => Task.FromResult(queues.ListDeadLetterKeys(ruleId, after));
 
@@ -71,6 +75,7 @@ internal sealed class SiloAgent(
     {
         // A silo is active before it has fetched the rules.
         await rules.Ready;
+        await memory.Restored;
         return await SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute, new(formerKeys)));
     }
 

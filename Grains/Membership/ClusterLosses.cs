@@ -5,10 +5,10 @@ namespace Throttle.Grains.Membership;
 
 /// <summary>
 /// Knows when the cluster last lost a silo together with the buckets that it kept in memory. A silo counts as lost if it dies or stops without
-/// handing over all buckets and saying goodbye. A silo without Throttle needs no goodbye. Safe for concurrent use.
+/// handing over or storing all buckets and saying goodbye. A silo without Throttle needs no goodbye. Safe for concurrent use.
 /// </summary>
 internal sealed partial class ClusterLosses(
-    IClusterMembershipService membership, HostMembership hosts, MonotonicClock clock, ILogger<ClusterLosses> log)
+    IClusterMembershipService membership, HostMembership hosts, MonotonicClock clock, SiloDrain drain, ILogger<ClusterLosses> log)
 {
     private const int MostGoodbyes = 1000;
     private readonly Lock _gate = new();
@@ -16,6 +16,9 @@ internal sealed partial class ClusterLosses(
     private readonly Queue<SiloAddress> _goodbyesByAge = new();
     private ClusterMembershipSnapshot? _seen;
     private long _latest;
+
+    // The deaths that the store or another silo may still show to have been clean stops; null once the silo has asked both.
+    private Dictionary<SiloAddress, long>? _doubtful = [];
 
     /// <summary>The instant of the latest known loss in ticks; 0 if none is known.</summary>
     public long LatestLoss
@@ -108,6 +111,45 @@ internal sealed partial class ClusterLosses(
         }
     }
 
+    /// <summary>Takes over the knowledge of another silo.</summary>
+    public void Learn(LossReport report)
+    {
+        Array.ForEach(report.Goodbyes, HearGoodbye);
+        if (report.LossAgeWithShards is { } age)
+        {
+            Learn(age);
+        }
+    }
+
+    /// <summary>Records the death of a silo whose goodbye this one has not heard.</summary>
+    public void LearnDeath(SiloAddress silo, TimeSpan age)
+    {
+        lock (_gate)
+        {
+            if (_doubtful is null)
+            {
+                Learn(age);
+            }
+            else
+            {
+                _doubtful[silo] = Math.Max(_doubtful.GetValueOrDefault(silo), clock.Now - Math.Max(0, age.Ticks));
+            }
+        }
+    }
+
+    /// <summary>Counts the deaths that are still without a goodbye as losses. Call it before the first shard opens.</summary>
+    /// <returns>Whether there were any.</returns>
+    public bool EndDoubts()
+    {
+        lock (_gate)
+        {
+            var lostAt = _doubtful!.Where(death => !SaidGoodbye(death.Key)).Max(death => (long?)death.Value);
+            _latest = Math.Max(_latest, lostAt ?? 0);
+            _doubtful = null;
+            return lostAt is not null;
+        }
+    }
+
     /// <summary>Returns what this silo knows about losses, for a silo that joins.</summary>
     public LossReport Report()
     {
@@ -129,8 +171,13 @@ internal sealed partial class ClusterLosses(
             && before is not (SiloStatus.Created or SiloStatus.Joining or SiloStatus.Dead)
             && !SaidGoodbye(change.SiloAddress))
         {
-            _latest = clock.Now;
-            LogLost(log, change.SiloAddress);
+            LearnDeath(change.SiloAddress, TimeSpan.Zero);
+
+            // Silos that stop together say no goodbye to each other.
+            if (_doubtful is null && !IsLost(before) && !drain.Token.IsCancellationRequested)
+            {
+                LogLost(log, change.SiloAddress);
+            }
         }
     }
 

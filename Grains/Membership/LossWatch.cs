@@ -9,11 +9,10 @@ namespace Throttle.Grains.Membership;
 
 /// <summary>
 /// Keeps a silo's <see cref="ClusterLosses"/> up to date. Before the silo takes calls, it asks the other silos for known losses. Then it follows the
-/// membership. After it has handed over all buckets, it says goodbye.
+/// membership.
 /// </summary>
-internal sealed partial class LossWatch(
+internal sealed class LossWatch(
     ClusterLosses losses,
-    HandOver handOver,
     OwnedBuckets owned,
     SiloAgents agents,
     FirstHost first,
@@ -22,7 +21,6 @@ internal sealed partial class LossWatch(
     IMembershipTable table,
     ILocalSiloDetails self,
     IOptions<ClusterMembershipOptions> options,
-    IOptions<BucketGrainOptions> buckets,
     [FromKeyedServices(TimeProviderNames.Membership)] TimeProvider membershipTime,
     ILogger<LossWatch> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
@@ -30,14 +28,14 @@ internal sealed partial class LossWatch(
     public const int JoinStage = ServiceLifecycleStage.BecomeActive - 50;
 
     // By this stage all grains are deactivated, and the grain directory is handed over.
-    private const int GoodbyeStage = ServiceLifecycleStage.GrainDirectoryShutdown - 1;
+    private const int EndStage = ServiceLifecycleStage.GrainDirectoryShutdown - 1;
 
     private readonly BackgroundLoops _loops = new(membershipTime, log);
 
     public void Participate(ISiloLifecycle observer)
     {
         observer.Subscribe(nameof(LossWatch), JoinStage, JoinAsync, _ => Task.CompletedTask);
-        observer.Subscribe(nameof(LossWatch), GoodbyeStage, _ => Task.CompletedTask, LeaveAsync);
+        observer.Subscribe(nameof(LossWatch), EndStage, _ => Task.CompletedTask, _ => _loops.StopAsync());
     }
 
     public void Dispose() => _loops.Dispose();
@@ -66,17 +64,13 @@ internal sealed partial class LossWatch(
             await clock.EnsureClusterTimeAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        Array.ForEach(reports, Learn);
-        LearnFrom(rows);
-        if (buckets.Value.LastEnd is { } end)
+        // The table has the deaths that a silent silo knows of. If it is dead itself, no shard opens before the cluster has found that.
+        foreach (var report in reports.OfType<LossReport>())
         {
-            losses.Learn(membershipTime.GetUtcNow() - end);
+            losses.Learn(report);
         }
 
-        foreach (var shard in owned.Shards.All.Where(_ => buckets.Value.IsAlone))
-        {
-            shard.TryOpen(grain: null, losses.LatestLoss);
-        }
+        LearnFrom(rows);
     }
 
     /// <summary>Refuses hosts that still give each key an entry in Orleans' directory. A silent host is safe, because openings wait for it.</summary>
@@ -87,25 +81,6 @@ internal sealed partial class LossWatch(
             throw new OrleansConfigurationException(
                 "The cluster has not switched to format 3, which this silo needs. Upgrade all silos to 0.3.0, wait until they log that the cluster "
                 + "switches to shards, and start this silo again. Or stop all silos, and then start this one, which opens their data.");
-        }
-    }
-
-    private void Learn(LossReport? report)
-    {
-        if (report is null)
-        {
-            // The table has the deaths that a silent silo knows of. If it is dead itself, no shard opens before the cluster has found that.
-            return;
-        }
-
-        foreach (var silo in report.Goodbyes)
-        {
-            losses.HearGoodbye(silo);
-        }
-
-        if (report.LossAgeWithShards is { } age)
-        {
-            losses.Learn(age);
         }
     }
 
@@ -120,7 +95,7 @@ internal sealed partial class LossWatch(
         {
             if (ClusterLosses.IsLost(row.Status) && !row.SiloAddress.Equals(self.SiloAddress) && !losses.SaidGoodbye(row.SiloAddress))
             {
-                losses.Learn(now - LatestDeath(row));
+                losses.LearnDeath(row.SiloAddress, now - LatestDeath(row));
             }
         }
     }
@@ -145,42 +120,5 @@ internal sealed partial class LossWatch(
         }
     }
 
-    private async Task LeaveAsync(CancellationToken cancellationToken)
-    {
-        owned.Close();
-        await _loops.StopAsync().ConfigureAwait(false);
-
-        // A stop that ran out of time has dropped buckets, so the silo says no goodbye, and the others count it as lost.
-        if (cancellationToken.IsCancellationRequested)
-        {
-            return;
-        }
-
-        var (stranded, others) = (await handOver.EndAsync(cancellationToken).ConfigureAwait(false) + CountInShards(), Others());
-        if (stranded > 0)
-        {
-            if (others.Length > 0)
-            {
-                LogStranded(log, stranded);
-            }
-
-            return;
-        }
-
-        await agents.AskAsync<object>(
-            others,
-            async agent =>
-            {
-                await agent.GoodbyeAsync(self.SiloAddress).ConfigureAwait(false);
-                return null;
-            },
-            cancellationToken).ConfigureAwait(false);
-    }
-
-    private long CountInShards() => owned.Count + owned.Shards.All.Sum(shard => shard.Parcel.Length);
-
     private SiloAddress[] Others() => [.. agents.ActiveSilos.Where(silo => !silo.Equals(self.SiloAddress))];
-
-    [LoggerMessage(2, LogLevel.Warning, "The silo could not hand over {Count} in-memory buckets, so the cluster counts it as lost")]
-    private static partial void LogStranded(ILogger log, long count);
 }

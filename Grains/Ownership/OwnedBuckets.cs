@@ -63,14 +63,28 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
     /// <summary>Answers rare keys; null unless the option is on and the silo runs.</summary>
     public ILongTail? LongTail { get; set; }
 
+    private IEnumerable<BucketTable> ShardedTables => _rules.Concat(_spaces).Select(table => table.Value);
+
     private IEnumerable<ShardItem> Parcels => Shards.All.SelectMany(shard => shard.Parcel);
 
     /// <summary>Returns the keys of a shard that have an entry, in the same order in every process.</summary>
     public List<(BucketTable Table, string Key)> KeysIn(int shard) =>
-    [
-        .. _rules.Concat(_spaces).SelectMany(table => table.Value.Entries.KeysIn(shard).Select(key => (Table: table.Value, Key: key)))
-            .OrderBy(entry => entry.Key, StringComparer.Ordinal).ThenBy(entry => entry.Table.Owner, StringComparer.Ordinal),
-    ];
+        Sort([.. ShardedTables.SelectMany(table => table.Entries.KeysIn(shard).Select(key => (table, key)))]);
+
+    /// <summary>Returns the same for all shards, by their numbers, in one pass.</summary>
+    public List<(BucketTable Table, string Key)>[] KeysByShard()
+    {
+        var keys = Shards.All.Select(_ => new List<(BucketTable, string)>()).ToArray();
+        foreach (var table in ShardedTables)
+        {
+            foreach (var (key, _) in table.Entries)
+            {
+                keys[Shards.Of(table.Owner, key).Number].Add((table, key));
+            }
+        }
+
+        return Array.ConvertAll(keys, Sort);
+    }
 
     /// <summary>Returns equal facts that other rows have already, or else these.</summary>
     public BucketFacts Share(BucketFacts facts) => facts.AreCommon ? _facts.Find(facts) ?? _facts.Add(facts, facts) : facts;
@@ -171,6 +185,12 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
 
         // Under an override, all plans have the same rule. The owner must still learn the plan that applies afterwards.
         return call is { Caller: not null, Override: not null } && call.Caller != bucket.Caller ? null : bucket;
+    }
+
+    private static List<(BucketTable Table, string Key)> Sort(List<(BucketTable Table, string Key)> keys)
+    {
+        keys.Sort(static (a, b) => a.Key == b.Key ? string.CompareOrdinal(a.Table.Owner, b.Table.Owner) : string.CompareOrdinal(a.Key, b.Key));
+        return keys;
     }
 
     private static string Enqueue(PriorityQueue<string, string> queue, string key)

@@ -192,6 +192,15 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
+    /// <summary>Puts rows of a snapshot into the parcel, before any opening has begun to collect.</summary>
+    public void Restore(ShardPage page)
+    {
+        lock (_gate)
+        {
+            TryReceive(_grain, page);
+        }
+    }
+
     /// <summary>Opens the shard, after every other host has given up its buckets.</summary>
     /// <param name="grain">The grain that opens the shard; null on a silo that runs alone.</param>
     /// <param name="latestLoss">The instant of the cluster's latest loss, which counts unless the shard has arrived whole.</param>
@@ -225,24 +234,48 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    private void Add(ShardItem item)
-    {
-        if (owned.Reader.TryReadRow(item) is { } row)
-        {
-            _hasKeys = true;
-            owned.TableOf(item.Owner).AddRow(item.Key, row);
-        }
-        else
-        {
-            LostAt = owned.Clock.Now;
-        }
-    }
-
-    private void Close()
+    /// <summary>Admits no further key.</summary>
+    public void Close()
     {
         lock (_adding)
         {
             _state = ShardState.Closed;
+        }
+    }
+
+    /// <summary>Gives all rows up as one page, for the silo's snapshot.</summary>
+    /// <param name="keys">The shard's keys, found after <see cref="Close"/>.</param>
+    public async Task<ShardPage> TakeAllAsync(List<(BucketTable Table, string Key)> keys)
+    {
+        while (true)
+        {
+            Task? ending;
+            lock (_gate)
+            {
+                _leaving ??= keys;
+                ending = Drain();
+                if (ending is null)
+                {
+                    var page = new ShardPage(0, [.. _parcel?.Items ?? []], _parcel?.Seal);
+                    _parcel = null;
+                    return page;
+                }
+            }
+
+            await ending.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+    }
+
+    private void Add(ShardItem item)
+    {
+        if (owned.Reader.TryReadRow(item) is not { } row)
+        {
+            LostAt = owned.Clock.Now;
+        }
+        else if (!row.TryEnd(owned.Clock.Now, isUrgent: false))
+        {
+            _hasKeys = true;
+            owned.TableOf(item.Owner).AddRow(item.Key, row);
         }
     }
 

@@ -17,6 +17,7 @@ internal sealed partial class WorkWaker(
     SiloContext context,
     ClusterRules rules,
     QueueMemory memory,
+    SiloMemory siloMemory,
     SiloAgents agents,
     HostMembership membership,
     ILocalSiloDetails self,
@@ -83,6 +84,8 @@ internal sealed partial class WorkWaker(
 
     private async Task WakeAsync()
     {
+        // Until then, a stopping silo may add to the records of the index, which its grains read only once.
+        await siloMemory.Restored.WaitAsync(_loops.Stopping).ConfigureAwait(false);
         for (var areAwake = true; ;)
         {
             await PauseAsync(areAwake ? context.Options.WakeInterval : Pause).ConfigureAwait(false);

@@ -27,9 +27,6 @@ internal sealed partial class Rebalancer(
 
         // Orleans starts no grain on a silo that is shutting down. So the shards leave before that, and each answers until its turn.
         lifecycle.Subscribe(nameof(Rebalancer), ServiceLifecycleStage.Active + 1, StartAsync, HandOverAsync);
-
-        // Another silo may have joined meanwhile.
-        lifecycle.Subscribe(nameof(Rebalancer), ServiceLifecycleStage.GrainDirectoryShutdown, _ => Task.CompletedTask, HandOverAsync);
     }
 
     private Task StartAsync(CancellationToken cancellationToken)
@@ -72,7 +69,8 @@ internal sealed partial class Rebalancer(
         return (shard.State == ShardState.Closed && shard.IsHeld) || !ShardHomes.HomeOf(shard.Number, silos).Equals(directory.Find(shard));
     }
 
-    private async Task HandOverAsync(CancellationToken cancellationToken)
+    /// <summary>Moves all shards away, for as long as another silo stays.</summary>
+    public async Task HandOverAsync(CancellationToken cancellationToken)
     {
         homes.Exclude(self.SiloAddress);
         for (var pass = 1; !cancellationToken.IsCancellationRequested; pass++)

@@ -4,7 +4,8 @@ using Throttle.Grains.Ownership;
 namespace Throttle.Grains.Shards;
 
 /// <summary>Answers the silos that open a shard. Safe for concurrent use.</summary>
-internal sealed class ShardHost(SiloContext silo, OwnedBuckets owned, ShardDirectory directory, HostMembership hosts, ClusterLosses losses)
+internal sealed class ShardHost(
+    SiloContext silo, OwnedBuckets owned, ShardDirectory directory, HostMembership hosts, ClusterLosses losses, SiloMemory memory)
 {
     // Less than another silo waits for an answer.
     private static readonly TimeSpan LongestDrain = TimeSpan.FromMilliseconds(500);
@@ -14,7 +15,7 @@ internal sealed class ShardHost(SiloContext silo, OwnedBuckets owned, ShardDirec
     {
         // A later opening on this silo must know the opener, or it would not ask it.
         await losses.CatchUpAsync(members).ConfigureAwait(false);
-        var hasBuckets = IsHost(opener) ? owned.Shards[shard].Consent(grain: null) : null;
+        var hasBuckets = Listens(opener) ? owned.Shards[shard].Consent(grain: null) : null;
         if (hasBuckets is not null)
         {
             directory.Learn(shard, opener);
@@ -26,7 +27,7 @@ internal sealed class ShardHost(SiloContext silo, OwnedBuckets owned, ShardDirec
     /// <inheritdoc cref="ISiloAgent.TakePageAsync"/>
     public async Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged)
     {
-        if (!IsHost(opener))
+        if (!Listens(opener))
         {
             return null;
         }
@@ -46,5 +47,6 @@ internal sealed class ShardHost(SiloContext silo, OwnedBuckets owned, ShardDirec
         owned.Shards.LatestMove, [.. owned.Shards.All.Where(shard => shard.HasMovedSince(since)).Select(shard => shard.Number)],
         hosts.CurrentSnapshot.Version.Value);
 
-    private bool IsHost(SiloAddress other) => hosts.CurrentSnapshot.GetSiloStatus(other) is SiloStatus.Active or SiloStatus.ShuttingDown;
+    private bool Listens(SiloAddress other) =>
+        memory.Phase == MemoryPhase.Serving && hosts.CurrentSnapshot.GetSiloStatus(other) is SiloStatus.Active or SiloStatus.ShuttingDown;
 }

@@ -11,7 +11,7 @@ namespace Throttle.Grains.Shards;
 /// no key a second owner.
 /// </remarks>
 internal sealed class ShardOpener(
-    SiloContext silo, SiloAgents agents, HostMembership hosts, ClusterLosses losses, ShardDirectory directory, ILocalSiloDetails self)
+    SiloContext silo, SiloAgents agents, HostMembership hosts, ClusterLosses losses, SiloMemory memory, ShardDirectory directory, ILocalSiloDetails self)
 {
     private const int MostPatienceSeconds = 5;
 
@@ -20,6 +20,7 @@ internal sealed class ShardOpener(
     /// <summary>Repeats the opening until it succeeds, or the grain ends. A silent host holds it up until the cluster declares that host dead.</summary>
     public async Task OpenAsync(Shard shard, IGrainContext grain)
     {
+        await memory.Restored.ConfigureAwait(false);
         for (var failed = 1; shard.Grain == grain; failed++)
         {
             // A lost message should cost little time, but a slow host must be heard in the end.
@@ -39,7 +40,9 @@ internal sealed class ShardOpener(
     {
         var members = hosts.CurrentSnapshot;
         SiloAddress[] others = [.. members.Members.Values.Where(MayHaveBuckets).Select(member => member.SiloAddress).Order()];
-        if (shard.Consent(grain) is null)
+
+        // While this silo is not active, another one may have stored the shard and ended.
+        if (members.GetSiloStatus(self.SiloAddress) != SiloStatus.Active || shard.Consent(grain) is null)
         {
             return false;
         }

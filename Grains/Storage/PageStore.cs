@@ -53,7 +53,8 @@ internal sealed class PageStore<TPage>(SiloContext context, GrainId owner, strin
     }
 
     /// <summary>Reads a page; null if it is missing or damaged.</summary>
-    public Task<TPage?> ReadAsync(long number) => ReadIfIntactAsync(StoreOf(number));
+    /// <remarks>A damaged page counts as lost. Otherwise only a reset, which ends the rest too, would make the key usable again.</remarks>
+    public Task<TPage?> ReadAsync(long number) => StoreOf(number).ReadIfIntactAsync();
 
     /// <summary>Deletes the dropped pages in the background. Call it only directly after the record was written or cleared.</summary>
     public void DeleteDropped()
@@ -63,19 +64,6 @@ internal sealed class PageStore<TPage>(SiloContext context, GrainId owner, strin
         {
             _toDelete = [.. _dropped];
             Deleting = Deleting.IsCompleted ? DeleteAsync() : Deleting;
-        }
-    }
-
-    /// <summary>A damaged page counts as lost. Otherwise only a reset, which ends the rest too, would make the key usable again.</summary>
-    private static async Task<TPage?> ReadIfIntactAsync(RecordStore<TPage> store)
-    {
-        try
-        {
-            return await store.ReadAsync();
-        }
-        catch (DamagedRecordException)
-        {
-            return null;
         }
     }
 
@@ -90,7 +78,7 @@ internal sealed class PageStore<TPage>(SiloContext context, GrainId owner, strin
                 await Task.WhenAll(some.Select(async number =>
                 {
                     var store = StoreOf(number);
-                    await ReadIfIntactAsync(store);
+                    await store.ReadIfIntactAsync();
                     await store.ClearAsync();
                     _dropped.Remove(number);
                 })).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

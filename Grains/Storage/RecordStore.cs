@@ -52,6 +52,19 @@ internal sealed class RecordStore<TRecord>(
         return state.RecordExists ? state.State : null;
     }
 
+    /// <summary>Reads the record; null if it is missing or damaged.</summary>
+    public async Task<TRecord?> ReadIfIntactAsync()
+    {
+        try
+        {
+            return await ReadAsync();
+        }
+        catch (DamagedRecordException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Reads the record's tag if it is not known for certain. Call this before you create the record to write.</summary>
     /// <exception cref="InconsistentStateException">Another activation has written the record.</exception>
     public async Task KnowAsync()

@@ -7,6 +7,7 @@ using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Shards;
+using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Upkeep;
@@ -14,7 +15,7 @@ namespace Throttle.Grains.Upkeep;
 /// <summary>Erases a customer from a cluster. It searches the silos and the store, and lets the owner of each record delete it.</summary>
 internal sealed class ClusterErasure(
     SiloContext context, SiloAgents agents, Func<SiloAddress, ISiloAgent> agentOf, HostMembership hosts, HostSearch search, RecordCodec codec,
-    IRecords? records = null, IPeerExchange? region = null) : IErasure
+    SnapshotStore snapshots, IRecords? records = null, IPeerExchange? region = null) : IErasure
 {
     private const int AtOnce = 32;
     private const int MostAttempts = 3;
@@ -110,6 +111,12 @@ internal sealed class ClusterErasure(
 
         await EraseFromAsync(grains.GetGrain<IAuditGrain>(IAuditGrain.Key), former).ConfigureAwait(false);
         await EraseFromAsync(grains.GetGrain<IAnswerGrain>(IAnswerGrain.Edits), former).ConfigureAwait(false);
+
+        // The search has waited for the restore, but the deletion of the snapshots may not have ended.
+        if (snapshots.IsLasting)
+        {
+            await snapshots.DeleteAllAsync(CancellationToken.None).ConfigureAwait(false);
+        }
 
         // Only the pages that a crash has orphaned are left.
         await (records?.DeleteAllAsync(pages) ?? Task.CompletedTask).ConfigureAwait(false);

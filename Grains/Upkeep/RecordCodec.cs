@@ -4,6 +4,7 @@ using Throttle.Grains.Audit;
 using Throttle.Grains.Idempotency;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Rules;
+using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Usage;
 
@@ -30,6 +31,8 @@ internal sealed class RecordCodec(Serializer serializer)
         RecordNames.Overrides => serializer.Deserialize<OverrideRecord>(payload),
         "rules" => serializer.Deserialize<RulesRecord>(payload),
         VersionFloorRecord.StateName => serializer.Deserialize<VersionFloorRecord>(payload),
+        SnapshotStore.Kind => serializer.Deserialize<SnapshotRecord>(payload),
+        SnapshotStore.PageKind => serializer.Deserialize<SnapshotPageRecord>(payload),
         "audit" => serializer.Deserialize<AuditRecord>(payload),
         "answers" => serializer.Deserialize<AnswerRecord>(payload),
         "usage" => serializer.Deserialize<UsageRecord>(payload),

@@ -3,6 +3,7 @@ using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Queues;
+using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Upkeep;
@@ -25,6 +26,12 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
             if (record is null || (record is BucketRecord && bucket is null))
             {
                 reportUnreadable(raw.Name);
+            }
+
+            // A late step of the sweep must not meet a snapshot that is being written. The next start deletes its pages.
+            if (raw.Name.Type == SnapshotStore.GrainType)
+            {
+                continue;
             }
 
             if (raw.Name.IsPage() && ((record as IdPageRecord)?.WrittenAt ?? (record as WorkPageRecord)?.WrittenAt ?? 0) <= now - PageNumbers.OrphanTicks)

@@ -3,6 +3,7 @@ using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Rules;
+using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Upkeep;
@@ -42,6 +43,7 @@ internal static class RecordNames
         or (QueueGrain, Work or Items)
         or ("throttle-work-index", WorkIndex)
         or ("throttle-rules", RuleGrain.StateName or VersionFloorRecord.StateName or History or Overrides)
+        or (SnapshotStore.GrainType, SnapshotStore.Kind or SnapshotStore.PageKind)
         or ("throttle-audit", "audit")
         or ("throttle-answers", "answers")
         or ("throttle-usage", "usage");
@@ -56,17 +58,23 @@ internal static class RecordNames
 
     public static RecordName OfIndex(string part) => new(WorkIndex, "throttle-work-index", part);
 
-    /// <summary>Whether a record is a page, which counts only while the record of its bucket or queue names it.</summary>
-    public static bool IsPage(this RecordName name) => name.Kind() is Ids or Items;
+    /// <summary>Whether a record is a page, which counts only while the record of its bucket, queue or snapshot names it.</summary>
+    public static bool IsPage(this RecordName name) => name.Kind() is Ids or Items or SnapshotStore.PageKind;
 
     /// <summary>Returns the record that names a page.</summary>
-    public static RecordName OwnerOfPage(this RecordName page) => page with { State = page.Kind() == Ids ? Bucket : Work };
+    public static RecordName OwnerOfPage(this RecordName page) => page.Kind() switch
+    {
+        Ids => page with { State = Bucket },
+        Items => page with { State = Work },
+        _ => SnapshotStore.Name,
+    };
 
     /// <summary>Returns the pages that a record names, the oldest first.</summary>
     public static IEnumerable<RecordName> PagesOf(this RecordName name, object? record) => record switch
     {
         BucketRecord bucket => PageNumbers.FromRuns(bucket.Pages).Select(number => name with { State = PageNumbers.NameOf(Ids, number) }),
         WorkRecord work => WorkPages.NumbersOf(work).Select(number => name with { State = PageNumbers.NameOf(Items, number) }),
+        SnapshotRecord snapshots => snapshots.FindValid().SelectMany(entry => entry.ListPages()).Select(SnapshotStore.NameOfPage),
         _ => [],
     };
 }

@@ -1,4 +1,5 @@
 using Throttle.Grains.Rules;
+using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Upkeep;
@@ -17,11 +18,12 @@ internal sealed class VersionFloor
     {
         _ofRules = (record as RulesRecord)?.Rules?.Version ?? _ofRules;
         _ofBuckets = Math.Max(_ofBuckets, (record as BucketRecord)?.RulesVersion ?? 0);
+        _ofBuckets = Math.Max(_ofBuckets, (record as SnapshotRecord)?.FindValid().Max(entry => (long?)entry.RulesVersion) ?? 0);
     }
 
     public void Add(IEnumerable<RawRecord> page, RecordCodec codec)
     {
-        foreach (var raw in page.Where(raw => raw.Name.State is RecordNames.Bucket or RuleGrain.StateName))
+        foreach (var raw in page.Where(raw => raw.Name.State is RecordNames.Bucket or RuleGrain.StateName or SnapshotStore.Kind))
         {
             Add(codec.Read(raw));
         }

@@ -7,6 +7,8 @@ namespace Throttle.Server.Hosting;
 /// <summary>Gives a silo the time to store or move its buckets. A stop that is cut short loses the counts of the remaining ones.</summary>
 internal sealed class StopTime(ServerOptions options, IOptions<HostOptions> host, ThrottleInstruments? instruments = null)
 {
+    public const string Overrun = "The stop took longer than --drain-timeout allows, so it counts as a crash.";
+
     // About a quarter of the rate in the benchmark "scaling".
     private const double BucketsPerSecond = 2_000;
 

@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Data;
@@ -119,6 +120,13 @@ internal sealed class Salvage(RecordCodec codec, Action<RecordName> reportUnread
         {
             bucket.RulesVersion = 1;
             return records.WriteAsync(raw.Name, raw.Tag, codec.Write(raw.Name, bucket));
+        }
+
+        if (raw.Name == SnapshotStore.Name)
+        {
+            var floor = new VersionFloor();
+            floor.Add([raw], codec);
+            return floor.WriteAsync(records, codec);
         }
 
         return raw.Name.Kind() == RecordNames.History ? records.DeleteAsync(raw.Name, raw.Tag) : Task.CompletedTask;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 
@@ -71,7 +72,8 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
             var names = raw.Name.PagesOf(record).ToList();
             if (names.Count == 0)
             {
-                return record is null ? [] : [raw];
+                // Without a valid snapshot, that record only describes the silos of this store.
+                return record is null or SnapshotRecord ? [] : [raw];
             }
 
             // Pages never change, so a further attempt reads only the new ones.

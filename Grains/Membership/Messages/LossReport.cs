@@ -1,3 +1,4 @@
+
 namespace Throttle.Grains.Membership;
 
 /// <summary>The losses and goodbyes of other silos that one silo knows about.</summary>
@@ -20,6 +21,17 @@ internal sealed record LossReport(
     /// <summary>The <see cref="LatestLossAge"/> for a silo that uses shards, too.</summary>
     [Id(4)]
     public TimeSpan? LossAgeWithShards { get; init; }
+
+    [Id(5)]
+    public MemoryPhase Phase { get; init; }
+
+    /// <summary>The version of the members that the silo had seen in that phase; null from version 0.3.0.</summary>
+    [Id(6)]
+    public long? Members { get; init; }
+
+    /// <summary>The instant in ticks until which a queue in memory may have records from the last stop.</summary>
+    [Id(7)]
+    public long QueuesStoredUntil { get; init; }
 
     public LossReport WithShards() => this with { LatestLossAge = TimeSpan.Zero, UsesShards = true, LossAgeWithShards = LatestLossAge };
 }

@@ -17,7 +17,7 @@ public sealed class MixedClusterTests : IAsyncLifetime
     private const int Capacity = 100;
     private const int Keys = 20;
     private readonly ApplicationCluster _app = new(
-        LimitBy.TokenBucket("api", Capacity, "100/m", "user") with { Durability = Durability.Memory },
+        LimitBy.TokenBucket("api", Capacity, "100/m", "user") with { Durability = Durability.Memory, OnError = OnError.Deny },
         LimitBy.Queue("mail", 10, "1/m", "user"));
 
     private int _rounds;
@@ -96,11 +96,11 @@ public sealed class MixedClusterTests : IAsyncLifetime
         await GrainsOf(host).GetLeakyBucket("mail", "ada").EnqueueAsync("b", "");
 
         await _app.StopAsync(host);
-        _app.Time.Advance(TimeSpan.FromMinutes(1));
+        _app.Time.Advance(TimeSpan.FromSeconds(30));
         host = await _app.StartAsync(_app.AddThrottle);
 
         Assert.False(stop.WasCutShort);
-        Assert.False((await GrainsOf(host).GetTokenBucket("api", "ada").AcquireAsync(Capacity)).IsAllowed);
+        Assert.Equal(Capacity / 2, (await GrainsOf(host).GetTokenBucket("api", "ada").AcquireAsync(0)).Remaining);
         await Eventually.IsTrueAsync(
             () =>
             {

@@ -125,7 +125,7 @@ public sealed class IdleBucketTests
     [InlineData(false, 49)]
     public async Task Acquire_RowFromBeforeTheRuleMovedToMemory_HidesNoLoss(bool isSiloLost, long remaining)
     {
-        await using var cluster = await CrowdedCluster.StartAsync(1, [Burst]);
+        await using var cluster = await CrowdedCluster.StartAsync(1, [Burst with { OnError = OnError.Deny }]);
         var (table, row) = (cluster.Silos[0].Owned().TableOf("burst"), new StoredRow(0, long.MaxValue, needsGrain: false));
         Assert.True(table.Share.TryAdd(row, BucketRoom.OfActivation) && table.Entries.TryAdd("1", row));
 

@@ -79,7 +79,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task Cluster_StartedAgainWithItsStorage_HasItsRulesAndPersistedBuckets()
+    public async Task Cluster_StartedAgainWithItsStorage_HasItsRulesAndAllBuckets()
     {
         var storage = new TestStorage();
         long version;
@@ -93,7 +93,7 @@ public sealed class JoinTests
 
         Assert.Equal(version, second.Rules.Current.Version);
         var decision = await second.Throttle.AcquireAsync([("user", "1")]);
-        Assert.Equal([("slow", 995L), ("edited", 4L)], decision.Rules.Select(r => (r.Rule.Id, r.Limiter.Remaining)));
+        Assert.Equal([("slow", 995L), ("edited", 0L)], decision.Rules.Select(r => (r.Rule.Id, r.Limiter.Remaining)));
     }
 
     [Fact]

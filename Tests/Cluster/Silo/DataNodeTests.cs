@@ -51,19 +51,23 @@ public sealed class DataNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task Restart_BucketsInMemory_StartWithWhatCouldHaveRefilled()
+    public async Task Restart_BucketsInMemory_ContinueAndRefuseNoNewKey()
     {
         var rules = _folder.Write("rules.yaml", Rules);
         await using (var first = await StartAsync(("Rules", rules)))
         {
             using var client = Client(first);
-            Assert.Equal(200, await AskAsync(client, "client", "new"));
+            for (var request = 0; request < 5; request++)
+            {
+                Assert.Equal(200, await AskAsync(client, "client", "42"));
+            }
+
             await first.StopAsync(CancellationToken.None);
         }
 
         await using var second = await StartAsync(("Rules", rules));
         using var again = Client(second);
-        Assert.Equal(429, await AskAsync(again, "client", "42"));
+        Assert.Equal((200, 429), (await AskAsync(again, "client", "new"), await AskAsync(again, "client", "42")));
         await SendAsync(again, HttpMethod.Post, "/v1/clock", """{"advance":"1d"}""");
         Assert.Equal((200, 429), (await AskAsync(again, "client", "42"), await AskAsync(again, "client", "42")));
         await second.StopAsync(CancellationToken.None);

@@ -105,7 +105,9 @@ public sealed class ForeignDataTests
             "POST /v1/buckets/prepaid/ann/credit {'permits':5}", "POST /v1/acquire {'attributes':{'daily':'bob'}}", "POST /v1/erase {'value':'ann'}", "POST /v1/rules/prepaid/purge");
         await (loseMembers?.Invoke() ?? Task.CompletedTask);
         await server.Server.Services.GetRequiredService<IMembershipTable>().ReadAllAsync(CancellationToken.None);
-        await server.StartAsync();
+
+        // A database without a snapshot counts as a crash, of which the health warns for some minutes.
+        await server.StartAsync(downtime: TimeSpan.FromMinutes(10));
         Assert.Empty(await server.SweepAsync(TimeSpan.FromDays(9_999)));
         await server.SendAsync("POST /v1/buckets/prepaid/kept/credit {'permits':7}");
         Assert.Null(server.Server.Services.GetRequiredService<INodeState>().Warning);

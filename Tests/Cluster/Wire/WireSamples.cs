@@ -13,6 +13,7 @@ using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Rules;
+using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Usage;
 
@@ -102,6 +103,7 @@ internal static class WireSamples
 
     private static readonly DecisionWire Decision = new(639_000_000_000_000_001, "per-client", "42", (int)UsageOutcome.Refused, 3, 2, 90_000_000);
 
+    private static readonly SnapshotEntry Snapshot = new("192.0.2.1:11111@5", "ab", 2, 3, 4) { FirstPage = 1, IsValid = true, HasQueues = true };
     private static readonly TopKeysWire TopKeys = new("per-client", 4, ["42", "7"], [900, 800], [5, 6]);
 
     /// <summary>The values, by the names that the recorded bytes have. An enumeration has one for each of its values.</summary>
@@ -114,6 +116,10 @@ internal static class WireSamples
         .Append(("ShardItem", new ShardItem("per-client", "42", new() { Limit = Limit, State = [3, 0, 254] }, 7, 639_000_000_000_000_001, NeedsGrain: true)))
         .Append(("ShardPage", new ShardPage(5, [new("@redis", "k", null, 7, 639_000_000_000_000_001, NeedsGrain: false)])))
         .Append(("ShardSeal", new ShardSeal(5, 639_000_000_000_000_001)))
+        .Append(("SnapshotEntry", Snapshot))
+        .Append(("SnapshotRecord", new SnapshotRecord { Entries = [Snapshot], Ended = ["a"], LatestLoss = 5, TakenBy = "b", QueuesStoredUntil = 6 }))
+        .Append(("SnapshotPageRecord", new SnapshotPageRecord { Hash = "ab", Bytes = [1, 2, 255] }))
+        .Concat(Enum.GetValues<MemoryPhase>().Select(phase => (Name: NameOf(phase), Value: (object)phase)))
         .Append(("ShardMoves", new ShardMoves(5, [0, 4095], 7)))
         .Append(("RequestNoteWire", Note))
         .Append(("RuleDecisionWire", new RuleDecisionWire(new("a", [1], []), null, "k", Reply)))

@@ -19,7 +19,8 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// </summary>
 internal sealed class Agent(
     ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, ShardHomes homes, SiloReports reports,
-    RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost shards) : ISiloAgent
+    RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost shards,
+    SiloMemory memory) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
@@ -43,7 +44,7 @@ internal sealed class Agent(
 
     public Task<ShardMoves> GetMovesAsync(long since) => Task.FromResult(shards.GetMoves(since));
 
-    public Task<LossReport> GetLossesAsync() => Task.FromResult(losses.Report().WithShards());
+    public Task<LossReport> GetLossesAsync() => Task.FromResult(memory.Report());
 
     public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
 
@@ -51,8 +52,11 @@ internal sealed class Agent(
 
     public Task<bool> EnsureOverridesAsync(long version) => rules.EnsureOverridesAsync(version);
 
-    public Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit) =>
-        Task.FromResult(buckets.KeysOf(ruleId, after, Math.Clamp(limit, 1, IBucketList.MaxPage)));
+    public async Task<string[]> ListBucketsAsync(string ruleId, string? after, int limit)
+    {
+        await memory.Restored;
+        return buckets.KeysOf(ruleId, after, Math.Clamp(limit, 1, IBucketList.MaxPage));
+    }
 
     public Task<string[]> ListDeadLetterKeysAsync(string ruleId, string? after) => Task.FromResult(queues.ListDeadLetterKeys(ruleId, after));
 
@@ -73,6 +77,7 @@ internal sealed class Agent(
     {
         // A silo is active before it has fetched the rules.
         await rules.Ready;
+        await memory.Restored;
         return await SiloErasure.FindAsync(buckets, new(rules.Current, value, attribute, new(formerKeys)));
     }
 

@@ -1,4 +1,5 @@
 using Throttle.Grains.Rules;
+using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 
@@ -21,6 +22,7 @@ internal sealed class Backup(Disk disk)
             floor.Add(Wire.Read<BucketRecord>(stored.Bytes));
         }
 
+        floor.Add(Wire.Read<SnapshotRecord>(disk.Records[(SnapshotStore.Kind, SnapshotStore.Name.GrainId)].Bytes));
         if (floor.Needed is { } needed)
         {
             disk.Records[(VersionFloorRecord.StateName, _rules.Key.Grain)] = (Wire.Write(needed), "imported");

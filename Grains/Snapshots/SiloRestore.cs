@@ -1,0 +1,208 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Serialization;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+
+namespace Throttle.Grains.Snapshots;
+
+/// <summary>Continues with the snapshots of the last stop, if this silo is among the first of its cluster.</summary>
+/// <remarks>The rows go into the parcels of closed shards. From there, each opening takes them as it would from a silo that hands over.</remarks>
+internal sealed partial class SiloRestore(
+    SiloContext silo,
+    SiloMemory memory,
+    SnapshotStore store,
+    OwnedBuckets owned,
+    ClusterLosses losses,
+    HostMembership hosts,
+    SiloAgents agents,
+    IMembershipTable table,
+    ILocalSiloDetails self,
+    Serializer serializer,
+    [FromKeyedServices(TimeProviderNames.Membership)] TimeProvider membershipTime,
+    ILogger<SiloRestore> log) : ILifecycleParticipant<ISiloLifecycle>
+{
+    // A store that has answered for the rules, and still fails this often, must not keep the buckets in memory from answering.
+    private const int MostFailures = 4;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    private readonly TaskCompletionSource _heldUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _restoring = Task.CompletedTask;
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        // The shards of a silo that runs alone need no opening, so nothing would hold its first calls back.
+        var stage = silo.Options.IsAlone ? LossWatch.JoinStage + 1 : ServiceLifecycleStage.Active;
+        lifecycle.Subscribe(nameof(SiloRestore), stage, StartAsync, WaitAsync);
+    }
+
+    /// <summary>A silent host holds up the buckets until it is declared dead, but not the start of the application.</summary>
+    private Task StartAsync(CancellationToken cancellationToken)
+    {
+        _restoring = RestoreAsync(cancellationToken);
+        return Task.WhenAny(_restoring, _heldUp.Task).Unwrap();
+    }
+
+    private async Task WaitAsync(CancellationToken cancellationToken) =>
+        await _restoring.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task RestoreAsync(CancellationToken cancellationToken)
+    {
+        using var starting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, silo.Draining);
+        var running = await FindRunningHostAsync(starting.Token).ConfigureAwait(false);
+        var found = running is null && store.IsLasting ? await TakeAsync(starting.Token).ConfigureAwait(false) : new(new(), []);
+        LearnLosses(found, isFirst: running is null);
+        foreach (var (entry, bytes) in found.Whole)
+        {
+            Unpack(entry, bytes);
+        }
+
+        if (silo.Options.IsAlone)
+        {
+            var latestLoss = losses.LatestLoss;
+            foreach (var shard in owned.Shards.All)
+            {
+                shard.TryOpen(grain: null, latestLoss);
+            }
+        }
+
+        memory.BeginServing(running?.QueuesStoredUntil ?? found.Record.QueuesStoredUntil);
+        if (store.IsLasting)
+        {
+            silo.Loops.Run("The deletion of used snapshots", CleanUpAsync);
+        }
+    }
+
+    /// <summary>Waits until a host is found that has restored already, or until no host can write a snapshot any more.</summary>
+    /// <returns>The report of such a host, or null.</returns>
+    private async Task<LossReport?> FindRunningHostAsync(CancellationToken cancellationToken)
+    {
+        var activeSince = hosts.CurrentSnapshot.Version.Value;
+        while (true)
+        {
+            var others = hosts.CurrentSnapshot.Members.Values
+                .Where(member => losses.MayHaveBuckets(member) && !member.SiloAddress.Equals(self.SiloAddress))
+                .OrderBy(member => member.SiloAddress)
+                .ToArray();
+            var reports = await agents.AskAsync<LossReport>(
+                others.Select(member => member.SiloAddress), async agent => await agent.GetLossesAsync().ConfigureAwait(false), cancellationToken)
+                .ConfigureAwait(false);
+            var running = reports.Where((report, i) => report?.Phase == MemoryPhase.Serving && others[i].Status == SiloStatus.Active).FirstOrDefault();
+            if (running is not null)
+            {
+                losses.Learn(running);
+                return running;
+            }
+
+            if (!Array.Exists(reports, report => report is null || report.Phase == MemoryPhase.Storing || report.Members < activeSince))
+            {
+                return null;
+            }
+
+            if (others.Where((member, i) => member.Status == SiloStatus.Active && reports[i] is null).Any())
+            {
+                _heldUp.TrySetResult();
+            }
+
+            await Task.Delay(Pause, silo.RealTime, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<FoundSnapshots> TakeAsync(CancellationToken cancellationToken)
+    {
+        FoundSnapshots? read = null;
+        for (var failures = 0; ; await Task.Delay(Pause, silo.RealTime, cancellationToken).ConfigureAwait(false))
+        {
+            try
+            {
+                read ??= await store.ReadAsync(cancellationToken).ConfigureAwait(false);
+
+                // A stop must not come between the claim and its result.
+                var claimed = await store.ClaimAsync(read, CancellationToken.None).ConfigureAwait(false);
+                if (claimed is { Whole: [], Record.TakenBy: not null })
+                {
+                    // Openings must ask the silo that was faster.
+                    var rows = await table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
+                    await losses.CatchUpAsync(new(rows.Version.Version)).ConfigureAwait(false);
+                }
+
+                return claimed;
+            }
+            catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+            {
+                failures++;
+                if (failures >= MostFailures && (silo.Options.IsAlone || silo.Rules.Ready.IsCompleted))
+                {
+                    LogUnreadable(log, e);
+                    return new(new() { LatestLoss = silo.Clock.Now }, []);
+                }
+            }
+        }
+    }
+
+    private void LearnLosses(FoundSnapshots found, bool isFirst)
+    {
+        var ended = found.Record.Ended.Select(SiloAddress.FromParsableString);
+        foreach (var other in ended.Where(other => !other.Equals(self.SiloAddress)))
+        {
+            losses.HearGoodbye(other);
+        }
+
+        if (found.Record.LatestLoss > 0)
+        {
+            losses.Learn(new TimeSpan(silo.Clock.Now - found.Record.LatestLoss));
+        }
+
+        var hasCrashed = losses.EndDoubts();
+        if (found.Whole is [] && silo.Options.LastEnd is { } end)
+        {
+            losses.Learn(membershipTime.GetUtcNow() - end);
+            hasCrashed = true;
+        }
+
+        if (found.Damaged > 0)
+        {
+            LogUnreadable(log, null);
+        }
+        else if (hasCrashed && isFirst)
+        {
+            LogNoSnapshot(log);
+        }
+    }
+
+    private void Unpack(SnapshotEntry entry, byte[] bytes)
+    {
+        foreach (var (number, page) in PackedShards.Unpack(bytes, serializer, entry.StoredAt, silo.Clock.Now))
+        {
+            var shard = owned.Shards[number];
+            shard.Restore(page);
+
+            // Rows take less memory than a parcel.
+            if (silo.Options.IsAlone && page.Items.Length == page.Seal?.Rows)
+            {
+                shard.TryOpen(grain: null, latestLoss: 0);
+            }
+        }
+    }
+
+    /// <summary>First names the dead silos in the record. One that was only cut off can then no longer leave an outdated snapshot.</summary>
+    private async Task CleanUpAsync()
+    {
+        var ended = losses.Report().Goodbyes;
+        await store.ChangeAsync(NameEnded, silo.Draining).ConfigureAwait(false);
+        await store.DeleteAllAsync(CancellationToken.None).ConfigureAwait(false);
+
+        SnapshotRecord NameEnded(SnapshotRecord record)
+        {
+            var named = record.WithEnds(ended, losses.LatestLoss, silo.Clock.Now);
+            return named.Ended.SequenceEqual(record.Ended) ? record : named;
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "A silo has ended without storing its buckets in memory. They start full again, or are presumed used if their limit fails closed")]
+    private static partial void LogNoSnapshot(ILogger log);
+
+    [LoggerMessage(2, LogLevel.Error, "The snapshot of the last stop is damaged or cannot be read, so that stop counts as a crash")]
+    private static partial void LogUnreadable(ILogger log, Exception? reason);
+}

@@ -1,0 +1,171 @@
+using Microsoft.Extensions.Logging;
+using Orleans.Serialization;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+using Throttle.Grains.Queues;
+using Throttle.Grains.Shards;
+
+namespace Throttle.Grains.Snapshots;
+
+/// <summary>Ends a stop: hands over the shards that are left, or stores them if no silo stays. Only then does the silo say goodbye.</summary>
+internal sealed partial class SiloStop(
+    SiloContext silo,
+    SiloMemory memory,
+    SnapshotStore store,
+    LeftQueues queues,
+    OwnedBuckets owned,
+    ClusterLosses losses,
+    HandOver handOver,
+    Rebalancer rebalancer,
+    HostMembership hosts,
+    SiloAgents agents,
+    ILocalSiloDetails self,
+    Serializer serializer,
+    ILogger<SiloStop> log) : ILifecycleParticipant<ISiloLifecycle>
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    private bool _hasStarted;
+
+    // As of the last moment as an active silo. A later death may be that of a silo that has stopped together with this one.
+    private (SiloAddress[] Ended, long LatestLoss)? _known;
+
+    /// <summary>Whether the stop has ended, and has lost nothing that it could have kept.</summary>
+    public bool IsClean { get; private set; }
+
+    /// <summary>The reason why it has not, as part of a sentence; null if its time ran out.</summary>
+    public string? Fault { get; private set; }
+
+    private bool HoldsShards => owned.Shards.All.Any(shard => shard.IsHeld);
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.Last, _ =>
+        {
+            _hasStarted = true;
+            return Task.CompletedTask;
+        });
+        lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.Active, _ => Task.CompletedTask, _ =>
+        {
+            _known = KnownEnds();
+            return Task.CompletedTask;
+        });
+
+        // By this stage, all grains are deactivated. A silo that runs alone has restored before it, and must undo that if its start fails.
+        var stage = silo.Options.IsAlone ? LossWatch.JoinStage : ServiceLifecycleStage.GrainDirectoryShutdown;
+        lifecycle.Subscribe(nameof(SiloStop), stage, _ => Task.CompletedTask, StopAsync);
+    }
+
+    private (SiloAddress[] Ended, long LatestLoss) KnownEnds() =>
+        memory.Restored.IsCompleted ? (losses.Report().Goodbyes, losses.LatestLoss) : ([], 0);
+
+    private async Task StopAsync(CancellationToken cancellationToken)
+    {
+        // A failed start gets no time for its stop, but it must not use up the snapshot that it has taken.
+        var putsBack = !_hasStarted && memory.Restored.IsCompleted && memory.TryBeginStoring();
+        var token = putsBack ? CancellationToken.None : cancellationToken;
+        try
+        {
+            token.ThrowIfCancellationRequested();
+            await KeepMemoryAsync(token).ConfigureAwait(false);
+            IsClean = true;
+            await SayGoodbyeAsync(token).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            Fault = token.IsCancellationRequested ? null : ReasonOf(e);
+            if (_hasStarted)
+            {
+                LogUnclean(log, Fault ?? "it has run out of time (HostOptions.ShutdownTimeout, or --drain-timeout)");
+            }
+        }
+        finally
+        {
+            owned.Close();
+        }
+
+        static string ReasonOf(Exception e) => e is OperationCanceledException ? "the store does not answer" : e.Message.TrimEnd('.');
+    }
+
+    private async Task KeepMemoryAsync(CancellationToken cancellationToken)
+    {
+        var stranded = await handOver.EndAsync(cancellationToken).ConfigureAwait(false);
+
+        // Each active silo either takes shards, or is about to stop, too.
+        while (!memory.TryBeginStoring() && HoldsShards && owned.IsOpen)
+        {
+            await rebalancer.HandOverAsync(cancellationToken).ConfigureAwait(false);
+            await Task.Delay(Pause, silo.RealTime, cancellationToken).ConfigureAwait(false);
+        }
+
+        owned.Close();
+        if (memory.Phase == MemoryPhase.Storing)
+        {
+            await StoreAsync(isComplete: stranded <= 0, cancellationToken).ConfigureAwait(false);
+        }
+        else if (HoldsShards)
+        {
+            throw new IOException("the silo has no contact with its cluster");
+        }
+
+        if (stranded > 0)
+        {
+            throw new IOException($"no other silo has confirmed {stranded} of its queues");
+        }
+    }
+
+    private async Task StoreAsync(bool isComplete, CancellationToken cancellationToken)
+    {
+        if (!store.IsLasting)
+        {
+            queues.ReportLost();
+            return;
+        }
+
+        var packed = await PackedShards.PackAsync(owned, serializer, cancellationToken).ConfigureAwait(false);
+        var entry = await store.WriteAsync(packed, !queues.IsEmpty || memory.MayHaveStoredQueues, cancellationToken).ConfigureAwait(false);
+        await queues.StoreAsync(cancellationToken).ConfigureAwait(false);
+        await store.CommitAsync(entry, record => AddGoodbye(record, isComplete), cancellationToken).ConfigureAwait(false);
+    }
+
+    private SnapshotRecord AddGoodbye(SnapshotRecord record, bool isComplete)
+    {
+        var (ended, latestLoss) = _known ?? KnownEnds();
+        var now = silo.Clock.Now;
+
+        // This silo has served since those silos ended. Their snapshots are only still valid if the store has lost a write.
+        var outdated = ended.Select(other => other.ToParsableString()).ToHashSet(StringComparer.Ordinal);
+        return record.WithValidity(false, entry => outdated.Contains(entry.Silo))
+            .WithEnds([.. ended, self.SiloAddress], isComplete ? latestLoss : now, now);
+    }
+
+    private async Task SayGoodbyeAsync(CancellationToken cancellationToken)
+    {
+        if (memory.Phase == MemoryPhase.Storing && !store.IsLasting)
+        {
+            return;
+        }
+
+        var others = hosts.CurrentSnapshot.Members.Values
+            .Where(member => member.Status is SiloStatus.Active or SiloStatus.Joining && !member.SiloAddress.Equals(self.SiloAddress))
+            .Select(member => member.SiloAddress)
+            .Order();
+        await agents.AskAsync(others, TellAsync, cancellationToken).ConfigureAwait(false);
+        if (memory.Phase != MemoryPhase.Storing && store.IsLasting)
+        {
+            // The others may stop before they can pass the goodbye on. That is not worth a long wait for the store.
+            using var patience = new CancellationTokenSource(SiloAgents.Patience, silo.RealTime);
+            Task writing = store.ChangeAsync(record => AddGoodbye(record, isComplete: true), patience.Token);
+            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task<bool> TellAsync(ISiloAgent agent)
+        {
+            await agent.GoodbyeAsync(self.SiloAddress).ConfigureAwait(false);
+            return true;
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "The stop has not kept all buckets in memory, so it counts as a crash: {Reason}")]
+    private static partial void LogUnclean(ILogger log, string reason);
+}

@@ -1,0 +1,41 @@
+namespace Throttle.Grains.Snapshots;
+
+/// <summary>All that stopped silos have left for the next start. Its version tag lets only one silo take the snapshots.</summary>
+[GenerateSerializer]
+[Alias("throttle.SnapshotRecord")]
+internal sealed record SnapshotRecord
+{
+    private const int MostEnded = 1000;
+
+    /// <summary>The snapshots whose pages may exist.</summary>
+    [Id(0)]
+    public SnapshotEntry[] Entries { get; init; } = [];
+
+    /// <summary>The silos whose end is no further loss: they have stopped cleanly, or <see cref="LatestLoss"/> covers their death.</summary>
+    [Id(1)]
+    public string[] Ended { get; init; } = [];
+
+    /// <summary>The instant of the latest loss in ticks; 0 for none.</summary>
+    [Id(2)]
+    public long LatestLoss { get; init; }
+
+    /// <summary>The silo that has last taken snapshots. It tells that silo whether a write without an answer has taken effect.</summary>
+    [Id(3)]
+    public string? TakenBy { get; init; }
+
+    /// <inheritdoc cref="LossReport.QueuesStoredUntil"/>
+    [Id(4)]
+    public long QueuesStoredUntil { get; init; }
+
+    public SnapshotEntry[] FindValid() => Array.FindAll(Entries, entry => entry.IsValid);
+
+    public SnapshotRecord WithValidity(bool isValid, Func<SnapshotEntry, bool> isMeant) =>
+        this with { Entries = Array.ConvertAll(Entries, entry => isMeant(entry) ? entry with { IsValid = isValid } : entry) };
+
+    /// <summary>Adds silos that have ended, and the loss that covers those among them that have crashed.</summary>
+    public SnapshotRecord WithEnds(IEnumerable<SiloAddress> ended, long latestLoss, long now) => this with
+    {
+        Ended = [.. Ended.Union(ended.Select(silo => silo.ToParsableString()), StringComparer.Ordinal).TakeLast(MostEnded)],
+        LatestLoss = latestLoss > 0 && LatestLoss > now ? latestLoss : Math.Max(LatestLoss, latestLoss),
+    };
+}

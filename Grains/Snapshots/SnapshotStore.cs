@@ -1,0 +1,192 @@
+using System.Security.Cryptography;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Storage;
+using Throttle.Grains.Storage;
+
+namespace Throttle.Grains.Snapshots;
+
+/// <summary>Keeps snapshots in any grain storage. Safe for concurrent use.</summary>
+/// <remarks>
+/// The record names a snapshot before its first page is written, and until its last page is deleted. So no crash leaves a page with client keys
+/// that nobody finds again.
+/// </remarks>
+internal sealed partial class SnapshotStore(
+    SiloContext silo, ILocalSiloDetails self, [FromKeyedServices(ThrottleProviders.Storage)] IGrainStorage provider, ILogger<SnapshotStore> log)
+{
+    public const string Kind = "snapshot";
+    public const string PageKind = "rows";
+    public const string GrainType = "throttle-snapshot";
+
+    // Even in Base64, a page fits the 400 kB of an item in DynamoDB.
+    private const int PageBytes = 240_000;
+    private const int PagesAtOnce = 16;
+    private const long QueueTicks = 2 * TimeSpan.TicksPerMinute;
+
+    private readonly PatientStorage _storage = new(silo);
+
+    public static RecordName Name { get; } = new(Kind, GrainType, Kind);
+
+    /// <summary>Whether the storage outlasts the cluster. Orleans' memory storage consists of grains.</summary>
+    public bool IsLasting { get; } = provider.GetType().FullName != "Orleans.Storage.MemoryGrainStorage";
+
+    private string Self => self.SiloAddress.ToParsableString();
+
+    public static RecordName NameOfPage(int number) => Name with { State = PageNumbers.NameOf(PageKind, number) };
+
+    /// <inheritdoc cref="PatientStorage.ChangeAsync"/>
+    public async Task<SnapshotRecord> ChangeAsync(Func<SnapshotRecord, SnapshotRecord> change, CancellationToken cancellationToken)
+    {
+        var none = new SnapshotRecord();
+        return await _storage.ChangeAsync<SnapshotRecord>(Name, Change, cancellationToken).ConfigureAwait(false) ?? none;
+
+        SnapshotRecord? Change(SnapshotRecord? stored)
+        {
+            var changed = change(stored ?? none);
+            return ReferenceEquals(changed, none) ? null : changed;
+        }
+    }
+
+    /// <summary>Writes the pages of a snapshot, which is not valid yet.</summary>
+    /// <exception cref="IOException">Other silos have counted this one as lost, and have gone on.</exception>
+    public async Task<SnapshotEntry> WriteAsync(PackedShards packed, bool hasQueues, CancellationToken cancellationToken)
+    {
+        var bytes = packed.Bytes;
+        var pages = (bytes.Length + PageBytes - 1) / PageBytes;
+        var entry = new SnapshotEntry(Self, HashOf(bytes.Span), pages, silo.Clock.Now, packed.RulesVersion) { HasQueues = hasQueues };
+        var record = await ChangeAsync(stored => Announce(stored, entry), cancellationToken).ConfigureAwait(false);
+        entry = Array.Find(record.Entries, entry.IsSameAs) ?? throw TooLate();
+        LogWriting(log, bytes.Length);
+        await ForEachPageAsync(entry, WritePageAsync).ConfigureAwait(false);
+        return entry;
+
+        Task<SnapshotPageRecord?> WritePageAsync(int number)
+        {
+            var rest = bytes[((number - entry.FirstPage) * PageBytes)..];
+            var page = new SnapshotPageRecord { Hash = entry.Hash, Bytes = rest[..Math.Min(rest.Length, PageBytes)].ToArray() };
+            return _storage.ChangeAsync<SnapshotPageRecord>(NameOfPage(number), _ => page, cancellationToken);
+        }
+    }
+
+    /// <summary>Makes a written snapshot valid, in one write with the silo's goodbye.</summary>
+    /// <inheritdoc cref="WriteAsync" path="/exception"/>
+    public async Task CommitAsync(SnapshotEntry entry, Func<SnapshotRecord, SnapshotRecord> sayGoodbye, CancellationToken cancellationToken)
+    {
+        var record = await ChangeAsync(Commit, cancellationToken).ConfigureAwait(false);
+        if (!Array.Exists(record.FindValid(), entry.IsSameAs))
+        {
+            await DeletePagesAsync(entry, cancellationToken).ConfigureAwait(false);
+            throw TooLate();
+        }
+
+        SnapshotRecord Commit(SnapshotRecord stored) => IsEnded(stored) || !Array.Exists(stored.Entries, entry.IsSameAs)
+            ? stored
+            : sayGoodbye(stored).WithValidity(true, entry.IsSameAs);
+    }
+
+    /// <summary>Reads the valid snapshots. They count only after <see cref="ClaimAsync"/>.</summary>
+    public async Task<FoundSnapshots> ReadAsync(CancellationToken cancellationToken)
+    {
+        var record = await _storage.ReadAsync<SnapshotRecord>(Name, cancellationToken).ConfigureAwait(false) ?? new();
+        var whole = new List<(SnapshotEntry, byte[])>();
+        foreach (var entry in record.FindValid())
+        {
+            var pages = await ForEachPageAsync(entry, ReadPageAsync).ConfigureAwait(false);
+            var bytes = Join(pages);
+            if (HashOf(bytes) == entry.Hash)
+            {
+                whole.Add((entry, bytes));
+            }
+        }
+
+        return new(record, whole);
+
+        Task<SnapshotPageRecord?> ReadPageAsync(int number) => _storage.ReadAsync<SnapshotPageRecord>(NameOfPage(number), cancellationToken);
+    }
+
+    /// <summary>Makes the snapshots that were read invalid. Of several silos that do this at once, one gets them all. It can be repeated.</summary>
+    /// <returns>The new record, and the snapshots that are this silo's.</returns>
+    public async Task<FoundSnapshots> ClaimAsync(FoundSnapshots read, CancellationToken cancellationToken)
+    {
+        var valid = read.Record.FindValid();
+        if (valid is [])
+        {
+            return read;
+        }
+
+        var damaged = valid.Except(read.Whole.Select(snapshot => snapshot.Entry)).ToArray();
+        var record = await ChangeAsync(Claim, cancellationToken).ConfigureAwait(false);
+        return record.TakenBy == Self ? new(record, read.Whole, damaged.Length) : new(record, []);
+
+        SnapshotRecord Claim(SnapshotRecord stored) => !stored.Entries.Contains(valid[0]) ? stored : stored.WithValidity(false, _ => true) with
+        {
+            TakenBy = Self,
+            LatestLoss = damaged.Select(entry => entry.StoredAt).Append(stored.LatestLoss).Max(),
+            QueuesStoredUntil = Array.Exists(valid, entry => entry.HasQueues) ? silo.Clock.Now + QueueTicks : 0,
+        };
+    }
+
+    /// <summary>Deletes all snapshots. While this silo serves, each of them is either taken or out of date.</summary>
+    public async Task DeleteAllAsync(CancellationToken cancellationToken)
+    {
+        // Once this silo stops, another one may write a new snapshot.
+        using var serving = CancellationTokenSource.CreateLinkedTokenSource(silo.Draining, cancellationToken);
+        var record = await ChangeAsync(Invalidate, serving.Token).ConfigureAwait(false);
+        foreach (var entry in record.Entries)
+        {
+            await DeletePagesAsync(entry, serving.Token).ConfigureAwait(false);
+            await ChangeAsync(stored => stored with { Entries = [.. stored.Entries.Where(other => !other.IsSameAs(entry))] }, serving.Token)
+                .ConfigureAwait(false);
+        }
+
+        static SnapshotRecord Invalidate(SnapshotRecord stored) => stored.FindValid() is [] ? stored : stored.WithValidity(false, _ => true);
+    }
+
+    private static IOException TooLate() => new("Other silos have gone on without this one.");
+
+    private static string HashOf(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));
+
+    private static byte[] Join(List<SnapshotPageRecord?> pages)
+    {
+        var bytes = new byte[pages.Sum(page => page?.Bytes.Length ?? 0)];
+        using var stream = new MemoryStream(bytes);
+        pages.ForEach(page => stream.Write(page?.Bytes));
+        return bytes;
+    }
+
+    private static async Task<List<SnapshotPageRecord?>> ForEachPageAsync(SnapshotEntry entry, Func<int, Task<SnapshotPageRecord?>> operation)
+    {
+        var pages = new List<SnapshotPageRecord?>();
+        foreach (var numbers in entry.ListPages().Chunk(PagesAtOnce))
+        {
+            pages.AddRange(await Task.WhenAll(numbers.Select(operation)).ConfigureAwait(false));
+        }
+
+        return pages;
+    }
+
+    private async Task DeletePagesAsync(SnapshotEntry entry, CancellationToken cancellationToken)
+    {
+        await ForEachPageAsync(entry, DeleteAsync).ConfigureAwait(false);
+
+        Task<SnapshotPageRecord?> DeleteAsync(int number) =>
+            _storage.ChangeAsync<SnapshotPageRecord>(NameOfPage(number), page => page?.Hash == entry.Hash ? null : page, cancellationToken);
+    }
+
+    // A server that runs alone can have the address of its predecessor.
+    private bool IsEnded(SnapshotRecord record) => !silo.Options.IsAlone && record.Ended.Contains(Self);
+
+    private SnapshotRecord Announce(SnapshotRecord record, SnapshotEntry entry)
+    {
+        if (IsEnded(record) || Array.Exists(record.Entries, entry.IsSameAs))
+        {
+            return record;
+        }
+
+        var firstFree = record.Entries.Max(other => (int?)other.FirstPage + other.Pages) ?? 0;
+        return record with { Entries = [.. record.Entries, entry with { FirstPage = firstFree }] };
+    }
+
+    [LoggerMessage(1, LogLevel.Debug, "Writing a snapshot of {Bytes} bytes")]
+    private static partial void LogWriting(ILogger log, int bytes);
+}

@@ -1,0 +1,15 @@
+using Throttle.Grains.Snapshots;
+using Throttle.Server.Hosting;
+
+namespace Throttle.Silo;
+
+/// <inheritdoc cref="IStopResult"/>
+internal sealed class SiloStopResult(SiloStop stop) : IStopResult
+{
+    public string? Fault => stop switch
+    {
+        { IsClean: true } => null,
+        { Fault: { } reason } => $"The stop has not kept all buckets in memory, so it counts as a crash: {reason}.",
+        _ => StopTime.Overrun,
+    };
+}
