@@ -53,10 +53,8 @@ internal sealed class Account(string rule, string key, bool isBucket)
     public void Crash(DateTimeOffset now)
     {
         Quota.MayTake(now - _askedAt < AccountBook.LongestStep ? Math.Min(MostWrittenAhead, 4 * _asked) : 0);
-        LoseMemory();
+        Charges.FindAll(charge => charge.Line.IsShort).ForEach(charge => charge.IsCertain = false);
     }
-
-    public void LoseMemory() => Charges.FindAll(charge => charge.Line.IsShort).ForEach(charge => charge.IsCertain = false);
 
     /// <summary>Notes that the quota may no longer count earlier permits as it did, because it had another limit.</summary>
     public void DoubtCharges() => Charges.FindAll(charge => charge.Line.Credits is null).ForEach(charge => charge.IsCertain = false);

@@ -123,17 +123,15 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
         _subscriptions.Values.ToList().ForEach(subscription => subscription.Crash(Now));
     }
 
-    /// <summary>Notes that all processes have stopped in good order, and have started again. That costs only the limits in memory.</summary>
+    /// <summary>Notes that all processes have stopped in good order, and have started again. That costs nothing.</summary>
     public void StartAnew(DateTimeOffset now)
     {
         foreach (var account in Accounts)
         {
-            account.LoseMemory();
             account.Quota.SetClockBack(Now - now);
         }
 
-        // The last silo had nobody to hand its buckets to.
-        _crashedAt = Now = now < Now ? now : Now;
+        Now = now < Now ? now : Now;
     }
 
     /// <summary>Ends accounts for good, as a purge and an erasure do.</summary>
@@ -153,7 +151,7 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
         Overrides.Where(each => each.Key == key).ToList().ForEach(each => Override(each.Rule, key, null));
     }
 
-    /// <summary>After a crash, a new bucket in memory is presumed empty, and a later limit counts that burst as used.</summary>
+    /// <summary>The rules fail closed, so a new bucket in memory may be presumed empty after a crash.</summary>
     public void AllowForPresumedUse(Account account)
     {
         if (Now - _crashedAt < LongestStep && Find(account.Rule) is { } rule)

@@ -49,9 +49,9 @@ internal sealed class Bound
             foreach (var admission in byEnd.Where(a => a.SentAt >= begin))
             {
                 granted += admission.Permits;
-                if (granted > _least.MostIn(admission.AnsweredAt - begin) && granted > MostIn(begin, admission.AnsweredAt))
+                if (granted > _least.MostIn(admission.AnsweredAt - begin) && granted > MostIn(key, begin, admission.AnsweredAt))
                 {
-                    return $"{granted} permits from {Run.Seconds(begin)} to {Run.Seconds(admission.AnsweredAt)}, at most {MostIn(begin, admission.AnsweredAt)} are allowed";
+                    return $"{granted} permits from {Run.Seconds(begin)} to {Run.Seconds(admission.AnsweredAt)}, at most {MostIn(key, begin, admission.AnsweredAt)} are allowed";
                 }
             }
         }
@@ -69,13 +69,19 @@ internal sealed class Bound
             lost.At > admission.SentAt && lost.At < admission.AnsweredAt && lost.GrainKey == BucketGrainKey.Of(_rule.BucketsId, key));
 
     /// <summary>Returns the most permits in an interval, with what the events in it may add.</summary>
-    private Int128 MostIn(long begin, long end)
+    private Int128 MostIn(string key, long begin, long end)
     {
         // If the numbers change, a bucket may first grant what the old ones allow, and then as fast as the new ones.
         // While no silo runs, only other regions grant, and they keep the first rules.
         var applied = _limits.Where(limit => limit.From <= end && limit.To >= begin - LongestUse).Select(limit => limit.Numbers).ToArray();
         var numbers = applied.DefaultIfEmpty(Numbers.Of(_rule.Limit)).Aggregate((a, b) => a.Or(b, Math.Max));
         var most = numbers.MostIn(Tolerance.Of(_cluster, begin, end)) + AddedByRegrowth(applied, numbers.Burst);
+        if (_rule.OnError == OnError.Allow && !_rule.IsPersisted())
+        {
+            // The bucket of a lost shard starts full.
+            most += numbers.Burst * _cluster.Losses.Count(loss => loss.Hits(_rule.Id, key, begin - LongestUse, end));
+        }
+
         foreach (var split in _cluster.Splits.Where(split => split.IsUnnoticed && !_rule.IsPersisted()))
         {
             // The bucket refills twice: on the silo that was declared dead, until it learns of that, and on another one, where it began empty. If the

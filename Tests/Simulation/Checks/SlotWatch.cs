@@ -41,7 +41,10 @@ internal sealed class SlotWatch(RuleSet rules, Cluster cluster)
             {
                 var together = work.Count(other => other.From <= at && other.To > at && IsLeased(other.SentAt, at, limit));
                 var isSplit = !rule.IsPersisted() && cluster.Splits.Exists(split => split.From <= at);
-                if (together > limit.Limit && !isSplit)
+
+                // Under on-error: allow, the bucket of a lost shard knows no leases.
+                var losses = rule.OnError == OnError.Allow ? cluster.Losses.Count(loss => loss.Hits(rule.Id, key, at - limit.LeaseTicks, at)) : 0;
+                if (together > limit.Limit * (1 + losses) && !isSplit)
                 {
                     yield return $"{together} work for '{key}' at {Run.Seconds(at)}, and only {limit.Limit} may";
                 }

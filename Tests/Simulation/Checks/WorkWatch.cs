@@ -65,7 +65,7 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
     }
 
     private IEnumerable<string> Lost() => _accepted
-        .Where(accepted => rule.IsPersisted() || !cluster.LastToStop.Exists(silo => accepted.SentAt <= silo.EndedAt))
+        .Where(accepted => rule.IsPersisted() || !cluster.Losses.Exists(loss => accepted.SentAt <= loss.At))
         .Where(accepted => !Array.Exists(Deliveries, delivery => delivery.IsDone && IsOf(delivery, accepted.Work)))
         .Where(accepted => !_dead.Exists(dead => dead.Key == accepted.Work.Key && dead.Item.Id == $"{accepted.Work.Number}"))
         .Select(accepted => $"{accepted.Work}, the queue accepts it, and it is neither done nor a dead letter");

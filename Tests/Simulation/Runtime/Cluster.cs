@@ -22,6 +22,8 @@ internal sealed class Cluster
     {
         (Timeline, FirstRules) = (timeline, firstRules);
         (Network, Router, Limits) = (new(this), new(this), new(timeline));
+        IsOfServers = timeline.Fate.Happens("servers", 500);
+        InlineOnError = timeline.Fate.Happens("inline limits fail closed", 500) ? OnError.Deny : OnError.Allow;
     }
 
     public Timeline Timeline { get; }
@@ -72,8 +74,13 @@ internal sealed class Cluster
     /// <summary>The buckets that a crash has ended: those of the silo, and those that a stopping silo has handed to it afterwards.</summary>
     public List<(string GrainKey, long At)> CrashedBuckets { get; } = [];
 
-    /// <summary>The silos that were stopped while no other one was active, so that nobody could take their memory over.</summary>
-    public List<Silo> LastToStop { get; } = [];
+    public List<Loss> Losses { get; } = [];
+
+    /// <summary>Whether the silos have the settings of a server with a store, unlike those of an application.</summary>
+    public bool IsOfServers { get; }
+
+    /// <summary>The setting for the limits that come with the requests of greedy clients.</summary>
+    public OnError InlineOnError { get; }
 
     /// <summary>The limits that rules have had.</summary>
     public LimitHistory Limits { get; }
@@ -119,7 +126,10 @@ internal sealed class Cluster
     public Silo Start(string name)
     {
         var silo = new Silo(this, name, _silos.Count + 1);
-        if (_silos.Count > 0 && Alive.All(other => other.PausedUntil > Timeline.Now || !Network.AreConnected(silo, other)))
+
+        // A stopping silo may end before it is asked. If it answers, HearAnswer takes the cold start back.
+        var staying = Alive.Where(other => !other.IsStopping);
+        if (_silos.Count > 0 && staying.All(other => other.PausedUntil > Timeline.Now || !Network.AreConnected(silo, other)))
         {
             var slowest = _silos.Values.Min(earlier => earlier.Clock.OffsetTicks - earlier.Clock.StoppedTicks);
             ColdStarts.Add(new(silo, silo.Clock.OffsetTicks - slowest, [.. Alive], [Timeline.Now]));
@@ -162,6 +172,7 @@ internal sealed class Cluster
     /// <summary>Notes that all activations and rows of a silo have ended as in a crash.</summary>
     public void LoseMemoryOf(Silo silo)
     {
+        NoteLoss(silo);
         Array.ForEach(silo.Activated, LoseInCrash);
         CrashedBuckets.AddRange(silo.Get<OwnedBuckets>().GrainKeys.Order(StringComparer.Ordinal).Select(key => (key, Timeline.Now)));
     }
@@ -241,6 +252,16 @@ internal sealed class Cluster
         return gateways.Length == 0 ? null : gateways[(int)(call.Target.GetUniformHashCode() % gateways.Length)];
     }
 
+    private void NoteLoss(Silo silo)
+    {
+        if (!Losses.Exists(loss => loss.Silo == silo))
+        {
+            var others = Alive.Where(other => other != silo && Members.GetSiloStatus(other.Address) != SiloStatus.Dead);
+            var open = others.SelectMany(other => other.Get<OwnedBuckets>().Shards.All).Where(shard => shard.State == ShardState.Open);
+            Losses.Add(new(silo, Timeline.Now, [.. open.Select(shard => shard.Number)]));
+        }
+    }
+
     private void Tell(Silo silo)
     {
         if (!Network.IsCutOff(silo))
@@ -259,6 +280,7 @@ internal sealed class Cluster
                 Timeline.Note($"the others declare {silo} dead");
                 if (silo.IsAlive)
                 {
+                    NoteLoss(silo);
                     Splits.Add(new(silo, Timeline.Now, isPaused) { IsBlind = silo.Members.Active.Length == 1 && !Network.ReachesStorage(silo) });
                 }
 

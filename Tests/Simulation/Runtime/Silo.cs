@@ -4,6 +4,7 @@ using Orleans.Placement;
 using Orleans.Runtime.Placement;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Shards;
+using Throttle.Grains.Snapshots;
 
 namespace Throttle.Tests.Simulation.Runtime;
 
@@ -15,7 +16,6 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
     private static readonly TimeSpan ShutdownPatience = TimeSpan.FromSeconds(20);
     private readonly Dictionary<GrainId, Activation> _activations = [];
     private bool _isReady;
-    private bool _isStopping;
 
     public Silo(Cluster cluster, string name, int number)
         : base(cluster, name)
@@ -30,6 +30,8 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
     public SiloAddress Address { get; }
 
     public Membership Members { get; }
+
+    public bool IsStopping { get; private set; }
 
     /// <summary>The activation whose grain is being created.</summary>
     public Activation? Creating { get; set; }
@@ -70,19 +72,19 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
         {
             await Lifecycle.StartAsync();
         }
-        catch (OperationCanceledException) when (_isStopping)
+        catch (OperationCanceledException) when (IsStopping)
         {
             return;
         }
 
-        _isReady = !_isStopping;
+        _isReady = !IsStopping;
         Collect();
     }
 
     /// <summary>Stops the silo in good order. Its buckets move to the others.</summary>
     public async Task StopAsync()
     {
-        (_isReady, _isStopping) = (false, true);
+        (_isReady, IsStopping) = (false, true);
         using var patience = new CancellationTokenSource(ShutdownPatience, Clock);
         foreach (var service in Services.GetServices<IHostedService>())
         {
@@ -90,7 +92,7 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
         }
 
         await Lifecycle.StopAsync(patience.Token);
-        if (patience.IsCancellationRequested)
+        if (!Get<SiloStop>().IsClean)
         {
             Cluster.LoseMemoryOf(this);
         }

@@ -8,6 +8,7 @@ using Orleans.Timers;
 using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Queues;
+using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Upkeep;
@@ -76,7 +77,9 @@ internal static class SiloServices
         options.JitterSeed = (int)(Fate.Mix(3, silo.Name) >> 33);
         options.BatchPermits = silo.Cluster.BatchPermits;
         options.MaxQueuedBytes = silo.Cluster.MaxQueuedBytes ?? int.MaxValue;
-        options.IsStoreSwept = true;
+        options.IsStoreSwept = silo.Cluster.IsOfServers;
+        options.AreRowsLight = silo.Cluster.IsOfServers;
+        options.FailClosedSpaces = silo.Cluster.InlineOnError == OnError.Deny ? [Stories.RuleChoice.InCalls] : [];
         options.OpensUnusedShards = silo.Cluster.OpensUnusedShards;
         options.AskDirectly = !silo.Cluster.IsByMessage;
         if (silo.Cluster.Mode != SiloMode.Awake)

@@ -46,6 +46,7 @@ internal static class RuleChoice
             Deliver = new() { Attempts = (int)fate.Between("attempts", 1, 4), Backoff = TimeSpan.FromMilliseconds(fate.Between("backoff", 1, 1000)) },
             Durability = fate.Happens("aging in memory", 250) ? Durability.Memory : Durability.Persisted,
         },
+        .. InnocentClients.Rules,
     ]);
 
     /// <summary>Chooses the numbers of a queue with a max-age. Its drain is fast or slow, so that an edit changes much.</summary>
@@ -95,5 +96,5 @@ internal static class RuleChoice
 
     private static Rule Stored(Fate fate, Rule rule) => fate.Happens("persisted", 500)
         ? rule with { OnError = OnError.Deny, Durability = Durability.Persisted, Prefetch = Prefetch.Auto }
-        : rule with { OnError = OnError.Deny, Durability = Durability.Memory };
+        : rule with { OnError = fate.Happens("fails open", 400) ? OnError.Allow : OnError.Deny, Durability = Durability.Memory };
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Throttle.Core.Limiters;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Snapshots;
 using Throttle.Tests.Simulation.Checks;
 using Throttle.Tests.Simulation.Runtime;
 
@@ -28,15 +29,19 @@ internal sealed class Run
             MaxQueuedBytes = story.MaxQueuedBytes,
         };
         Array.ForEach(story.CallLimits, limit => Cluster.Limits.Add(RuleChoice.InCalls, limit));
-        (Observer, Ledger, Slots) = (new([.. story.Rules.Rules, RuleChoice.OfCalls(story.CallLimits[0])], Cluster), new(), new(story.Rules, Cluster));
+        var inline = RuleChoice.OfCalls(story.CallLimits[0]) with { OnError = Cluster.InlineOnError };
+        Innocents = new(Cluster, story.Steps.FirstOrDefault(step => step is Fault and not StopSilo)?.At ?? long.MaxValue);
+        (Observer, Ledger, Slots) = (new([.. story.Rules.Rules, inline], Cluster), new(), new(story.Rules, Cluster));
         var mayLose = story.Steps.Any(step => step is Fault and not (StopSilo or BreakStorage or BreakHandover { IsHarmless: true }));
-        Work = story.Rules.Rules.Where(rule => rule.Limit is QueueSpec)
+        Work = story.Rules.Rules.Where(rule => rule.Deliver is not null)
             .ToDictionary(rule => rule.Id, rule => new WorkWatch(rule, Cluster, mayLose), StringComparer.Ordinal);
     }
 
     public Cluster Cluster { get; }
 
     public Observer Observer { get; }
+
+    public InnocentWatch Innocents { get; }
 
     public Ledger Ledger { get; }
 
@@ -183,21 +188,24 @@ internal sealed class Run
 
     private string[] Judge() => Cluster.Timeline.Error is { } error
         ? [$"{Outcome.Failed} {error}"]
-        : [.. Observer.Judge(), .. Ledger.Judge(), .. Slots.Judge(), .. Work.Values.SelectMany(work => work.Judge()), .. JudgeStops(), .. JudgeOwners()];
+        : [.. Observer.Judge(), .. Innocents.Violations, .. Ledger.Judge(), .. Slots.Judge(),
+            .. Work.Values.SelectMany(work => work.Judge()), .. JudgeStops(), .. JudgeOwners()];
 
     /// <summary>Storage keeps a second owner from granting too much, so only its conflicts show that there was one.</summary>
     private IEnumerable<string> JudgeOwners() => _story.Steps.Any(step => step is Fault and not (CrashRegion or CutOffRegion))
         ? []
-        : Cluster.Disk.Conflicts.Distinct().Select(grain => $"{grain} had two owners, although nothing has failed");
+        : Cluster.Disk.Conflicts.Except([SnapshotStore.Name.GrainId]).Select(grain => $"{grain} had two owners, although nothing has failed");
 
-    /// <summary>A loss empties the new buckets of all clients. Stops must not cause one while a silo stays.</summary>
+    /// <summary>A loss excuses much, so stops alone must not cause one.</summary>
     private IEnumerable<string> JudgeStops()
     {
-        var faults = _story.Steps.OfType<Fault>().ToList();
-        var stays = faults.TrueForAll(fault => fault is StopSilo or BreakHandover { IsHarmless: true })
-            ? _story.FirstSilos.Except(faults.OfType<StopSilo>().Select(stop => stop.Silo))
-            : [];
-        return (faults.Count == 0 ? Story.Silos : stays).Where(silo => Find(silo)?.Get<ClusterLosses>().LatestLoss > 0)
+        if (!_story.Steps.OfType<Fault>().All(fault => fault is StopSilo or BreakHandover { IsHarmless: true }))
+        {
+            return [];
+        }
+
+        var counting = Cluster.Alive.Where(silo => silo.Get<ClusterLosses>().LatestLoss > 0);
+        return counting.Concat(Cluster.Losses.Select(loss => loss.Silo))
             .Select(silo => $"{silo} counts a loss, although silos have only joined or stopped");
     }
 

@@ -77,8 +77,9 @@ internal sealed class SimulatedBookHost : IBookHost
         _faults++;
         var silo = _silos[server % _silos.Length];
 
-        // The only silo hands its buckets to its successor, which therefore joins first.
-        var successor = _silos.Length == 1 && !isCrash ? _cluster.Start(Story.Silos.First(name => name != silo.Name)) : null;
+        // The only silo hands its buckets to a successor that joins first, or else stores them.
+        var hasSuccessor = _silos.Length == 1 && !isCrash && Timeline.Fate.Happens("a successor", 500);
+        var successor = hasSuccessor ? _cluster.Start(Story.Silos.First(name => name != silo.Name)) : null;
         await UntilAsync(() => successor is null || (successor.IsReady && IsReady()));
         Timeline.Note($"book: {silo} {(isCrash ? "crashes" : "stops")}");
         if (isCrash)

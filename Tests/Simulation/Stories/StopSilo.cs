@@ -10,12 +10,6 @@ internal sealed record StopSilo(long At, string Silo, long For) : Fault(At, For)
             return false;
         }
 
-        if (!run.Cluster.Rows.Exists(row => row.Status == SiloStatus.Active && !row.SiloAddress.Equals(silo.Address)))
-        {
-            run.Cluster.LastToStop.Add(silo);
-            run.Cluster.LoseMemoryOf(silo);
-        }
-
         _ = run.Cluster.Timeline.WatchAsync(StopAsync());
         run.After(For, $"a new silo starts as {Silo}", () => run.Start(Silo));
         return true;
