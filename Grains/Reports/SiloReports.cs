@@ -39,6 +39,7 @@ internal sealed class SiloReports(SiloContext context, OwnedBuckets buckets, Thr
             [.. peers.Select(peer => peer.Behind)])
         {
             StorageProblem = services.GetService<IStoreHealth>()?.Problem,
+            Heartbeats = services.GetService<IStoreHealth>()?.Heartbeats,
         };
     }
 

@@ -5,4 +5,7 @@ internal interface IStoreHealth
 {
     /// <summary>A sentence that says why the store fails, without keys or secrets; null while it works.</summary>
     string? Problem { get; }
+
+    /// <summary>The number of heartbeats that this server has written to the membership table.</summary>
+    long Heartbeats { get; }
 }

@@ -1,5 +1,6 @@
 using Throttle.Grains;
 using Throttle.Grains.Storage;
+using Throttle.Server.Http;
 
 namespace Throttle.Silo.Stores;
 
@@ -8,7 +9,7 @@ namespace Throttle.Silo.Stores;
 /// <param name="inner">The store.</param>
 /// <param name="storeName">The store's name, for people.</param>
 /// <param name="patience">The number of ticks without any success that opens the circuit.</param>
-internal sealed class StoreCircuit(IRecords inner, string storeName, int patience) : IRecords, IStoreHealth, IHealthWarning
+internal sealed class StoreCircuit(IRecords inner, string storeName, int patience) : IRecords, IStoreHealth, IHealthWarning, IStoreState
 {
     /// <summary>A failed write is reported for this many ticks, unless a write succeeds. Probes only read, so they miss a full store.</summary>
     public const int WriteFailureTicks = 60;
@@ -32,6 +33,8 @@ internal sealed class StoreCircuit(IRecords inner, string storeName, int patienc
 
     /// <summary>The problem without the store's address, because anybody may read the health.</summary>
     public string? Warning => Problem?.Replace(storeName, "The store", StringComparison.Ordinal);
+
+    public long Heartbeats { get; set; }
 
     private string Silence => $"{storeName} cannot be used: it does not answer.";
 

@@ -64,7 +64,12 @@ internal sealed partial class StoreWatch(
     private async Task GiveSignAsync()
     {
         var sign = new MembershipEntry { SiloAddress = self.SiloAddress, IAmAliveTime = context.RealTime.GetUtcNow().UtcDateTime };
-        await table.UpdateIAmAliveAsync(sign, _loops.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var writing = table.UpdateIAmAliveAsync(sign, _loops.Stopping);
+        await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (writing.IsCompletedSuccessfully)
+        {
+            circuit.Heartbeats++;
+        }
     }
 
     /// <summary>Reading the table repairs it. The rules are checked after a repair by any silo, after an outage, and now and then for a quick failover.</summary>

@@ -31,6 +31,10 @@ internal sealed record SiloDetailsWire(
     [Id(9)]
     public string? StorageProblem { get; init; }
 
+    /// <summary>The heartbeats that the silo has written to its store; null from an own silo, and from version 0.3.0.</summary>
+    [Id(10)]
+    public long? Heartbeats { get; init; }
+
     /// <summary>Converts the wire form to the details of a node.</summary>
     public NodeDetails ToDetails() => new(
         Version,

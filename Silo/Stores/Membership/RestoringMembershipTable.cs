@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Throttle.Grains.Membership;
 
 namespace Throttle.Silo.Stores;
 
@@ -16,9 +17,12 @@ internal sealed partial class RestoringMembershipTable(
     MembershipTiming timing,
     TimeProvider time,
     Lazy<IClusterMembershipService> members,
+    Func<SiloAddress, Task<SiloDetailsWire?>> ask,
     ILogger log) : IMembershipTable
 {
     private const int MostRepairs = 5;
+
+    private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
     private volatile MembershipTableData? _known;
@@ -33,6 +37,7 @@ internal sealed partial class RestoringMembershipTable(
             services.GetRequiredService<IOptions<MembershipTiming>>().Value,
             services.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Membership),
             new(services.GetRequiredService<IClusterMembershipService>),
+            other => services.GetRequiredService<SiloAgents>().AskAsync(other, agent => agent.GetDetailsAsync(), CallPatience, CancellationToken.None),
             services.GetRequiredService<ILogger<RestoringMembershipTable>>()));
     }
 
@@ -83,11 +88,9 @@ internal sealed partial class RestoringMembershipTable(
         return table.TryGet(key) is { } row ? new(row, table.Version) : new(table.Version);
     }
 
-    // Orleans has read the version before this one, and so knows whether the row exists.
-    public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) =>
-        store.Members.WriteAsync(self.ClusterId, tableVersion.Version - 1, tableVersion.Version, [entry]);
+    public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) => WriteRowAsync(entry, tableVersion, mustExist: false);
 
-    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => InsertRow(entry, tableVersion);
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => WriteRowAsync(entry, tableVersion, mustExist: true);
 
     public Task UpdateIAmAlive(MembershipEntry entry) => store.Members.ConfirmAsync(self.ClusterId, entry.SiloAddress, entry.IAmAliveTime);
 
@@ -106,6 +109,14 @@ internal sealed partial class RestoringMembershipTable(
         }
     }
 
+    /// <summary>The version alone does not tell whether a row exists, because it stays the same when a dead row is cleaned up.</summary>
+    private async Task<bool> WriteRowAsync(MembershipEntry entry, TableVersion next, bool mustExist)
+    {
+        var table = await store.Members.ReadAsync(self.ClusterId).ConfigureAwait(false);
+        var exists = table?.TryGet(entry.SiloAddress) is not null;
+        return exists == mustExist && await store.Members.WriteAsync(self.ClusterId, next.Version - 1, next.Version, [entry]).ConfigureAwait(false);
+    }
+
     private async Task AwaitMembersAsync(CancellationToken cancellationToken)
     {
         // An empty table is a new cluster, or one whose silos have not noticed the loss yet.
@@ -119,7 +130,8 @@ internal sealed partial class RestoringMembershipTable(
             self.SiloAddress,
             self.ClusterId,
             options,
-            (silos, areDead) => LogSilent(log, silos, areDead ? "They have crashed, or the store is a copy. This silo starts without them" : "Waiting for them"),
+            new(ask, time),
+            (silos, outcome) => LogSilent(log, silos, outcome),
             cancellationToken).ConfigureAwait(false);
     }
 

@@ -1,10 +1,11 @@
 using Orleans.Configuration;
 using Throttle.Core.Time;
 using Throttle.Server.Hosting;
+using Throttle.Silo.Stores.Membership;
 
 namespace Throttle.Silo.Stores;
 
-/// <summary>Finds out whether the silos in a membership table use this store, without calling them.</summary>
+/// <summary>Finds out whether the silos in a membership table use this store, before Orleans would gossip to them.</summary>
 /// <remarks>
 /// A copy of a store lists the silos of the original, which may well be alive. Only a silo that uses this store changes its row here. Servers do so
 /// every <see cref="SignInterval"/>; other silos and earlier releases do at an interval that the table does not tell.
@@ -13,6 +14,9 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
 {
     /// <summary>The start of the name of each silo that gives a sign of life every <see cref="SignInterval"/>.</summary>
     public const string ServerName = "ThrottleServer_";
+
+    private const string LockedOut = "They are running, so they may have lost access to the store, as after a new password. "
+        + "Restore their access, or stop them. If the store is a copy, use another --cluster-id";
 
     public static readonly TimeSpan SignInterval = TimeSpan.FromSeconds(2);
 
@@ -31,45 +35,57 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
     /// <param name="self">The joining silo.</param>
     /// <param name="clusterId">Its cluster.</param>
     /// <param name="options">Its interval between signs, which the others should share, and the longest wait.</param>
-    /// <param name="report">Receives the silent silos after some seconds, and with true once they are marked dead.</param>
+    /// <param name="silent">Calls the silos.</param>
+    /// <param name="report">Receives the silent silos, and a sentence on what follows.</param>
     /// <param name="cancellationToken">Ends the start.</param>
     /// <exception cref="ServerStartException">The longest wait is over.</exception>
     public async Task AwaitMembersAsync(
-        SiloAddress self, string clusterId, ClusterMembershipOptions options, Action<string, bool> report, CancellationToken cancellationToken)
+        SiloAddress self, string clusterId, ClusterMembershipOptions options, SilentSilos silent, Action<string, string> report,
+        CancellationToken cancellationToken)
     {
-        var (interval, hasReported) = (options.IAmAliveTablePublishTimeout, false);
+        var interval = options.IAmAliveTablePublishTimeout;
+        string? reported = null;
         for (Watch? watch = null; ; await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false))
         {
             var (version, listed) = await ReadAsync(clusterId).ConfigureAwait(false);
             var others = listed.FindAll(row => !row.SiloAddress.Endpoint.Equals(self.Endpoint));
             watch ??= new(others, time);
             var isLate = watch.Elapsed >= options.MaxJoinAttemptTime;
-
-            // A rolling upgrade must not fail because the next sign of an earlier release comes too late. Orleans then asks that silo itself.
-            if (others.Count == 0 || watch.HasSign(others)
-                || others.Exists(row => !IsServer(row) && (isLate || (interval > UsualInterval && watch.SilenceOf(row) < 3 * interval))))
+            var areSilent = others.TrueForAll(row => IsGone(row, watch, interval));
+            if (others.Count == 0 || watch.HasSign(others) || others.Exists(row => MaySignLater(row, watch, interval, isLate && !areSilent)))
             {
                 return;
             }
 
             // After a crash of the whole cluster, each silo that returns clears its own former row, so that the others need not wait for it.
-            var (isOver, names) = (others.TrueForAll(row => IsGone(row, watch, interval)), string.Join(", ", others.Select(row => row.SiloAddress.Endpoint)));
-            var gone = listed.FindAll(row => row.SiloAddress.Endpoint.Equals(self.Endpoint) ? row.SiloAddress.Generation < self.Generation : isOver);
+            var isOver = areSilent && !silent.MayBeMembers(others);
+            var names = string.Join(", ", others.Select(row => row.SiloAddress.Endpoint));
+            var gone = listed.FindAll(row => others.Contains(row) ? isOver : row.SiloAddress.Generation < self.Generation);
             if (gone.Count > 0 && await MarkDeadAsync(clusterId, version, gone, self).ConfigureAwait(false) && isOver)
             {
-                report(names, true);
+                report(names, "They have crashed, or the store is a copy. This silo starts without them");
                 return;
             }
 
+            var areLockedOut = areSilent && !silent.UseAnotherStore && silent.AreAnswering(others);
             if (isLate)
             {
-                throw NoSign(names, options.MaxJoinAttemptTime);
+                throw NoSign(names, options.MaxJoinAttemptTime, areLockedOut);
             }
 
-            if (!hasReported && watch.Elapsed > SignInterval * 2)
+            if (areSilent || watch.Elapsed > SignInterval * 2)
             {
-                hasReported = true;
-                report(names, false);
+                await silent.AskAsync(others).ConfigureAwait(false);
+                Report(names, areLockedOut ? LockedOut : "Waiting for them");
+            }
+        }
+
+        void Report(string names, string outcome)
+        {
+            if (outcome != reported)
+            {
+                reported = outcome;
+                report(names, outcome);
             }
         }
     }
@@ -106,7 +122,11 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
     public IOException InUse(int silos) => new(FormattableString.Invariant(
         $"{store.Address} has active silos ({silos}). Stop them first. A server that has crashed counts for 90 s; an own silo, or a server before 0.3.0, for 11 minutes."));
 
-    private static bool IsServer(MembershipEntry row) => row.SiloName?.StartsWith(ServerName, StringComparison.Ordinal) == true;
+    public static bool IsServer(MembershipEntry row) => row.SiloName?.StartsWith(ServerName, StringComparison.Ordinal) == true;
+
+    /// <summary>A join must not fail because the next sign of an own silo comes too late. Orleans then asks that silo itself.</summary>
+    private static bool MaySignLater(MembershipEntry row, Watch watch, TimeSpan interval, bool isLate) =>
+        !IsServer(row) && (isLate || (interval > UsualInterval && watch.SilenceOf(row) < 3 * interval));
 
     private static TimeSpan WatchFor(MembershipEntry row) => IsServer(row) ? LeastWatch : LeastWatch + UsualInterval;
 
@@ -115,9 +135,9 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
         ? watch.Elapsed >= 3 * interval || (watch.Elapsed >= WatchFor(row) && watch.SilenceOf(row) >= 2 * LeastWatch)
         : watch.Elapsed >= WatchFor(row) && watch.SilenceOf(row) >= 3 * UsualInterval;
 
-    private ServerStartException NoSign(string silos, TimeSpan longest) => new([
+    private ServerStartException NoSign(string silos, TimeSpan longest, bool areLockedOut) => new([
         $"The silos at {silos} have given no sign of life in {store.Address} for {Durations.Format(longest.Ticks)} (--join-timeout). "
-        + "If they have crashed, or if the store is a copy, use another --cluster-id or a longer --join-timeout."]);
+        + (areLockedOut ? $"{LockedOut}." : "If they have crashed, or if the store is a copy, use another --cluster-id or a longer --join-timeout.")]);
 
     private async Task<(int Version, List<MembershipEntry> Rows)> ReadAsync(string clusterId) => await store.Members.ReadAsync(clusterId).ConfigureAwait(false) is { } table
         ? (table.Version.Version, [.. table.Members.Select(member => member.Item1).Where(row => row.Status != SiloStatus.Dead)])

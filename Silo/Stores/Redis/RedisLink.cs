@@ -61,6 +61,10 @@ internal sealed class RedisLink(RedisAddress address, RedisPrimary primary) : IA
     {
         RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure } =>
             address.Failure($"authentication failed; check {LoginOf(address.Options)}", isRefusal: true),
+
+        // The client does not tell why a connection that has worked cannot be opened again.
+        RedisConnectionException when !string.IsNullOrEmpty(address.Options.Password) =>
+            address.Failure("there is no connection to a primary; it is down, or no longer takes the password"),
         RedisConnectionException or ObjectDisposedException => address.Failure("there is no connection to a primary"),
         TimeoutException => address.Failure("it does not answer"),
         _ when RedisErrors.IsForbidden(e) => address.Failure($"its user lacks a right that Throttle needs ({TextOf(e)})", isRefusal: true),

@@ -1,10 +1,12 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Throttle.Core.Time;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Storage;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Stores;
+using Throttle.Silo.Stores.Membership;
 using Throttle.Tests.Cluster.Upkeep;
 
 namespace Throttle.Tests.Cluster.Stores;
@@ -27,7 +29,7 @@ public sealed class RollCallTests
         await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString));
         (string Name, int Port, int Age, int Interval, bool IsAlive, int Seconds, SiloStatus Status)[] cases =
         [
-            (Server, 1, 0, 30, false, 30, SiloStatus.Dead), (Server, 1, 0, 600, false, 30, SiloStatus.Dead), (Server, 1, 0, 1, false, 3, SiloStatus.Dead),
+            (Server, 1, 0, 30, false, 30, SiloStatus.Dead), (Server, 1, 0, 600, false, 30, SiloStatus.Dead), (Server, 1, 0, 1, false, 4, SiloStatus.Dead),
             (Server, 1, 86_400, 30, false, 15, SiloStatus.Dead), (Server, 1, -86_400, 30, false, 30, SiloStatus.Dead),
             (Server, 1, 86_400, 30, true, 15, SiloStatus.Active), (Server, 9, 0, 30, false, 0, SiloStatus.Active),
             (Other, 1, 0, 30, false, 90, SiloStatus.Dead), (Other, 1, 0, 1, true, 15, SiloStatus.Active), (Other, 1, 86_400, 600, false, 45, SiloStatus.Dead),
@@ -38,7 +40,7 @@ public sealed class RollCallTests
             var row = await ListAsync(store, $"{number}", MemberRowsTests.Row(port, Now.AddSeconds(-age), name));
 
             var waited = await RunAsync(
-                new RollCall(store, _time).AwaitMembersAsync(Self, $"{number}", OptionsOf(interval, longest: 300), (_, _) => { }, default),
+                new RollCall(store, _time).AwaitMembersAsync(Self, $"{number}", OptionsOf(interval, longest: 300), Answering(() => null), (_, _) => { }, default),
                 second => isAlive && second == 15 ? store.Members.ConfirmAsync($"{number}", row.SiloAddress, Now) : Task.CompletedTask);
 
             Assert.Equal((number, seconds, status), (number, waited, await StatusAsync(store, $"{number}")));
@@ -46,7 +48,7 @@ public sealed class RollCallTests
 
         await ListAsync(store, "slow", MemberRowsTests.Row(1, Now, Server));
         var fault = await Assert.ThrowsAsync<ServerStartException>(() => RunAsync(
-            new RollCall(store, _time).AwaitMembersAsync(Self, "slow", OptionsOf(30, longest: 10), (_, _) => { }, default)));
+            new RollCall(store, _time).AwaitMembersAsync(Self, "slow", OptionsOf(30, longest: 10), Answering(() => null), (_, _) => { }, default)));
         Assert.Contains("127.0.0.1:1 have given no sign", fault.Message, StringComparison.Ordinal);
     }
 
@@ -74,24 +76,82 @@ public sealed class RollCallTests
     }
 
     [RedisFact]
-    public async Task Server_OnACopy_StartsCallsNobodyAndGivesSignsWhateverItsInterval()
+    public async Task Join_BesideASilentSiloThatAnswers_MarksItDeadOnlyIfItWorksWithAnotherStore()
     {
         await using var redis = await RedisServer.StartAsync();
         await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString));
-        using var original = new TcpListener(IPAddress.Loopback, 0);
-        original.Start();
-        await ListAsync(store, "throttle", MemberRowsTests.Row(((IPEndPoint)original.LocalEndpoint).Port, Now, Server));
-        await using var server = new DataServer { SharedStore = ("Cluster:Redis", redis.ConnectionString), Settings = [("Cluster:AliveInterval", "10m")] };
+        var details = new SiloDetailsWire("", 0, 0, 0, 0, 0, [], [], []);
+        var calls = 0;
+        (string Name, Func<SiloDetailsWire?> Answer, bool IsCopy)[] cases =
+        [
+            (Server, () => details with { Heartbeats = ++calls }, true),
+            (Server, () => details with { Heartbeats = 7 }, false),
+            (Server, () => ++calls % 4 == 0 ? details with { Heartbeats = 7 } : null, false),
+            (Server, () => details, true),
+            (Server, () => details with { StorageProblem = "wrong password" }, false),
+            (Other, () => details, false),
+        ];
+
+        foreach (var (number, (name, answer, isCopy)) in cases.Index())
+        {
+            await ListAsync(store, $"{number}", MemberRowsTests.Row(1, Now, name));
+
+            var fault = await Record.ExceptionAsync(() => RunAsync(
+                new RollCall(store, _time).AwaitMembersAsync(Self, $"{number}", OptionsOf(30, longest: 100), Answering(answer), (_, _) => { }, default)));
+
+            Assert.Equal((number, isCopy ? SiloStatus.Dead : SiloStatus.Active), (number, await StatusAsync(store, $"{number}")));
+            Assert.Equal(isCopy ? null : true, fault?.Message.Contains("as after a new password", StringComparison.Ordinal));
+        }
+    }
+
+    [RedisFact]
+    public async Task Server_OnACopy_StartsAloneAndLeavesTheOriginalRunning()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var copied = await RedisServer.StartAsync();
+        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString));
+        await using var copy = await StoreTests.ConnectAsync(RedisAddress.Parse(copied.ConnectionString));
+
+        // A server gives its signs whatever this interval is.
+        await using var original = new DataServer { SharedStore = ("Cluster:Redis", redis.ConnectionString), Settings = [("Cluster:AliveInterval", "10m")] };
+        await original.StartAsync();
+        await ListAsync(copy, "throttle", (await store.Members.ReadAsync("throttle"))!.Members.Single().Item1);
+        await using var server = new DataServer { SharedStore = ("Cluster:Redis", copied.ConnectionString), Settings = [("Cluster:AliveInterval", "1s")] };
 
         await server.StartAsync();
-
         await server.SendAllAsync("POST /v1/buckets/prepaid/a/credit {'permits':5}");
-        var (self, started) = (server.Server.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress, TimeProvider.System.GetUtcNow().UtcDateTime);
-        await Eventually.IsTrueAsync(
-            async () => (await store.Members.ReadAsync("throttle"))!.TryGet(self)!.Item1.IAmAliveTime > started + RollCall.SignInterval, "the server gives signs");
         await server.StopAsync();
-        Assert.False(original.Pending());
+
+        Assert.Equal(0, await original.RemainingAsync("prepaid/a"));
+        var members = original.Server.Services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members;
+        Assert.Equal(SiloStatus.Active, members.Values.Single().Status);
     }
+
+    [RedisFact]
+    public async Task Server_WithANewLoginWhileTheOthersAreLockedOut_DoesNotSplitTheCluster()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        await using var store = await StoreTests.ConnectAsync(RedisAddress.Parse(redis.ConnectionString));
+        await redis.TellAsync("ACL SETUSER throttle on >old ~* &* +@all");
+        await using var running = new DataServer { SharedStore = ("Cluster:Redis", $"{redis.ConnectionString},user=throttle,password=old") };
+        await running.StartAsync();
+        await redis.TellAsync("ACL SETUSER throttle resetkeys");
+        await using var joining = new DataServer
+        {
+            SharedStore = ("Cluster:Redis", redis.ConnectionString),
+            Settings = [("Cluster:AliveInterval", "1s"), ("Cluster:JoinTimeout", "6s")],
+        };
+
+        var fault = await Record.ExceptionAsync(() => joining.StartAsync());
+        await redis.TellAsync("ACL SETUSER throttle ~*");
+
+        Assert.Contains("have given no sign of life", fault?.Message, StringComparison.Ordinal);
+        var self = running.Server.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        Assert.Equal(SiloStatus.Active, (await store.Members.ReadAsync("throttle"))!.TryGet(self)!.Item1.Status);
+        await Eventually.IsTrueAsync(() => running.Server.Services.GetRequiredService<IStoreHealth>().Problem is null, "the store works again");
+    }
+
+    private SilentSilos Answering(Func<SiloDetailsWire?> answer) => new(_ => Task.FromResult(answer()), _time);
 
     private static ClusterMembershipOptions OptionsOf(int interval, int longest) =>
         new() { IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(interval), MaxJoinAttemptTime = TimeSpan.FromSeconds(longest) };
