@@ -23,6 +23,7 @@ using Throttle.Grains;
 using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 using Throttle.Silo.Data;
+using Throttle.Silo.Logging;
 using Throttle.Silo.Stores;
 
 namespace Throttle.Silo;
@@ -133,6 +134,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         _takenBefore = [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)];
         builder.Configuration.AddInMemoryCollection(orleans.AsEnumerable().Where(pair => pair.Value is not null));
         AddFilters(builder.Logging);
+        OrleansLogs.AddTo(builder.Services);
         builder.UseOrleans(silo => new SiloSetup(_member, _buckets, _addresses, _store, _data, certificate).Configure(silo, orleans, context));
         if (builder.Services.Any(service => service.ServiceType == typeof(IPeerExchange)))
         {
@@ -140,7 +142,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         }
 
         builder.Services.AddThrottleClient(client => (client.Timeout, client.Unmatched) = (_buckets.AnswerTimeout, context.Options.Unmatched));
-        builder.Services.AddSingleton<IStopResult, SiloStopResult>();
+        builder.Services.AddSingleton<IStopResult, SiloStopResult>().AddSingleton<IFatalErrorHandler, FatalExit>();
         builder.Services.AddSingleton<INodeState, SiloState>().AddSingleton<IRuleFileAgreement, Agreement.RuleFileAgreement>();
     }
 

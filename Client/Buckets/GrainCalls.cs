@@ -26,7 +26,8 @@ internal sealed partial class GrainCalls(
 
     private static readonly Exception TooMany = new LimitExceededException("The buckets of this rule have more calls than they can answer in time.");
 
-    private readonly FailureLog _failures = new((failure, whose, thrown) => LogFailed(log, thrown, whose, failure.Id), TimeProvider.System);
+    private readonly FailureLog _failures = new(
+        (failure, whose, thrown) => LogFailed(log, OrleansText.WithoutKeys(thrown), whose, failure.Id), TimeProvider.System);
     private readonly CallDeadlines _deadlines = new(Timeouts.OfCall(options.Value.Timeout, time), time);
     private readonly CallDeadlines _attempts = new(new TimeShares(Timeouts.OfCall(options.Value.Timeout, time)).Attempt, time);
     private readonly ConcurrentDictionary<string, CallLoad> _loads = new(StringComparer.Ordinal);

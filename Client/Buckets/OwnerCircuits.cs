@@ -13,7 +13,8 @@ namespace Throttle.Client.Buckets;
 /// </summary>
 /// <remarks>A bucket that fails alone, for example because storage does not answer, opens no circuit.</remarks>
 internal sealed partial class OwnerCircuits(
-    IGrainFactory grains, [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time, ILogger<OwnerCircuits> log) : IDisposable
+    IGrainFactory grains, [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time, ILogger<OwnerCircuits> log,
+    IClusterManifestProvider? manifests = null) : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -47,12 +48,14 @@ internal sealed partial class OwnerCircuits(
 
     private async Task WatchAsync(int owner)
     {
+        var address = manifests?.Current.Silos.Keys.FirstOrDefault(silo => silo.GetConsistentHashCode() == owner);
+        var name = address?.ToString() ?? $"{owner:x8}";
         while (!_isDisposed && await IsSilentAsync(owner).ConfigureAwait(false))
         {
             if (!IsOpen(owner))
             {
                 Change(open => [.. open, owner]);
-                LogOpened(log, owner);
+                LogOpened(log, name);
             }
 
             await Task.Delay(Pause, time).ConfigureAwait(false);
@@ -61,7 +64,7 @@ internal sealed partial class OwnerCircuits(
         if (IsOpen(owner))
         {
             Change(open => [.. open.Where(other => other != owner)]);
-            LogClosed(log, owner);
+            LogClosed(log, name);
         }
 
         _suspected.TryRemove(owner, out _);
@@ -91,9 +94,9 @@ internal sealed partial class OwnerCircuits(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "A silo does not answer ({Owner:x8}). Until it does, or the cluster replaces it, on-error decides at once about calls to its buckets")]
-    private static partial void LogOpened(ILogger log, int owner);
+    [LoggerMessage(1, LogLevel.Warning, "A silo does not answer ({Owner}). Until it does, or the cluster replaces it, on-error decides at once about calls to its buckets")]
+    private static partial void LogOpened(ILogger log, string owner);
 
-    [LoggerMessage(2, LogLevel.Information, "Calls to the buckets of silo {Owner:x8} are sent again")]
-    private static partial void LogClosed(ILogger log, int owner);
+    [LoggerMessage(2, LogLevel.Information, "Calls to the buckets of silo {Owner} are sent again")]
+    private static partial void LogClosed(ILogger log, string owner);
 }

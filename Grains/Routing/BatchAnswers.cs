@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Client.Rules;
 using Throttle.Core.Buckets.Ops;
@@ -25,7 +26,8 @@ internal sealed partial class BatchAnswers(
 {
     private readonly int _owner = self.SiloAddress.GetConsistentHashCode();
     private readonly TokenBucketReferences _references = new(grains);
-    private readonly FailureLog _failures = new((failure, whose, thrown) => LogUnanswered(log, thrown, whose, failure.Id), TimeProvider.System);
+    private readonly FailureLog _failures = new(
+        (failure, whose, thrown) => LogUnanswered(log, OrleansText.WithoutKeys(thrown), whose, failure.Id), TimeProvider.System);
 
     /// <summary>Asks every bucket of the batch, on any silo. Each bucket of another silo costs one message.</summary>
     public async ValueTask<BucketReply[]> AskAsync(BatchWire batch, TimeSpan patience)
