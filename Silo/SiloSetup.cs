@@ -13,6 +13,7 @@ using Throttle.Grains;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Storage;
 using Throttle.Server.Hosting;
+using Throttle.Server.Http;
 using Throttle.Silo.Data;
 using Throttle.Silo.Stores;
 
@@ -150,6 +151,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
         var patience = Math.Max(LeastSilentTicks, (int)(Timeouts.OfCall(buckets.AnswerTimeout) / StoreWatch.TickInterval));
         var circuit = new StoreCircuit(records, store?.Address.ToString() ?? "The data folder", patience);
         silo.Services.AddSingleton(circuit).AddSingleton<IRecords>(circuit).AddSingleton<IStoreHealth>(circuit).AddSingleton<IHealthWarning>(circuit);
+        silo.Services.AddSingleton<IStoreState>(circuit);
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StoreWatch>();
         silo.Services.AddKeyedSingleton<IGrainStorage, RecordStorage>(StorageName);
         if (store is not null)

@@ -61,8 +61,8 @@ internal sealed class DataFolder : IHealthWarning, IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            throw new ServerStartException(
-                [$"The data folder '{path}' cannot be used: {Errors.FirstLine(e).TrimEnd('.')}. Correct this, or use another folder with --data."], e);
+            var reason = e is IOException && IsFull(path) ? "its disk is full" : Errors.FirstLine(e).TrimEnd('.');
+            throw new ServerStartException([$"The data folder '{path}' cannot be used: {reason}. Correct this, or use another folder with --data."], e);
         }
         finally
         {
@@ -101,6 +101,20 @@ internal sealed class DataFolder : IHealthWarning, IDisposable
         // The next server adds the longest time between two signs, because it does not know whether this one has crashed.
         _lock.GiveSign(TimeProvider.System.GetUtcNow() - MostBetweenSigns);
         _lock.Dispose();
+    }
+
+    /// <summary>SQLite reports an I/O error if it cannot create the index of its log, which suggests broken hardware.</summary>
+    private static bool IsFull(string path)
+    {
+        const long LeastFreeBytes = 64 * 1024;
+        try
+        {
+            return new DriveInfo(path) is { TotalSize: > 0, AvailableFreeSpace: < LeastFreeBytes };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return false;
+        }
     }
 
     private static void Create(string path)

@@ -24,7 +24,8 @@ export function watchHealth(signal) {
     const problems = [...new Set(nodes.flatMap(node => node.storage?.problem ?? []))];
     const notes = [
       ['error', ready.status !== 'ready' && `This server is not ready. ${ready.reason ?? 'It is stopping.'}`],
-      ...problems.filter(problem => !ready.warning?.includes(problem)).map(problem => ['error', problem]),
+      // The warning has the same cause without the name of the store.
+      ...problems.filter(problem => !ready.warning?.includes(problem.replace(/^.*? cannot be used/, ''))).map(problem => ['error', problem]),
       [problems.length > 0 ? 'error' : 'warn', ready.warning],
       ['warn', ready.ruleFileError && `The rule file is not in force: ${ready.ruleFileError}`],
     ];

@@ -5,12 +5,12 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
-using Throttle.Server.Http.Buckets;
 
 namespace Throttle.Server.Http;
 
 /// <summary><c>GET /v1/explain</c>: tells why a key is refused or allowed.</summary>
-internal sealed class ExplainEndpoint(IThrottle throttle, IRules rules, ThrottleApiOptions options, IRecentDecisions? recent = null)
+internal sealed class ExplainEndpoint(
+    IThrottle throttle, IRules rules, ThrottleApiOptions options, IRecentDecisions? recent = null, IStoreState? store = null)
 {
     /// <summary>Explains why a key is refused or allowed</summary>
     /// <remarks>
@@ -37,11 +37,14 @@ internal sealed class ExplainEndpoint(IThrottle throttle, IRules rules, Throttle
         var presumption = Presumption.Of(standing, now);
         holders = presumption?.Filter(holders) ?? holders;
         var hasBucket = bucket.Error is null && bucket.Rule.Limit.HasBuckets;
+
+        // A look needs no write, unlike the request that it stands for.
+        var storeFault = hasBucket && bucket.Rule.IsPersisted() && one.Rules is [{ IsAllowed: true }] ? store?.Warning : null;
         return TypedResults.Ok(new Bodies.Explained(
             new(found),
             name,
-            Explanation.Of(found, bucket, one, holders, standing?.Balance, presumption, now),
-            one.Rules.All(answer => answer.IsAllowed),
+            Explanation.Of(found, bucket, one, holders, standing?.Balance, presumption, now) + Explanation.OfStore(bucket.Rule, storeFault),
+            one.Rules.All(answer => answer.IsAllowed) && (storeFault is null || found.OnError == OnError.Allow),
             hasBucket ? bucket.Limiter.Remaining : null,
             hasBucket ? bucket.Limiter.Limit : null,
             one.Rules is [{ Limiter.NeverFits: true }] ? null : Ticks.ToSeconds(one.Rules is [var only] ? only.RetryAfter.Ticks : 0),

@@ -4,7 +4,6 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
-using Throttle.Server.Http.Buckets;
 
 namespace Throttle.Server.Http;
 
@@ -59,6 +58,11 @@ internal static class Explanation
 
         return string.Join(' ', sentences);
     }
+
+    /// <summary>Returns the sentences to append while the store of a persisted rule fails; none without a fault.</summary>
+    public static string OfStore(Rule rule, string? fault) => fault is null
+        ? ""
+        : $" But the grant cannot be stored now, so the rule's on-error {(rule.OnError == OnError.Allow ? "allows" : "refuses")} it. {fault}";
 
     private static string AnswerOf(in RuleDecision one, in LimiterDecision bucket) => one switch
     {

@@ -3,7 +3,7 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Time;
 
-namespace Throttle.Server.Http.Buckets;
+namespace Throttle.Server.Http;
 
 /// <summary>The reason why a bucket lacks permits that its key may never have used.</summary>
 /// <param name="LostAt">The instant of the loss, in ticks.</param>
