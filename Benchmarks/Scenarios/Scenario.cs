@@ -50,6 +50,16 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
             RunsOnce = true,
         },
         new("kills", "What a server that keeps its data in a folder grants, loses and repeats when it is killed; --rounds is the number of kills", Kills.RunAsync) { MeasuresSpeed = false },
+        new("deployments", "Innocent and greedy clients during restarts and kills, on each store", Deployments.RunAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
+        new("snapshot", "The time of a stop and a start, without buckets in memory and with a million", Deployments.MeasureSnapshotAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
         new("backups", "Time and memory of export and import, with 100,000 and 1,000,000 buckets", Backups.RunAsync)
         {
             MeasuresSpeed = false,

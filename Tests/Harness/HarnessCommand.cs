@@ -5,6 +5,7 @@ using Throttle.Tests.Harness.Faults;
 using Throttle.Tests.Harness.Kills;
 using Throttle.Tests.Harness.Memory;
 using Throttle.Tests.Harness.Programs;
+using Throttle.Tests.Harness.Restarts;
 
 namespace Throttle.Tests.Harness;
 
@@ -43,6 +44,7 @@ internal static class HarnessCommand
             CreateFault("fault", "Cause one fault in a cluster of this machine.", CauseFaultAsync),
             faultHere,
             CreateKill(),
+            CreateRestart(),
             CreateKeyCost(),
         };
         return root.Parse(args).InvokeAsync();
@@ -70,6 +72,19 @@ internal static class HarnessCommand
         {
             var count = parsed.GetValue(kills);
             var figures = await KilledServer.RunAsync(count, seed: count);
+            Console.WriteLine(JsonSerializer.Serialize(figures));
+        });
+        return command;
+    }
+
+    private static Command CreateRestart()
+    {
+        var store = new Argument<string>("store").AcceptOnlyFromAmong(TrialStore.Kinds);
+        var events = new Argument<string[]>("events") { DefaultValueFactory = _ => RestartTrial.Events }.AcceptOnlyFromAmong(RestartTrial.Events);
+        var command = new Command("restart", "Stop and kill servers while innocent and greedy clients ask.") { store, events };
+        command.SetAction(async (parsed, _) =>
+        {
+            var figures = await RestartTrial.RunAsync(parsed.GetRequiredValue(store), parsed.GetRequiredValue(events), Console.Error);
             Console.WriteLine(JsonSerializer.Serialize(figures));
         });
         return command;

@@ -43,9 +43,12 @@ internal sealed class ServerClient(Uri address) : IDisposable
     }
 
     /// <summary>Asks for one permit.</summary>
-    public async Task<Outcome> AskAsync(string attribute, string value)
+    public Task<Outcome> AskAsync(string attribute, string value) => AskAsync($$"""{"{{attribute}}":"{{value}}"}""");
+
+    /// <summary>Asks for one permit, with the attributes of a JSON object.</summary>
+    public async Task<Outcome> AskAsync(string attributes)
     {
-        if (await SendAsync(HttpMethod.Post, "/v1/acquire", $$$"""{"attributes":{"{{{attribute}}}":"{{{value}}}"}}""") is not var (_, body))
+        if (await SendAsync(HttpMethod.Post, "/v1/acquire", $$"""{"attributes":{{attributes}}}""") is not var (_, body))
         {
             return Outcome.NoAnswer;
         }
