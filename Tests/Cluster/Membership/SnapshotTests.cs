@@ -1,10 +1,20 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using Orleans.Serialization;
+using Orleans.Storage;
+using StackExchange.Redis;
+using Throttle.Client.Buckets;
 using Throttle.Core;
 using Throttle.Core.Audit;
+using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
+using Throttle.Grains;
+using Throttle.Grains.Ownership;
 using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
@@ -169,6 +179,63 @@ public sealed class SnapshotTests
 
         Assert.Equal(0, Pages);
         Assert.True((await cluster.Throttle.AcquireAsync(new([("user", "1")], 5))).IsAllowed);
+    }
+
+    [RedisFact]
+    public async Task Start_OnOrleansRedisProviderWithJson_ContinuesEveryCount()
+    {
+        await using var redis = await RedisServer.StartAsync();
+        var setup = _setup with
+        {
+            Silos = 2,
+            Services = services => services
+                .AddRedisGrainStorage("throttle", options => options.ConfigurationOptions = ConfigurationOptions.Parse(redis.ConnectionString))
+                .PostConfigure<ClusterOptions>(cluster => cluster.ServiceId = "shop"),
+        };
+        await UseAndStopAsync(setup);
+        await (await ThrottleCluster.StartAsync(setup)).DisposeAsync();
+
+        await using var cluster = await ThrottleCluster.StartAsync(setup);
+
+        await AssertLeftAsync(cluster, open: 2, closed: 2);
+        Assert.Empty(setup.Storage.Grains);
+    }
+
+    [Fact]
+    public async Task Start_ThatFailsAfterTheRestore_PutsTheSnapshotBack()
+    {
+        await UseAndStopAsync(_setup);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddKeyedSingleton<IGrainStorage>("throttle", _setup.Storage);
+        builder.UseOrleans(silo => silo
+            .UseLocalhostClustering(FreePorts.Take(), gatewayPort: 0)
+            .AddThrottleGrains()
+            .AddStartupTask((_, _) => throw new InvalidDataException(), ServiceLifecycleStage.Active + 5));
+        builder.Services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, new VirtualTimeProvider(_setup.Start));
+        using (var host = builder.Build())
+        {
+            await Assert.ThrowsAsync<InvalidDataException>(() => host.StartAsync());
+        }
+
+        await using var cluster = await ThrottleCluster.StartAsync(_setup);
+
+        await AssertLeftAsync(cluster, open: 2, closed: 2);
+    }
+
+    [Fact]
+    public async Task Unpack_BytesOfFormat4_GivesTheBucket()
+    {
+        var bytes = Convert.FromBase64String(
+            "eAECjJubgaGfgYFB4QUDoyIDs+ILB878gtQ8R/bEvDzFFwovHMSLczJTMvPSdXPy0xUZWBlFExjcDis/UHzwwNGZhYHh9swq"
+            + "e0NORgYYgPCZodxEkFpGxoOMIAwiGVkZmQ+C+SARRsYHjJyNDG7z9oINYXzwQPEFAysj44MH/////w8Az0ApvA==");
+        await using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+        var now = _setup.Start.UtcTicks;
+
+        var (shard, page) = PackedShards.Unpack(bytes, services.GetRequiredService<Serializer>(), now, now).Single();
+
+        var item = page.Items.Single();
+        Assert.Equal((ShardNumber.Of("open", "ann"), new ShardSeal(1, 0), "open", "ann"), (shard, page.Seal, item.Owner, item.Key));
+        Assert.Equal(2, Bucket.Restore(item.Bucket!.Limit.ToSpec(), item.Bucket.State).Peek(0, now).Remaining);
     }
 
     private static async Task UseAndStopAsync(ClusterSetup setup, Func<StorageOperation, GrainId, StorageFault>? duringStop = null)

@@ -8,7 +8,8 @@ namespace Throttle.Tests.Simulation.Mutants;
 /// <param name="Text">The text to replace. It must occur once.</param>
 /// <param name="Replacement">The faulty text.</param>
 /// <param name="Description">What the faulty code does.</param>
-internal sealed record Mutant(string Name, string File, string Text, string Replacement, string Description)
+/// <param name="Tests">The filter of the Cluster tests that must find it, if the simulation does not run that code.</param>
+internal sealed record Mutant(string Name, string File, string Text, string Replacement, string Description, string? Tests)
 {
     /// <summary>Whether the account book must find the fault, instead of the stories.</summary>
     public bool IsForBook => Name.StartsWith("book: ", StringComparison.Ordinal);
@@ -23,7 +24,7 @@ internal sealed record Mutant(string Name, string File, string Text, string Repl
     public static Mutant[] Read(string file) =>
     [
         .. System.IO.File.ReadLines(file).Where(line => !line.StartsWith('#')).Select(line => line.Replace("\\n", "\n", StringComparison.Ordinal).Split('\t'))
-            .Select(fields => new Mutant(fields[0], fields[1], fields[2], fields[3], fields[4])),
+            .Select(fields => new Mutant(fields[0], fields[1], fields[2], fields[3], fields[4], fields.ElementAtOrDefault(5))),
     ];
 
     /// <summary>Puts the fault into a copy of the sources.</summary>

@@ -18,6 +18,7 @@ internal sealed partial class MutantRunner(TextWriter output)
     [
         "AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Remote", "RuleFiles", "Server", "Shared", "samples",
         "Tests/Book", "Tests/Simulation", "Tests/Testing",
+        "Cli", "Silo", "Testing", "Tests/Cluster", "Tests/Harness",
     ];
 
     /// <summary>Runs all mutants, or those whose names contain a text, and prints a table in Markdown.</summary>
@@ -33,12 +34,14 @@ internal sealed partial class MutantRunner(TextWriter output)
         {
             Copy(root, copy);
             Build(Path.Combine(copy, Project));
-            output.WriteLine("| Fault | What the code then does | Found by the seeds |");
+            output.WriteLine("| Fault | What the code then does | Found by |");
             output.WriteLine("|---|---|---|");
             foreach (var mutant in Mutant.Read(Path.Combine(root, Project, "Mutants", "mutants.tsv")).Where(m => name is null || m.Name.Contains(name, StringComparison.Ordinal)))
             {
                 var original = mutant.Apply(copy);
-                var found = FindFault(copy, mutant, seeds ?? Seeds.Parse(mutant.TestedSeeds));
+                var found = mutant.Tests is { } tests
+                    ? FindFailedTests(copy, tests)
+                    : FindFault(copy, mutant, seeds ?? Seeds.Parse(mutant.TestedSeeds));
                 File.WriteAllText(Path.Combine(copy, mutant.File), original);
                 survivors += found.Length == 0 ? 1 : 0;
                 output.WriteLine($"| {mutant.Name} | {mutant.Description} | {(found.Length == 0 ? "none" : string.Join(", ", found))} |");
@@ -95,6 +98,16 @@ internal sealed partial class MutantRunner(TextWriter output)
         return [.. BrokenSeed().Matches(report).Select(match => match.Groups[1].Value)];
     }
 
+    private static string[] FindFailedTests(string copy, string filter)
+    {
+        var project = Path.Combine(copy, "Tests", "Cluster");
+        Build(project);
+        var test = new ProcessStartInfo("dotnet", ["test", project, "-c", Configuration, "--no-build", "--filter", filter]);
+        test.Environment.Remove(SimulationCommand.OneProcessor);
+        test.Environment["DOTNET_CLI_UI_LANGUAGE"] = "en";
+        return [.. FailedTest().Matches(Run(test).Output).Select(match => match.Groups[1].Value)];
+    }
+
     private static void Build(string project, params string[] options)
     {
         var build = new ProcessStartInfo(
@@ -123,4 +136,7 @@ internal sealed partial class MutantRunner(TextWriter output)
 
     [GeneratedRegex(@"^seed (\d+): BROKEN", RegexOptions.Multiline)]
     private static partial Regex BrokenSeed();
+
+    [GeneratedRegex(@"^  Failed [\w.]+\.(\w+)", RegexOptions.Multiline)]
+    private static partial Regex FailedTest();
 }
