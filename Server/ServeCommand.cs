@@ -110,21 +110,7 @@ public static class ServeCommand
             Print(builder, output, banner.ToString().TrimEnd());
             output.Flush();
             using var stop = cancellationToken.Register(() => _ = server.StopAsync(CancellationToken.None));
-            var stopped = server.WaitForShutdownAsync(CancellationToken.None);
-            if (ownsProcess && !await server.StopsInTimeAsync(stopped).ConfigureAwait(false))
-            {
-                // Disposing of the server would wait for the stop.
-                Environment.Exit(Fail(builder, error, [StopTime.Overrun]));
-            }
-
-            await stopped.ConfigureAwait(false);
-            if (server.Services.GetService<IStopResult>()?.Fault is { } fault)
-            {
-                return Fail(builder, error, [fault]);
-            }
-
-            Print(builder, output, "Stopped.");
-            return 0;
+            return await WaitForStopAsync(builder, server, output, error, ownsProcess).ConfigureAwait(false);
         }
         catch (ServerStartException e)
         {
@@ -138,6 +124,26 @@ public static class ServeCommand
         {
             return Fail(builder, error, [$"unexpected error ({e.GetType().Name}): {Errors.FirstLine(e)}"]);
         }
+    }
+
+    /// <returns>The exit code.</returns>
+    private static async Task<int> WaitForStopAsync(ServerBuilder builder, ThrottleServer server, TextWriter output, TextWriter error, bool ownsProcess)
+    {
+        var stopped = server.WaitForShutdownAsync(CancellationToken.None);
+        if (ownsProcess && !await server.StopsInTimeAsync(stopped).ConfigureAwait(false))
+        {
+            // Disposing of the server would wait for the stop.
+            Environment.Exit(Fail(builder, error, [StopTime.Overrun]));
+        }
+
+        await stopped.ConfigureAwait(false);
+        if (server.Services.GetService<IStopResult>()?.Fault is { } fault)
+        {
+            return Fail(builder, error, [fault]);
+        }
+
+        Print(builder, output, "Stopped.");
+        return 0;
     }
 
     /// <summary>Follows the log's format, because a container's two output streams end up in one log.</summary>

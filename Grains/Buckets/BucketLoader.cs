@@ -3,8 +3,6 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
-using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Storage;
 

@@ -3,7 +3,6 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Shards;
@@ -63,15 +62,7 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
             Caller = caller,
         };
         var row = new BucketRow(new(owned.Share(facts), Bucket.Create(rule.Limit, now)), now, needsGrain: false);
-
-        // The caller may lock other buckets, so none is dropped here.
-        if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(call.Key, row.StateBytes)) && shard.TryAdd(table, call.Key, row))
-        {
-            return row;
-        }
-
-        table.Vacate(row);
-        return table.Entries.Find(call.Key);
+        return TryAdd(shard, table, call.Key, row) ? row : table.Entries.Find(call.Key);
     }
 
     public Task<BucketReply[]>? TryAcquireEachAsync(string ruleId, string key, long[] permits, long rulesVersion, string? caller) => TryAnswerAsync(
@@ -81,6 +72,18 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
         TryAnswerAsync(owner, key, bucket => InlineCalls.AnswerAsync(bucket, calls, CancellationToken.None));
 
     private static bool NeedsOnlyMemory(Rule rule) => rule is { AcrossRegions: false, Limit: { HasBuckets: true } and not QueueSpec } && !rule.IsPersisted();
+
+    private bool TryAdd(Shard shard, BucketTable table, string key, BucketRow row)
+    {
+        // The caller may lock other buckets, so none is dropped here.
+        if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(key, row.StateBytes)) && shard.TryAdd(table, key, row))
+        {
+            return true;
+        }
+
+        table.Vacate(row);
+        return false;
+    }
 
     private Task UseAsync(ILongTail? longTail)
     {

@@ -1,4 +1,3 @@
-using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;

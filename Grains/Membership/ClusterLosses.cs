@@ -37,7 +37,7 @@ internal sealed partial class ClusterLosses(
     /// </summary>
     /// <param name="version">The version of the members at the registration.</param>
     public ValueTask CatchUpAsync(MembershipVersion version) =>
-        membership.CurrentSnapshot.Version >= version ? default : membership.Refresh(version);
+        membership.CurrentSnapshot.Version >= version ? default : membership.Refresh(version, CancellationToken.None);
 
     /// <summary>Looks for silos lost since the last call. The first call only remembers which silos are lost already.</summary>
     public void Observe(ClusterMembershipSnapshot snapshot)

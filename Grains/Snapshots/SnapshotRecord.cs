@@ -23,7 +23,7 @@ internal sealed record SnapshotRecord
     [Id(3)]
     public string? TakenBy { get; init; }
 
-    /// <inheritdoc cref="LossReport.QueuesStoredUntil"/>
+    /// <inheritdoc cref="Membership.LossReport.QueuesStoredUntil"/>
     [Id(4)]
     public long QueuesStoredUntil { get; init; }
 

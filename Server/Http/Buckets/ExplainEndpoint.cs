@@ -31,11 +31,9 @@ internal sealed class ExplainEndpoint(
         var seen = recent is null ? null : await recent.WatchAsync(id, name, cancellationToken).ConfigureAwait(false);
         var bucket = await throttle.InspectAsync(id, name, cancellationToken).ConfigureAwait(false) ?? throw BucketPath.NoSuchRule(id);
         var one = await throttle.PeekAsync(new ThrottleRequest(SmallestCostOf(found)) { Rule = id, Key = name }, cancellationToken).ConfigureAwait(false);
-        var answered = await throttle.RunAsync(id, name, new HoldersOp(), cancellationToken).ConfigureAwait(false);
-        var holders = answered is { Error: null, Value: { } held } ? held : new Holders(0, []);
         var standing = await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false);
         var presumption = Presumption.Of(standing, now);
-        holders = presumption?.Filter(holders) ?? holders;
+        var holders = await FindHoldersAsync(id, name, presumption, cancellationToken).ConfigureAwait(false);
         var hasBucket = bucket.Error is null && bucket.Rule.Limit.HasBuckets;
 
         // A look needs no write, unlike the request that it stands for.
@@ -70,4 +68,11 @@ internal sealed class ExplainEndpoint(
 
     private static IEnumerable<SeenDecision> LastOf(NodeReports<IReadOnlyList<SeenDecision>>? seen) =>
         (seen?.Reports ?? []).SelectMany(decisions => decisions).OrderByDescending(decision => decision.At).Take(DecisionMonitor.WatchedDecisions);
+
+    private async Task<Holders> FindHoldersAsync(string rule, string key, Presumption? presumption, CancellationToken cancellationToken)
+    {
+        var answered = await throttle.RunAsync(rule, key, new HoldersOp(), cancellationToken).ConfigureAwait(false);
+        var holders = answered is { Error: null, Value: { } held } ? held : new Holders(0, []);
+        return presumption?.Filter(holders) ?? holders;
+    }
 }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.Core.Engine;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;

@@ -9,7 +9,6 @@ using Throttle.Client.Buckets;
 using Throttle.Core;
 using Throttle.Core.Audit;
 using Throttle.Core.Buckets;
-using Throttle.Core.Engine;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Throttle.Core.Limiters;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Snapshots;
 using Throttle.Tests.Simulation.Checks;
