@@ -67,11 +67,18 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
 
     private IEnumerable<ShardItem> Parcels => Shards.All.SelectMany(shard => shard.Parcel);
 
+    /// <summary>Gives keys the same order in every process.</summary>
+    public static List<(BucketTable Table, string Key)> Sort(List<(BucketTable Table, string Key)> keys)
+    {
+        keys.Sort(static (a, b) => a.Key == b.Key ? string.CompareOrdinal(a.Table.Owner, b.Table.Owner) : string.CompareOrdinal(a.Key, b.Key));
+        return keys;
+    }
+
     /// <summary>Returns the keys of a shard that have an entry, in the same order in every process.</summary>
     public List<(BucketTable Table, string Key)> KeysIn(int shard) =>
         Sort([.. ShardedTables.SelectMany(table => table.Entries.KeysIn(shard).Select(key => (table, key)))]);
 
-    /// <summary>Returns the same for all shards, by their numbers, in one pass.</summary>
+    /// <summary>Returns the keys of all shards, by their numbers, in one pass. They are not sorted.</summary>
     public List<(BucketTable Table, string Key)>[] KeysByShard()
     {
         var keys = Shards.All.Select(_ => new List<(BucketTable, string)>()).ToArray();
@@ -83,7 +90,7 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
             }
         }
 
-        return Array.ConvertAll(keys, Sort);
+        return keys;
     }
 
     /// <summary>Returns equal facts that other rows have already, or else these.</summary>
@@ -185,12 +192,6 @@ internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room
 
         // Under an override, all plans have the same rule. The owner must still learn the plan that applies afterwards.
         return call is { Caller: not null, Override: not null } && call.Caller != bucket.Caller ? null : bucket;
-    }
-
-    private static List<(BucketTable Table, string Key)> Sort(List<(BucketTable Table, string Key)> keys)
-    {
-        keys.Sort(static (a, b) => a.Key == b.Key ? string.CompareOrdinal(a.Table.Owner, b.Table.Owner) : string.CompareOrdinal(a.Key, b.Key));
-        return keys;
     }
 
     private static string Enqueue(PriorityQueue<string, string> queue, string key)

@@ -252,7 +252,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
             Task? ending;
             lock (_gate)
             {
-                _leaving ??= keys;
+                _leaving ??= OwnedBuckets.Sort(keys);
                 ending = Drain();
                 if (ending is null)
                 {

@@ -1,17 +1,23 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.IO.Compression;
 using Orleans.Serialization;
 using Throttle.Core.Buckets;
+using Throttle.Core.Time;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Snapshots;
 
-/// <summary>The shards of a silo as bytes: a zlib stream with the number, the length and the serialized <see cref="ShardPage"/> of each.</summary>
-/// <param name="Bytes">The stream.</param>
+/// <summary>Shards as bytes. They are divided into blocks, so that all processors can pack and unpack them.</summary>
+/// <remarks>A block is its length and a zlib stream, with the number, the length and the serialized <see cref="ShardPage"/> of each shard.</remarks>
+/// <param name="Bytes">The blocks.</param>
 /// <param name="RulesVersion">The latest version of the rules that a bucket has followed.</param>
 internal sealed record PackedShards(ReadOnlyMemory<byte> Bytes, long RulesVersion)
 {
     private const int End = -1;
+    private const int ShardsInBlock = 64;
+    private const int BucketsForThread = 10_000;
+    private const int BytesForThread = 300_000;
 
     /// <summary>Closes and empties all shards of a silo.</summary>
     public static async Task<PackedShards> PackAsync(OwnedBuckets owned, Serializer serializer, CancellationToken cancellationToken)
@@ -19,16 +25,57 @@ internal sealed record PackedShards(ReadOnlyMemory<byte> Bytes, long RulesVersio
         var held = owned.Shards.All.Where(shard => shard.IsHeld).ToList();
         held.ForEach(shard => shard.Close());
         var keys = owned.KeysByShard();
+        var groups = held.Chunk(ShardsInBlock).ToArray();
+        var blocks = new PackedShards[groups.Length];
+        var threads = UseThreads(owned.Count / BucketsForThread, cancellationToken);
+        await Parallel.ForAsync(0, groups.Length, threads, PackGroupAsync).ConfigureAwait(false);
+        return Join(blocks);
+
+        async ValueTask PackGroupAsync(int index, CancellationToken token) =>
+            blocks[index] = await PackBlockAsync(groups[index], keys, owned.Clock, serializer, token).ConfigureAwait(false);
+    }
+
+    /// <summary>Passes each shard's number and rows to an action, which may run on several threads at once.</summary>
+    public static Task UnpackAsync(byte[] bytes, Serializer serializer, long storedAt, long now, Action<int, ShardPage> restore)
+    {
+        var threads = UseThreads(bytes.Length / BytesForThread, CancellationToken.None);
+        return Parallel.ForEachAsync(Split(bytes), threads, (block, _) =>
+        {
+            using var reader = new BinaryReader(new ZLibStream(block, CompressionMode.Decompress));
+            for (var shard = reader.ReadInt32(); shard != End; shard = reader.ReadInt32())
+            {
+                var length = reader.ReadInt32();
+                var page = serializer.Deserialize<ShardPage>(reader.ReadBytes(length))!;
+                if (ClockSetBack.HasHappened(storedAt, now))
+                {
+                    page = page with { Items = Array.ConvertAll(page.Items, item => SetBack(item, storedAt, now)) };
+                }
+
+                restore(shard, page);
+            }
+
+            return ValueTask.CompletedTask;
+        });
+    }
+
+    private static ParallelOptions UseThreads(long wanted, CancellationToken cancellationToken) => new()
+    {
+        MaxDegreeOfParallelism = (int)Math.Clamp(wanted, 1, Environment.ProcessorCount),
+        CancellationToken = cancellationToken,
+    };
+
+    private static async Task<PackedShards> PackBlockAsync(
+        Shard[] shards, List<(BucketTable Table, string Key)>[] keys, MonotonicClock clock, Serializer serializer, CancellationToken cancellationToken)
+    {
         var rulesVersion = 0L;
         var buffer = new ArrayBufferWriter<byte>();
-        using var packed = new MemoryStream();
+        using var packed = new MemoryStream { Position = sizeof(int) };
         using (var writer = new BinaryWriter(new ZLibStream(packed, CompressionLevel.Fastest, leaveOpen: true)))
         {
-            foreach (var shard in held)
+            foreach (var shard in shards)
             {
-                cancellationToken.ThrowIfCancellationRequested();
                 var page = await shard.TakeAllAsync(keys[shard.Number]).WaitAsync(cancellationToken).ConfigureAwait(false);
-                var now = owned.Clock.Now;
+                var now = clock.Now;
                 rulesVersion = Math.Max(rulesVersion, page.Items.Max(item => item.Bucket?.RulesVersion) ?? 0);
                 buffer.ResetWrittenCount();
                 serializer.Serialize(page with { Items = Array.ConvertAll(page.Items, item => WithoutStoredState(item, now)) }, buffer);
@@ -40,22 +87,33 @@ internal sealed record PackedShards(ReadOnlyMemory<byte> Bytes, long RulesVersio
             writer.Write(End);
         }
 
-        return new(packed.GetBuffer().AsMemory(0, (int)packed.Length), rulesVersion);
+        var bytes = packed.GetBuffer().AsMemory(0, (int)packed.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.Span, bytes.Length - sizeof(int));
+        return new(bytes, rulesVersion);
     }
 
-    /// <summary>Reads the shards one by one.</summary>
-    public static IEnumerable<(int Shard, ShardPage Page)> Unpack(byte[] bytes, Serializer serializer, long storedAt, long now)
+    private static PackedShards Join(PackedShards[] blocks)
     {
-        using var reader = new BinaryReader(new ZLibStream(new MemoryStream(bytes), CompressionMode.Decompress));
-        for (var shard = reader.ReadInt32(); shard != End; shard = reader.ReadInt32())
+        var bytes = new byte[blocks.Sum(block => block.Bytes.Length)];
+        using var stream = new MemoryStream(bytes);
+        var rulesVersion = 0L;
+        foreach (var block in blocks)
         {
-            var page = serializer.Deserialize<ShardPage>(reader.ReadBytes(reader.ReadInt32()))!;
-            if (ClockSetBack.HasHappened(storedAt, now))
-            {
-                page = page with { Items = Array.ConvertAll(page.Items, item => SetBack(item, storedAt, now)) };
-            }
+            stream.Write(block.Bytes.Span);
+            rulesVersion = Math.Max(rulesVersion, block.RulesVersion);
+        }
 
-            yield return (shard, page);
+        return new(bytes, rulesVersion);
+    }
+
+    private static IEnumerable<MemoryStream> Split(byte[] bytes)
+    {
+        for (var start = 0; start < bytes.Length;)
+        {
+            var length = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(start));
+            start += sizeof(int);
+            yield return new(bytes, start, length, writable: false);
+            start += length;
         }
     }
 

@@ -55,7 +55,7 @@ internal sealed partial class SiloRestore(
         LearnLosses(found, isFirst: running is null);
         foreach (var (entry, bytes) in found.Whole)
         {
-            Unpack(entry, bytes);
+            await PackedShards.UnpackAsync(bytes, serializer, entry.StoredAt, silo.Clock.Now, RestoreShard).ConfigureAwait(false);
         }
 
         if (silo.Options.IsAlone)
@@ -171,18 +171,15 @@ internal sealed partial class SiloRestore(
         }
     }
 
-    private void Unpack(SnapshotEntry entry, byte[] bytes)
+    private void RestoreShard(int number, ShardPage page)
     {
-        foreach (var (number, page) in PackedShards.Unpack(bytes, serializer, entry.StoredAt, silo.Clock.Now))
-        {
-            var shard = owned.Shards[number];
-            shard.Restore(page);
+        var shard = owned.Shards[number];
+        shard.Restore(page);
 
-            // Rows take less memory than a parcel.
-            if (silo.Options.IsAlone && page.Items.Length == page.Seal?.Rows)
-            {
-                shard.TryOpen(grain: null, latestLoss: 0);
-            }
+        // Rows take less memory than a parcel.
+        if (silo.Options.IsAlone && page.Items.Length == page.Seal?.Rows)
+        {
+            shard.TryOpen(grain: null, latestLoss: 0);
         }
     }
 

@@ -225,13 +225,15 @@ public sealed class SnapshotTests
     public async Task Unpack_BytesOfFormat4_GivesTheBucket()
     {
         var bytes = Convert.FromBase64String(
-            "eAECjJubgaGfgYFB4QUDoyIDs+ILB878gtQ8R/bEvDzFFwovHMSLczJTMvPSdXPy0xUZWBlFExjcDis/UHzwwNGZhYHh9swq"
-            + "e0NORgYYgPCZodxEkFpGxoOMIAwiGVkZmQ+C+SARRsYHjJyNDG7z9oINYXzwQPEFAysj44MH/////w8Az0ApvA==");
+            "iAAAAHgBAoybm4Ghn4GBQeEFA6MiA7PiCwfO/ILUPEf2xLw8xRcKLxzEi3MyUzLz0nVz8tMVGVgZRRMY3A4rP1B88MDRmYWB"
+            + "4fbMKntDTkYGGIDwmaHcRJBaRsaDjCAMIhlZGZkPgvkgEUbGB4ycjQxu8/aCDWF88EDxBQMrI+ODB/////8PAM9AKbw=");
         await using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var now = _setup.Start.UtcTicks;
+        var pages = new Dictionary<int, ShardPage>();
 
-        var (shard, page) = PackedShards.Unpack(bytes, services.GetRequiredService<Serializer>(), now, now).Single();
+        await PackedShards.UnpackAsync(bytes, services.GetRequiredService<Serializer>(), now, now, pages.Add);
 
+        var (shard, page) = pages.Single();
         var item = page.Items.Single();
         Assert.Equal((ShardNumber.Of("open", "ann"), new ShardSeal(1, 0), "open", "ann"), (shard, page.Seal, item.Owner, item.Key));
         Assert.Equal(2, Bucket.Restore(item.Bucket!.Limit.ToSpec(), item.Bucket.State).Peek(0, now).Remaining);
