@@ -146,6 +146,9 @@ public static class RuleExtensions
         return rule.Limit is QueueSpec != before.Limit is QueueSpec || HasBuckets(rule) != HasBuckets(before) ? OnChange.Reset : rule.OnChange;
     }
 
+    /// <summary>Whether the rule's lost buckets start spent. A spacing and a queue protect a receiver that allows no burst.</summary>
+    internal static bool PresumesUse(this Rule rule) => (rule.OnError == OnError.Deny || rule.Limit is SpacingSpec or QueueSpec) && !rule.IsPersisted();
+
     private static bool HasBuckets(Rule rule) => rule.AllLimits.Any(limit => limit.HasBuckets);
 
     private static string NormalizeSeveral(ReadOnlySpan<KeyPart> parts, string key)

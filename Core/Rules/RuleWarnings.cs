@@ -1,4 +1,3 @@
-using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
@@ -18,7 +17,7 @@ internal static class RuleWarnings
     public static string? LockoutAfterCrash(Rule rule)
     {
         var longest = rule.AllLimits.Max(limit => limit is QueueSpec or { HasBuckets: false } ? 0 : limit.RefillTicks);
-        if (longest <= TimeSpan.TicksPerMinute || !PresumedUse.AppliesTo(rule))
+        if (longest <= TimeSpan.TicksPerMinute || !rule.PresumesUse())
         {
             return null;
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -49,7 +50,7 @@ internal sealed class Presumptions : IHealthWarning
     public long LossOf(Shard? shard) => shard?.LostAt ?? _losses.LatestLoss;
 
     /// <summary>Whether the rule of a key answers this loss with a presumption.</summary>
-    public bool Holds(Rule rule, long lostAt) => lostAt > 0 && PresumedUse.AppliesTo(rule) && _silo.Rules.MemorySince.Of(rule) <= lostAt;
+    public bool Holds(Rule rule, long lostAt) => lostAt > 0 && rule.PresumesUse() && _silo.Rules.MemorySince.Of(rule) <= lostAt;
 
     /// <summary>Returns the bucket of a key without a state; null if it starts full.</summary>
     public Bucket? Create(Rule rule, long lostAt, long now) => Holds(rule, lostAt) ? PresumedUse.Create(rule.Limit, lostAt, now) : null;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Time;
 

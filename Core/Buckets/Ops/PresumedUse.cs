@@ -1,16 +1,11 @@
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
-namespace Throttle.Core.Buckets;
+namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>The permits that a bucket lacks only because its state was lost, and it started as if it had been spent at that instant.</summary>
 internal static class PresumedUse
 {
-    /// <summary>Whether a rule's lost buckets start spent. A spacing and a queue protect a receiver that allows no burst.</summary>
-    public static bool AppliesTo(Rule rule) => (rule.OnError == OnError.Deny || rule.Limit is SpacingSpec or QueueSpec) && !rule.IsPersisted();
-
     /// <summary>Returns a bucket that was spent at the loss; null if it would be full by now.</summary>
     public static Bucket? Create(LimiterSpec limit, long lostAt, long now)
     {
