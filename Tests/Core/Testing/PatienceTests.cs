@@ -36,8 +36,12 @@ public sealed partial class PatienceTests
         ("RedisCluster.cs", "--cluster-node-timeout"),
 
         // No clock reaches a command's start. Nothing ever answers these waits, so the machine's speed does not matter.
+        ("RollCallTests.cs", "JoinTimeout"),
         ("SiloCommandTests.cs", "--join-timeout"),
         ("SiloCommandTests.cs", "connectRetry=0"),
+
+        // No machine stops in no time.
+        ("RestartTests.cs", "\"--drain-timeout\", \"0s\""),
     ];
 
     [Fact]
