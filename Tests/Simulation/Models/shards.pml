@@ -129,6 +129,7 @@ byte answerTo = Nobody, answerValue;
 #define Holds(h) (HasKey(h) || s[h].isWhole || s[h].seal != 0)
 #define SeesActive(h) (Sees(h, 0) == Active || Sees(h, 1) == Active || Sees(h, 2) == Active)
 #define MayStore(h, x) (HostBit(h, x) && (!s[x].runs || s[x].isStoring || Sees(x, h) == Absent))
+#define HasRestored(h, x) (x != h && Sees(h, x) == Active && s[x].isRestored && !s[x].isStoring)
 #define IsComplete(h) (s[h].seal != 0 && (s[h].parcel != Nothing || !(s[h].seal & CountsRow) || !Has(RowCount)))
 #define HasGrain(h) (s[h].grain != NoGrain && s[h].status != Dead)
 #define Grains (HasGrain(0) + HasGrain(1) + HasGrain(2))
@@ -353,7 +354,11 @@ inline snapshots(h) {
         fi;
         s[h].parcel = Nothing; s[h].seal = 0 }
 
-    /* A new silo takes the snapshots once no host can write one. */
+    /* A new silo that finds a running host takes nothing, and waits for nobody. */
+    :: d_step { s[h].runs && Sees(h, h) == Active && !s[h].isRestored && (HasRestored(h, 0) || HasRestored(h, 1) || HasRestored(h, 2)) ->
+        s[h].isRestored = 1 }
+
+    /* Otherwise it takes the snapshots once no host can write one. */
     :: d_step { s[h].runs && Sees(h, h) == Active && !s[h].isRestored &&
             (!MayStore(h, 0) && !MayStore(h, 1) && !MayStore(h, 2) || !Has(WaitForSnapshot)) ->
         s[h].isRestored = 1;
