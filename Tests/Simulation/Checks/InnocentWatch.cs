@@ -12,23 +12,36 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
 {
     private readonly HashSet<string> _keysBeforeFaults = new(StringComparer.Ordinal);
 
+    // The instant by which the last call of a key has reached its bucket. A call without an answer may still be on its way.
+    private readonly Dictionary<(string Rule, string Key), long> _arrivedBy = [];
+
     public List<string> Violations { get; } = [];
 
     public async Task WatchAsync(AskInnocently ask, Task<Reply> asking)
     {
+        var bucket = (ask.Rule.Id, ask.Key);
+        var isTooSoon = HasNoBurst(ask) && _arrivedBy.TryGetValue(bucket, out var last) && last > ask.At - InnocentClients.LongestInterval;
+        _arrivedBy[bucket] = long.MaxValue;
         var reply = await asking;
+        if (reply.Error is null)
+        {
+            _arrivedBy[bucket] = cluster.Timeline.Now;
+        }
+
         if (reply.IsGranted && cluster.Timeline.Now < firstFault && !ask.Rule.IsPersisted())
         {
             _keysBeforeFaults.Add(ask.Key);
         }
 
         // A caller with an inline limit gets the failure, and decides by itself.
-        var isExcused = reply.Error is null ? IsPresumed(ask) || IsChargedTwice(ask) : ask.IsInline || ask.Rule.OnError == OnError.Deny;
+        var isExcused = reply.Error is null ? IsPresumed(ask) || IsChargedTwice(ask) || isTooSoon : ask.IsInline || ask.Rule.OnError == OnError.Deny;
         if (!reply.IsAllowed && !isExcused)
         {
             Violations.Add($"{ask} at {Run.Seconds(ask.At)}, and is refused: {reply}");
         }
     }
+
+    private static bool HasNoBurst(AskInnocently ask) => ask.Rule.Limit is SpacingSpec or QueueSpec;
 
     private bool IsPresumed(AskInnocently ask)
     {
@@ -43,6 +56,5 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
     }
 
     /// <summary>A call whose answer was lost is sent again. Under a limit without a burst, its own first copy then refuses it.</summary>
-    private bool IsChargedTwice(AskInnocently ask) => ask.Rule.Limit is SpacingSpec or QueueSpec
-        && cluster.Ends.Any(end => end >= ask.At && end <= cluster.Timeline.Now);
+    private bool IsChargedTwice(AskInnocently ask) => HasNoBurst(ask) && cluster.Ends.Any(end => end >= ask.At && end <= cluster.Timeline.Now);
 }

@@ -6,6 +6,9 @@ namespace Throttle.Tests.Simulation.Stories;
 /// <summary>Writes the requests of new clients, and of steady ones below their limits.</summary>
 internal static class InnocentClients
 {
+    /// <summary>The pause that the limits without a burst need between two requests.</summary>
+    public const long LongestInterval = 2 * Second;
+
     private const long Second = TimeSpan.TicksPerSecond;
     private const int FirstInline = 6;
     private const int NewKeys = 40;
