@@ -236,6 +236,11 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             return ticks;
         }
 
+        if (storage.TimeToKeepWindow(bucket, now) is > 0 and var ofWindow)
+        {
+            ticks = Math.Max(ticks, ofWindow);
+        }
+
         if (mayLeaveRecord || ticks == Ticks.Never)
         {
             ticks = Math.Min(ticks, mayLeaveRecord && !owner.Direct.IsSpent(level) ? KeepAlive.OfStored : KeepAlive.OfStoredAndSpent);

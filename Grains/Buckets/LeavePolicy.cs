@@ -90,8 +90,9 @@ internal static class LeavePolicy
             return None;
         }
 
+        var mustDeleteLater = owner.Durable.Storage?.TimeToKeepWindow(bucket, now) > 0;
         var traits = Loaded
-            | Full.If(bucket.IsFresh(now))
+            | Full.If(!mustDeleteLater && bucket.IsFresh(now))
             | Reserved.If(bucket.HasWaiting)
             | WithLedger.If(bucket.Ledger is not null)
             | AcrossRegions.If(owner.Key.Rule is { AcrossRegions: true });

@@ -178,6 +178,7 @@ internal sealed class Tenancy(BucketOwner owner)
         if (durable.Storage is not null)
         {
             var timeToKeep = durable.TimeToKeep(now, bucket.Peek(0, now), isInUse: false);
+            kept = Math.Max(kept, durable.Storage.TimeToKeepWindow(bucket, now));
             kept = Math.Min(kept, Math.Max(OwnedBucket.CollectionAge, timeToKeep));
         }
 

@@ -33,6 +33,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     private long _previousAt;
     private (long Sequence, long At) _inherited = (-1, 0);
 
+    // The instant at which the record's bucket is full again.
+    private long _freshAt;
+
     // Null for the many buckets that never had a page of ids.
     private IdPages? _pages;
 
@@ -91,6 +94,10 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
 
     /// <summary>Whether <see cref="FlushAsync"/> has nothing to do.</summary>
     public bool IsExact(Bucket bucket, long now) => !IsBusy && !IsDirty && !(Record.HasRecord && NeedsNoRecord(bucket, now));
+
+    /// <summary>Returns the ticks until the owner may delete the record of a window; 0 for other records, and if a sweep deletes them.</summary>
+    public long TimeToKeepWindow(Bucket bucket, long now) =>
+        HasWindow(bucket) && !owner.IsStoreSwept ? Math.Max(0, Ticks.Add(_freshAt, ExpiryMarginTicks) - now) : 0;
 
     /// <summary>Records changes, and requests a write unless storage covers them already.</summary>
     /// <returns>The write; null if none is needed.</returns>
@@ -158,13 +165,18 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// <summary>Continues with a record that was read, and restores its bucket; null if it holds none.</summary>
     /// <param name="record">The record, or null.</param>
     /// <param name="limit">The present limit of the key; null to restore no bucket.</param>
-    public ValueTask<Bucket?> RestoreAsync(BucketRecord? record, LimiterSpec? limit)
+    public async ValueTask<Bucket?> RestoreAsync(BucketRecord? record, LimiterSpec? limit)
     {
         _last = _inherited = (record?.Sequence ?? 0, record?.WrittenAt ?? 0);
         _pages = null;
-        return limit is null || record?.Limit is not { } wire || (record.WholeState ?? record.State) is not { } state ? default
-            : record is { Pages: null, DroppedPages: null } ? new(Restore(wire, limit, state))
-            : ReadPagesAsync(record, limit, state);
+        if (limit is null || record?.Limit is not { } wire || (record.WholeState ?? record.State) is not { } state)
+        {
+            return null;
+        }
+
+        var bucket = record is { Pages: null, DroppedPages: null } ? Restore(wire, limit, state) : await ReadPagesAsync(record, limit, state);
+        NoteFreshAt(bucket, record.WrittenAt);
+        return bucket;
     }
 
     /// <summary>Deletes the record and its pages. The bucket must have left memory.</summary>
@@ -198,6 +210,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         _last = _inherited = (record.Sequence, record.WrittenAt);
         _pages = record.Pages is null ? null : new(Silo, Grain);
         _pages?.Drop(record.Pages);
+        NoteFreshAt(owner.Bucket, Silo.Clock.Now);
         if (!record.CoversGrants)
         {
             Touch(Silo.Clock.Now);
@@ -276,9 +289,16 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         owner.OnConflict();
     }
 
-    /// <summary>The sweep deletes the record of a window, after its margin. Without the record, a clock that is behind would grant the window again.</summary>
-    private bool NeedsNoRecord(Bucket bucket, long now) =>
-        bucket.IsFresh(now) && !(Record.HasRecord && owner.IsStoreSwept && bucket.Spec is FixedWindowSpec or SlidingWindowSpec);
+    /// <summary>The record of a window stays for its margin. Without the record, a clock that is behind would grant the window again.</summary>
+    private bool NeedsNoRecord(Bucket bucket, long now)
+    {
+        var isLeftToSweep = HasWindow(bucket) && owner.IsStoreSwept;
+        return !isLeftToSweep && TimeToKeepWindow(bucket, now) == 0 && bucket.IsFresh(now);
+    }
+
+    private bool HasWindow(Bucket bucket) => Record.HasRecord && bucket.Spec is FixedWindowSpec or SlidingWindowSpec;
+
+    private void NoteFreshAt(Bucket? bucket, long at) => _freshAt = Ticks.Add(at, bucket?.FreshAfter(at) ?? 0);
 
     private static InvalidOperationException NoBucket() => new("the grain no longer has the bucket");
 
@@ -296,6 +316,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         var bucket = owner.Bucket ?? throw NoBucket();
         _pages?.Follow(bucket.Ids);
         _last = (_last.Sequence + 1, Silo.Clock.Now);
+        NoteFreshAt(bucket, _last.At);
         var (spec, version, saved) = (bucket.Spec, owner.BucketVersion, bucket.SaveAhead(ahead, _last.At, isPaged: _pages is not null));
         bucket.ReportStored(null);
         await Record.WriteAsync(new()

@@ -125,16 +125,18 @@ public sealed class ClockTests
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(600)]
-    public async Task Start_ClockIsBehindTheEndOfASpentWindow_GrantsOnlyTheNextWindow(int calls)
+    [InlineData(1, true)]
+    [InlineData(600, true)]
+    [InlineData(1, false)]
+    [InlineData(600, false)]
+    public async Task Start_ClockIsBehindTheEndOfASpentWindow_GrantsOnlyTheNextWindow(int calls, bool isSwept)
     {
         var setup = new ClusterSetup
         {
             Silos = 1,
             Rules = [LimitBy.FixedWindow("daily", 600, "1d", "user")],
             Start = new ClusterSetup().Start.AddDays(1).AddSeconds(-2),
-            Buckets = options => (options.FewActivations, options.IsStoreSwept) = (0, true),
+            Buckets = options => (options.FewActivations, options.IsStoreSwept) = (0, isSwept),
         };
         await using (var first = await ThrottleCluster.StartAsync(setup))
         {
@@ -144,7 +146,8 @@ public sealed class ClockTests
             }
 
             await first.AdvanceAsync(CrowdedCluster.IdleTime);
-            await first.AdvanceUntilAsync(() => first.Silos[0].Owned().Count == 0, "the bucket leaves");
+            await first.SweepUntilAsync();
+            await first.AdvanceUntilAsync(() => first.Silos[0].Owned().Count == (isSwept ? 0 : 1), "only a row for the deletion stays");
         }
 
         await using var second = await ThrottleCluster.StartAsync(setup with { Stop = new() });

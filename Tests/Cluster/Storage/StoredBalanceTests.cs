@@ -100,7 +100,8 @@ public sealed class StoredBalanceTests : IAsyncLifetime
             Assert.False((await Throttle.AcquireAsync([("user", "penniless"), ("team", "1")])).IsAllowed);
         }
 
-        Assert.Equal(2, _cluster.Storage.WritesOf(_cluster.Bucket("monthly", "1").GetGrainId()));
+        // The first grant, its return, and one batch.
+        Assert.Equal(3, _cluster.Storage.WritesOf(_cluster.Bucket("monthly", "1").GetGrainId()));
     }
 
     [Fact]
