@@ -50,9 +50,11 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
             return false;
         }
 
-        // Here, a shard opens with its first key. Before that, a stop whose goodbye was lost cannot be told from a crash that has hit the shard.
         var now = cluster.Timeline.Now;
-        return cluster.Losses.Exists(loss => loss.Hits(ask.Rule.Id, ask.Key, 0, now)) || (now >= firstFault && !_keysBeforeFaults.Contains(ask.Key));
+        var isLost = cluster.Losses.Exists(loss => loss.Hits(ask.Rule.Id, ask.Key, 0, now) || loss.WasTaking(ask.Rule.Id, ask.Key));
+
+        // Here, a shard opens with its first key. Before that, a stop whose goodbye was lost cannot be told from a crash that has hit the shard.
+        return isLost || (now >= firstFault && !_keysBeforeFaults.Contains(ask.Key));
     }
 
     /// <summary>A call whose answer was lost is sent again. Under a limit without a burst, its own first copy then refuses it.</summary>

@@ -127,8 +127,8 @@ internal sealed class Cluster
     {
         var silo = new Silo(this, name, _silos.Count + 1);
 
-        // A stopping silo may end before it is asked. If it answers, HearAnswer takes the cold start back.
-        var staying = Alive.Where(other => !other.IsStopping);
+        // A joining silo is not asked, and a stopping one may end before it is. After an answer, HearAnswer takes the cold start back.
+        var staying = Alive.Where(other => !other.IsStopping && Members.GetSiloStatus(other.Address) != SiloStatus.Joining);
         if (_silos.Count > 0 && staying.All(other => other.PausedUntil > Timeline.Now || !Network.AreConnected(silo, other)))
         {
             var slowest = _silos.Values.Min(earlier => earlier.Clock.OffsetTicks - earlier.Clock.StoppedTicks);
@@ -258,7 +258,8 @@ internal sealed class Cluster
         {
             var others = Alive.Where(other => other != silo && Members.GetSiloStatus(other.Address) != SiloStatus.Dead);
             var open = others.SelectMany(other => other.Get<OwnedBuckets>().Shards.All).Where(shard => shard.State == ShardState.Open);
-            Losses.Add(new(silo, Timeline.Now, [.. open.Select(shard => shard.Number)]));
+            var taken = silo.Get<OwnedBuckets>().Shards.All.Where(shard => shard.Grain is not null);
+            Losses.Add(new(silo, Timeline.Now, [.. open.Select(shard => shard.Number)], [.. taken.Select(shard => shard.Number)]));
         }
     }
 
