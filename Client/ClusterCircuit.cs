@@ -28,11 +28,18 @@ internal sealed partial class ClusterCircuit(
 
     private TaskCompletionSource? _answered;
     private volatile Task? _openUntil;
+    private volatile Func<bool>? _hasOtherHosts;
     private volatile bool _isEnabled;
     private volatile bool _isDisposed;
 
     /// <summary>Whether no gateway answers, so that calls fail at once.</summary>
     public bool IsOpen => _openUntil is { IsCompleted: false };
+
+    /// <summary>Whether this process is a stopping silo, and no other one is active.</summary>
+    public bool HasNoHost => _hasOtherHosts is { } hasOtherHosts && !hasOtherHosts();
+
+    /// <summary>Notes that this process is a silo that activates no more grains.</summary>
+    public void EndHosting(Func<bool> hasOtherHosts) => _hasOtherHosts = hasOtherHosts;
 
     /// <summary>Lets the circuit open. A silo with buckets of its own never loses all of them, so it does not call this.</summary>
     public void Enable() => _isEnabled = true;

@@ -86,7 +86,7 @@ internal sealed partial class GrainCalls(
             cluster.Suspect();
         }
 
-        if (error?.Reason is FailureReason.NoAnswer or FailureReason.OwnerUnreachable)
+        if (error?.Reason is FailureReason.NoAnswer or FailureReason.OwnerUnreachable && !cluster.HasNoHost)
         {
             circuits.Suspect(bucket.Owner);
         }
@@ -115,6 +115,12 @@ internal sealed partial class GrainCalls(
             using var attempt = repeat == CallRepeat.Always ? _attempts.Next(deadline) : new(deadline, null);
             try
             {
+                // Orleans would log each attempt several times, with its key.
+                if (cluster.HasNoHost)
+                {
+                    throw new SiloUnavailableException(CallFailures.NotTheOwner);
+                }
+
                 return (await ask(argument, attempt.Token).ConfigureAwait(false), null);
             }
             catch (Exception e)
@@ -122,14 +128,7 @@ internal sealed partial class GrainCalls(
                 cancellationToken.ThrowIfCancellationRequested();
                 var differing = e is FailureException { Failure: { Reason: FailureReason.RulesDiffer } told } ? told : null;
                 var failure = differing is null ? CallFailures.Of(e) : CallFailure.NotDelivered;
-                var mayRepeat = failure switch
-                {
-                    CallFailure.NotDelivered => true,
-                    CallFailure.OwnerLost => repeat != CallRepeat.Never,
-                    CallFailure.NoAnswer => repeat == CallRepeat.Always,
-                    _ => false,
-                };
-                var isRepeated = mayRepeat && await MayRepeatAsync(failed, deadline).ConfigureAwait(false);
+                var isRepeated = IsSafeToRepeat(failure, repeat) && await MayRepeatAsync(failed, deadline).ConfigureAwait(false);
                 cancellationToken.ThrowIfCancellationRequested();
                 if (!isRepeated)
                 {
@@ -162,6 +161,14 @@ internal sealed partial class GrainCalls(
     public Failure Explain(string whose, Exception thrown) => _failures.Tell(CallFailures.ReasonOf(CallFailures.Of(thrown)), whose, thrown);
 
     public void Dispose() => _isDisposed = true;
+
+    private static bool IsSafeToRepeat(CallFailure failure, CallRepeat repeat) => failure switch
+    {
+        CallFailure.NotDelivered => true,
+        CallFailure.OwnerLost => repeat != CallRepeat.Never,
+        CallFailure.NoAnswer => repeat == CallRepeat.Always,
+        _ => false,
+    };
 
     [LoggerMessage(1, LogLevel.Warning, "A call to a bucket of {RuleId} failed (failure {Id}). The rule's on-error decides; for a limit that came with the call, the caller decides")]
     private static partial void LogFailed(ILogger log, Exception reason, string ruleId, string? id);

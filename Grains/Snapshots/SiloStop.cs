@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Serialization;
+using Throttle.Client;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
@@ -21,7 +22,8 @@ internal sealed partial class SiloStop(
     SiloAgents agents,
     ILocalSiloDetails self,
     Serializer serializer,
-    ILogger<SiloStop> log) : ILifecycleParticipant<ISiloLifecycle>
+    ILogger<SiloStop> log,
+    ClusterCircuit? circuit = null) : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -48,6 +50,11 @@ internal sealed partial class SiloStop(
         lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.Active, _ => Task.CompletedTask, _ =>
         {
             _known = KnownEnds();
+            return Task.CompletedTask;
+        });
+        lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.GrainDeactivation, _ => Task.CompletedTask, _ =>
+        {
+            circuit?.EndHosting(() => silo.HasOtherSilos);
             return Task.CompletedTask;
         });
 

@@ -5,6 +5,7 @@ using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Storage;
 using StackExchange.Redis;
+using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Core;
 using Throttle.Core.Audit;
@@ -100,6 +101,25 @@ public sealed class SnapshotTests
                 await cluster.Queues.EnqueueAsync(Mail.Id, "1", new Work($"{id}", new byte[1_000]));
             }
         }
+    }
+
+    [Fact]
+    public async Task Acquire_WhileTheLastSiloStops_FailsWithoutAMessageThatOrleansWouldLog()
+    {
+        var sent = new SentCalls();
+        await using var cluster = await ThrottleCluster.StartAsync(_setup with { Services = services => services.AddSingleton<IOutgoingGrainCallFilter>(sent) });
+        var throttle = cluster.ThrottleOf(cluster.Silos[0]);
+        var circuit = cluster.Silos[0].ServiceProvider.GetRequiredService<ClusterCircuit>();
+        _setup.Stop.Close();
+        var stopping = cluster.Host.StopSiloAsync(cluster.Silos[0]);
+        await Eventually.IsTrueAsync(() => circuit.HasNoHost, "the silo takes no more grains");
+
+        var asking = throttle.AcquireAsync(new([("user", "late")]) { Rule = Open.Id }).AsTask();
+        _setup.Stop.Open();
+        await stopping;
+
+        Assert.True(await asking is { IsAllowed: true, Error: not null });
+        Assert.DoesNotContain("open/late", sent.Keys);
     }
 
     [Fact]
@@ -265,6 +285,17 @@ public sealed class SnapshotTests
 
     private Task<ThrottleCluster> StartAfterCrashAsync(TestStorage storage) =>
         ThrottleCluster.StartAsync(_setup with { Storage = storage, Buckets = options => options.LastEnd = DateTimeOffset.MaxValue });
+
+    private sealed class SentCalls : IOutgoingGrainCallFilter
+    {
+        public ConcurrentQueue<string> Keys { get; } = new();
+
+        public Task Invoke(IOutgoingGrainCallContext context)
+        {
+            Keys.Enqueue($"{context.TargetId.Key}");
+            return context.Invoke();
+        }
+    }
 
     private sealed class Deliveries : IWorkProcessor
     {
