@@ -68,6 +68,15 @@ public sealed partial class ThrottleServer
         }
     }
 
+    /// <summary>The file of a server that runs alone decides from the first request on. A silo of a cluster must not wait for the others.</summary>
+    private void FollowFilesBeforeListening(IServiceCollection services)
+    {
+        if (_engine.WatchesRules)
+        {
+            services.AddHostedService(_ => new StartStep(FollowFilesAsync));
+        }
+    }
+
     private async Task FollowFilesAsync(CancellationToken cancellationToken)
     {
         if (_source is null)

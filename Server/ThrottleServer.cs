@@ -97,7 +97,11 @@ public sealed partial class ThrottleServer : IAsyncDisposable
 
             server._app = await server.BuildAsync(builder, configuration, say, cancellationToken).ConfigureAwait(false);
             await server._app.StartAsync(cancellationToken).ConfigureAwait(false);
-            await server.FollowFilesAsync(cancellationToken).ConfigureAwait(false);
+            if (!engine.WatchesRules)
+            {
+                await server.FollowFilesAsync(cancellationToken).ConfigureAwait(false);
+            }
+
             return server;
         }
         catch (Exception e)
@@ -213,6 +217,7 @@ public sealed partial class ThrottleServer : IAsyncDisposable
         await _engine.AddToAsync(builder, new(_options, _api.Clock, _rules.Current, _rules.Path, configuration, say), cancellationToken).ConfigureAwait(false);
         AddRules(builder.Services);
         AddReloading(builder.Services, options);
+        FollowFilesBeforeListening(builder.Services);
 
         // The log levels of the user come after those of the engine, and therefore override them.
         LogLevels.Add(builder.Logging, configuration.GetSection(ServerConfiguration.LoggingSection), _options.Log);

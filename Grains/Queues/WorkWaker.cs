@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Throttle.Client;
 using Throttle.Client.Rules;
@@ -21,7 +22,8 @@ internal sealed partial class WorkWaker(
     SiloAgents agents,
     HostMembership membership,
     ILocalSiloDetails self,
-    ILogger<WorkWaker> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    ILogger<WorkWaker> log,
+    IHostApplicationLifetime? host = null) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     // The pause is in real time, because it is about machines, not about rules.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
@@ -86,6 +88,7 @@ internal sealed partial class WorkWaker(
     {
         // Until then, a stopping silo may add to the records of the index, which its grains read only once.
         await siloMemory.Restored.WaitAsync(_loops.Stopping).ConfigureAwait(false);
+        await WaitForRuleFileAsync().ConfigureAwait(false);
         for (var areAwake = true; ;)
         {
             await PauseAsync(areAwake ? context.Options.WakeInterval : Pause).ConfigureAwait(false);
@@ -95,6 +98,17 @@ internal sealed partial class WorkWaker(
             areAwake = !isOurs
                 || !rules.Current.Rules.Any(rule => rule.Limit is QueueSpec)
                 || (await Task.WhenAll(WorkIndex.Keys.Select(WakeAsync)).ConfigureAwait(false)).All(isAwake => isAwake);
+        }
+    }
+
+    /// <summary>A server that runs alone applies its rule file late in its start. The stored rules may name an old receiver.</summary>
+    private async Task WaitForRuleFileAsync()
+    {
+        if (context.Options.IsAlone && host is not null)
+        {
+            var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            using var registration = host.ApplicationStarted.Register(started.SetResult);
+            await started.Task.WaitAsync(_loops.Stopping).ConfigureAwait(false);
         }
     }
 

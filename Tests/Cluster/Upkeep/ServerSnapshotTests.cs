@@ -1,5 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Throttle.Core.Rules;
+using Throttle.Grains.Queues;
 using Throttle.Grains.Snapshots;
 using Throttle.Server.Hosting;
 using Throttle.Tests.Cluster.Silo;
@@ -46,6 +50,25 @@ public sealed class ServerSnapshotTests
     }
 
     [Fact]
+    public async Task Start_WithAnEditedRuleFile_AppliesItBeforeItListensOrDelivers()
+    {
+        await using var old = new DataServer();
+        await old.StartAsync();
+        await old.StopAsync();
+        var path = old.Folder.PathOf("rules.yaml");
+        var text = await File.ReadAllTextAsync(path);
+        await File.WriteAllTextAsync(path, text.Replace("id: daily", "id: edited", StringComparison.Ordinal));
+        FirstRules? seen = null;
+
+        await using var server = await SiloServer.StartAsync(
+            [("Cluster:Data", old.Folder.Root), ("Rules", path)],
+            addServices: services => services.AddSingleton<IIncomingGrainCallFilter>(provider => seen = new(provider)));
+        await Eventually.IsTrueAsync(() => seen?.AtWaking is not null, "the queues are woken");
+
+        Assert.Equal(("edited", "edited"), (seen!.AtStart, seen.AtWaking));
+    }
+
+    [Fact]
     public async Task Refusal_AfterALoss_IsExplainedCountedAndWarnedOf()
     {
         await using var server = await StartAsync();
@@ -72,5 +95,33 @@ public sealed class ServerSnapshotTests
         await server.StartAsync();
         await server.SendAsync(Take);
         return server;
+    }
+
+    /// <summary>Notes the id of the first rule at two moments of a start.</summary>
+    private sealed class FirstRules : IIncomingGrainCallFilter
+    {
+        private readonly IServiceProvider _services;
+
+        public FirstRules(IServiceProvider services)
+        {
+            _services = services;
+            services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => AtStart = ReadId());
+        }
+
+        public string? AtStart { get; private set; }
+
+        public string? AtWaking { get; private set; }
+
+        public Task Invoke(IIncomingGrainCallContext context)
+        {
+            if (context.Grain is WorkIndexGrain)
+            {
+                AtWaking ??= ReadId();
+            }
+
+            return context.Invoke();
+        }
+
+        private string ReadId() => _services.GetRequiredService<IRules>().Current.Rules[0].Id;
     }
 }
