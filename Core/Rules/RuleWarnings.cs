@@ -22,7 +22,8 @@ internal static class RuleWarnings
             return null;
         }
 
+        var lasting = rule.AllLimits.Max(limit => limit is SlidingWindowSpec sliding ? Math.Max(longest, 2 * sliding.WindowTicks) : longest);
         var remedy = rule.Limit is SpacingSpec ? "durability: persisted" : "durability: persisted, or on-error: allow";
-        return $"after a crash, this limit in memory presumes even new keys used for up to {Durations.Format(longest)}; use {remedy}.";
+        return $"after a crash, this limit in memory presumes even new keys used for up to {Durations.Format(lasting)}; use {remedy}.";
     }
 }

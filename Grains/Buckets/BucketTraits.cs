@@ -15,7 +15,7 @@ internal enum BucketTraits
     /// <summary>The owner has a bucket.</summary>
     Loaded = 1 << 2,
 
-    /// <summary>The bucket equals a new one, and has no record that its owner must delete later.</summary>
+    /// <summary>The bucket equals the one that a new owner would create, and has no record that its owner must delete later.</summary>
     Full = 1 << 3,
 
     /// <summary>It has too few permits to repeat its last request.</summary>

@@ -117,6 +117,9 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
         return decision;
     }
 
+    public override LimiterSpec? UnstoredLimitBefore(long rulesVersion) =>
+        owner.Durable is { Home: not BucketHome.Storage, BucketVersion: > 0 and var own } && own < rulesVersion ? owner.Key.Rule?.Limit : null;
+
     public override bool TryEnd(long now, bool isUrgent)
     {
         // A spent bucket stays if it can, because it refuses without a read, also while calls are shed.

@@ -212,6 +212,17 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
     }
 
+    /// <summary>Returns the ticks for which even a full bucket is needed: to delete its record then, or because a new one would be presumed used.</summary>
+    public long TimeToKeepIfFull(long now)
+    {
+        if (Storage is { } storage)
+        {
+            return storage.TimeToKeepWindow(Bucket!, now);
+        }
+
+        return Key.Rule is { } rule ? Presumptions.TimeLeft(rule, Presumptions.LossOf(owner.Tenancy.Shard), now) : 0;
+    }
+
     /// <summary>Returns the ticks for which the activation must stay: until the bucket is full again, or briefly if its record outlasts it.</summary>
     /// <param name="now">The current instant in ticks.</param>
     /// <param name="level">The bucket's answer to a request for no permits.</param>
@@ -231,14 +242,14 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             ticks = KeepAlive.None;
         }
 
+        if (TimeToKeepIfFull(now) is > 0 and var ifFull)
+        {
+            ticks = Math.Max(ticks, ifFull);
+        }
+
         if (Storage is not { } storage)
         {
             return ticks;
-        }
-
-        if (storage.TimeToKeepWindow(bucket, now) is > 0 and var ofWindow)
-        {
-            ticks = Math.Max(ticks, ofWindow);
         }
 
         if (mayLeaveRecord || ticks == Ticks.Never)

@@ -90,9 +90,8 @@ internal static class LeavePolicy
             return None;
         }
 
-        var mustDeleteLater = owner.Durable.Storage?.TimeToKeepWindow(bucket, now) > 0;
         var traits = Loaded
-            | Full.If(!mustDeleteLater && bucket.IsFresh(now))
+            | Full.If(bucket.IsFresh(now) && owner.Durable.TimeToKeepIfFull(now) == 0)
             | Reserved.If(bucket.HasWaiting)
             | WithLedger.If(bucket.Ledger is not null)
             | AcrossRegions.If(owner.Key.Rule is { AcrossRegions: true });

@@ -40,7 +40,7 @@ internal sealed class Presumptions : IHealthWarning
                 return null;
             }
 
-            var outcome = end is null ? "" : $" Limits that fail closed presume them used until {TextOf(end.Value)}.";
+            var outcome = end is null ? "" : $" Limits that fail closed presume them used until {TextOf(end.Value)} at the latest.";
             return $"A server's buckets in memory were lost at {TextOf(lostAt)}.{outcome}";
         }
     }
@@ -53,7 +53,10 @@ internal sealed class Presumptions : IHealthWarning
     public bool Holds(Rule rule, long lostAt) => lostAt > 0 && rule.PresumesUse() && _silo.Rules.MemorySince.Of(rule) <= lostAt;
 
     /// <summary>Returns the bucket of a key without a state; null if it starts full.</summary>
-    public Bucket? Create(Rule rule, long lostAt, long now) => Holds(rule, lostAt) ? PresumedUse.Create(rule.Limit, lostAt, now) : null;
+    public Bucket? Create(Rule rule, long lostAt, long now) => TimeLeft(rule, lostAt, now) > 0 ? PresumedUse.Create(rule.Limit, lostAt, now) : null;
+
+    /// <summary>Returns the most ticks for which keys without a state are still presumed used.</summary>
+    public long TimeLeft(Rule rule, long lostAt, long now) => Holds(rule, lostAt) ? Math.Max(0, Ticks.Add(lostAt, rule.Limit.RefillTicks) - now) : 0;
 
     /// <summary>Counts a refusal if the bucket still lacks presumed permits. Call it under the owner's lock.</summary>
     public void CountRefusal(BucketOwner owner, long now)

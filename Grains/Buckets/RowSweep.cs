@@ -1,12 +1,15 @@
 using Throttle.Client;
 using Throttle.Client.Buckets;
+using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;
 
-/// <summary>Drops the rows of buckets that are full again, and wakes those that need their grain.</summary>
+/// <summary>Drops the rows of buckets that are full again, and wakes those that need their grain, or a first record after an edit.</summary>
 internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycleParticipant<ISiloLifecycle>
 {
     private const int WokenTogether = 256;
@@ -42,7 +45,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
                 _crowdedUntil = silo.Clock.Now + OwnedBucket.CollectionAge;
             }
 
-            foreach (var table in owned.Tables.Where(table => table.Asleep > 0 || _hands.ContainsKey(table)))
+            foreach (var table in owned.Tables.Where(table => table.Asleep > 0 || _hands.ContainsKey(table) || PersistedRuleOf(table) is not null))
             {
                 Sweep(table, due);
             }
@@ -65,6 +68,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
     {
         var hand = _hands.TryGetValue(table, out var known) ? known : _hands[table] = table.Entries.GetEnumerator();
         var now = silo.Clock.Now;
+        var persisted = PersistedRuleOf(table);
         for (var left = LeastChecked + (table.Asleep / SweepsOfPass); left > 0; left--)
         {
             if (!hand.MoveNext())
@@ -82,7 +86,30 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
             {
                 left += CheckedForChange;
             }
+            else if (persisted is { } rule && LacksRecord(rule, key, bucket, now))
+            {
+                due.Add(new(table, key, bucket, LacksRecord: true));
+            }
         }
+    }
+
+    private PlacedRule? PersistedRuleOf(BucketTable table)
+    {
+        var set = silo.Rules.Current;
+        var index = set.IndexOfBuckets(table.Owner);
+        return index >= 0 && set.Rules[index] is { Limit: not QueueSpec } rule && rule.IsPersisted() ? new(set, index) : null;
+    }
+
+    /// <summary>A changed limit is left to the key's next call, because the instant of the conversion changes its result.</summary>
+    private bool LacksRecord(PlacedRule rule, string key, OwnedBucket bucket, long now)
+    {
+        if (bucket.Room == 0 || bucket.UnstoredLimitBefore(rule.Set.Version) is not { } limit)
+        {
+            return false;
+        }
+
+        var own = KeyLimit.Choose(rule, key, bucket.Caller, silo.Rules.Overrides, now);
+        return own.IsPersisted() && own.Limit == limit;
     }
 
     private bool TryShrink(Row row, long now)
@@ -126,12 +153,12 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
 
     private async Task WakeAsync(Row row)
     {
-        if (row.Table.Drop(row.Key, row.Bucket, silo.Clock.Now, isUrgent: false) > 0)
+        if (row.Bucket.IsAsleep && row.Table.Drop(row.Key, row.Bucket, silo.Clock.Now, isUrgent: false) > 0)
         {
             return;
         }
 
-        if (row.Bucket is not StoredRow)
+        if (row.Bucket is not StoredRow && !row.LacksRecord)
         {
             await ActivateAsync(row.GrainKey).ConfigureAwait(false);
         }
@@ -146,7 +173,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
         }
     }
 
-    private readonly record struct Row(BucketTable Table, string Key, OwnedBucket Bucket)
+    private readonly record struct Row(BucketTable Table, string Key, OwnedBucket Bucket, bool LacksRecord = false)
     {
         public string GrainKey => BucketGrainKey.Of(Table.Owner, Key);
     }

@@ -79,11 +79,14 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
     public override LimiterDecision TakeLocked(long permits, long now)
     {
         var decision = Unpack().Acquire(permits, now);
-        EndsAt = Ticks.Add(now, decision.ResetAfterTicks);
+        EndsAt = Math.Max(EndsAt, Ticks.Add(now, decision.ResetAfterTicks));
         RepeatedAt = _hasAnswered ? now : 0;
         _hasAnswered = true;
         return decision;
     }
+
+    public override LimiterSpec? UnstoredLimitBefore(long rulesVersion) =>
+        Facts.Home != BucketHome.Storage && Facts.RulesVersion < rulesVersion ? Facts.Limit : null;
 
     public override bool TryEnd(long now, bool isUrgent)
     {

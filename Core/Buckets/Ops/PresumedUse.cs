@@ -9,7 +9,8 @@ internal static class PresumedUse
     /// <summary>Returns a bucket that was spent at the loss; null if it would be full by now.</summary>
     public static Bucket? Create(LimiterSpec limit, long lostAt, long now)
     {
-        if (lostAt <= 0 || now - lostAt > limit.RefillTicks)
+        // A sliding window counts permits for up to two windows.
+        if (lostAt <= 0 || (now - lostAt) / 2 > limit.RefillTicks)
         {
             return null;
         }

@@ -19,5 +19,5 @@ internal sealed record Presumption(long LostAt, long Until)
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
         $"The key may not have used these permits: its count was lost with a server at {Ticks.ToInstant(LostAt):yyyy-MM-dd HH:mm:ss} UTC. "
-        + $"The limit fails closed, so it presumes them used until {Ticks.ToInstant(Until):yyyy-MM-dd HH:mm:ss} UTC.");
+        + $"The limit fails closed, so it presumes them used until {Ticks.ToInstant(Until):yyyy-MM-dd HH:mm:ss} UTC, or until the key is reset.");
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
@@ -106,6 +107,55 @@ public sealed class PresumptionTests
         await cluster.EndBucketsAsync();
 
         await AssertLeftAsync(cluster, [Closed[0]], Lost, 7);
+    }
+
+    [Fact]
+    public async Task Edit_InTheSecondWindowOfASlidingWindow_GivesThePresumedPermitsBack()
+    {
+        await using var cluster = await CrashAsync([Closed[5]]);
+        await AssertLeftAsync(cluster, [Closed[5]], Lost, 0);
+        cluster.Time.Advance(TimeSpan.FromSeconds(35));
+
+        await RulesOf(cluster).ReplaceAsync([Closed[5] with { Durability = Durability.Persisted }]);
+
+        await AssertLeftAsync(cluster, [Closed[5]], Lost, 10);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Reset_OfAPresumedKey_OutlastsItsActivationAndItsSilo(bool isLongTail)
+    {
+        await using var cluster = await CrashAsync(Closed, options => options.LongTail = isLongTail);
+        var survivor = cluster.Silos[0];
+        foreach (var rule in Closed)
+        {
+            await cluster.ThrottleOf(survivor).ResetAsync(rule.Id, Lost);
+        }
+
+        await cluster.EndBucketsAsync();
+        await AssertLeftAsync(cluster, Closed, Lost, 10);
+        await cluster.Host.StartAdditionalSiloAsync();
+        await cluster.Host.StopSiloAsync(survivor);
+
+        await AssertLeftAsync(cluster, Closed, Lost, 10);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Edit_ToPersisted_StoresAKeyThatDoesNotComeAgain(bool isAsleep)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Rules = [Daily with { Durability = Durability.Memory }] });
+        await cluster.MoveShardAsync(cluster.Silos[1], "", Lost);
+        await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync(new([("user", Lost)], 7));
+        await (isAsleep ? cluster.EndBucketsAsync() : Task.CompletedTask);
+
+        await RulesOf(cluster).ReplaceAsync([Daily]);
+        await cluster.AdvanceUntilAsync(() => cluster.Storage.Holds(cluster.Bucket(Daily.Id, Lost).GetGrainId()), "the bucket is stored");
+        await cluster.KillAsync(cluster.Silos[1]);
+
+        await AssertLeftAsync(cluster, [Daily], Lost, 3);
     }
 
     private static IRules RulesOf(ThrottleCluster cluster) => ThrottleCluster.RulesOf(cluster.Silos[0]);

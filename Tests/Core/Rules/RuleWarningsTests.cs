@@ -16,4 +16,12 @@ public sealed class RuleWarningsTests
         Assert.Equal(warns, RuleWarnings.Of(rules).Any());
         Assert.Equal(warns, StateEffects.Between([], rules).Any(effect => effect.Code == "crash-refuses"));
     }
+
+    [Fact]
+    public void Of_SlidingWindow_NamesTwoWindows()
+    {
+        var rule = LimitBy.SlidingWindow("login", 5, "7h", "ip") with { Durability = Durability.Memory, OnError = OnError.Deny };
+
+        Assert.Contains("up to 14h", Assert.Single(RuleWarnings.Of([rule])), StringComparison.Ordinal);
+    }
 }
