@@ -142,7 +142,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     }
 
     /// <summary>Closes the shard for an opening on another silo, and returns its next page.</summary>
-    /// <param name="acknowledged">The id of the page that the opener has received last; 0 for none.</param>
+    /// <param name="acknowledged">The id of the page that the opener has received last, or <see cref="ShardPage.None"/>.</param>
     /// <param name="ending">Completes when it is worth asking again; null if that is not known.</param>
     /// <returns>Null if this silo has not consented, or if owners have not ended yet.</returns>
     public ShardPage? TryTakePage(long acknowledged, out Task? ending)
@@ -162,16 +162,17 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return null;
             }
 
-            _parcel?.Acknowledge(acknowledged);
-            if (_parcel is { Items.Count: > 0 } parcel)
+            // Without its seal, an empty shard would count as lost. An opener that sends 0 would never acknowledge it.
+            var isAcknowledged = _parcel?.Acknowledge(acknowledged) ?? false;
+            var owesSeal = !isAcknowledged && acknowledged != 0;
+            if (_parcel is { } parcel && (parcel.Items.Count > 0 || owesSeal))
             {
                 return parcel.NextPage(++_pages);
             }
 
-            var last = new ShardPage(0, [], _parcel?.Seal);
             _parcel = null;
             Signal();
-            return last;
+            return new(0, []);
         }
     }
 

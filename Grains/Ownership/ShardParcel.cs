@@ -20,13 +20,17 @@ internal sealed class ShardParcel
     public void Add(ShardItem item) => _items[(item.Owner, item.Key)] = item;
 
     /// <summary>Deletes the last page if the id is its own.</summary>
-    public void Acknowledge(long id)
+    /// <returns>Whether it was.</returns>
+    public bool Acknowledge(long id)
     {
-        if (_sent is { } sent && sent.Id == id)
+        if (_sent is not { } sent || sent.Id != id)
         {
-            Array.ForEach(sent.Items, item => _items.Remove((item.Owner, item.Key)));
-            _sent = null;
+            return false;
         }
+
+        Array.ForEach(sent.Items, item => _items.Remove((item.Owner, item.Key)));
+        _sent = null;
+        return true;
     }
 
     /// <summary>Ignores a late acknowledgement of the last page, because its rows may come back in an opening of this silo.</summary>

@@ -63,7 +63,7 @@ internal sealed class ShardOpener(
 
     private async Task<bool> TryTakeAsync(Shard shard, IGrainContext grain, SiloAddress host, TimeSpan patience)
     {
-        for (var received = 0L; ;)
+        for (var received = ShardPage.None; ;)
         {
             var page = await agents.AskAsync(host, agent => agent.TakePageAsync(shard.Number, self.SiloAddress, received), patience, CancellationToken.None)
                 .ConfigureAwait(false);
@@ -72,7 +72,7 @@ internal sealed class ShardOpener(
                 return false;
             }
 
-            if (page.Items.Length == 0)
+            if (page.Id == 0)
             {
                 return true;
             }

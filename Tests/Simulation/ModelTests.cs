@@ -54,6 +54,7 @@ public sealed class ModelTests
     [InlineData("shards", "CRASHES=1 MOVES=1", "LossByShard")]
     [InlineData("shards", "CRASHES=1 MOVES=1", "LossMoves")]
     [InlineData("shards", "CRASHES=1 MOVES=1", "PagesKept")]
+    [InlineData("shards", "CRASHES=1 MOVES=1 MISHAPS=1", "EmptyPage")]
     [InlineData("shards", "STOPS=2 JOINS=1", "Snapshot")]
     [InlineData("shards", "STOPS=2 JOINS=1", "WaitForSnapshot")]
     [InlineData("quota", "", "GrainAfterFailure")]

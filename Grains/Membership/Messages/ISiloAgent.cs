@@ -37,7 +37,7 @@ internal interface ISiloAgent : IGrainService
     /// <summary>Closes a shard on this silo, and returns the next page of its buckets. Call it only after all hosts have consented.</summary>
     /// <param name="shard">The number of the shard.</param>
     /// <param name="opener">The other silo.</param>
-    /// <param name="acknowledged">The id of the page that the opener has received last; 0 for none.</param>
+    /// <param name="acknowledged">The id of the page that the opener has received last, or <see cref="ShardPage.None"/>.</param>
     /// <returns>Null if the opener must begin again.</returns>
     [Alias("TakePage")]
     Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged);

@@ -43,6 +43,31 @@ public sealed class ShardTests
     });
 
     [Fact]
+    public Task TakePage_OfAnEmptyShard_KeepsTheSealUntilItIsAcknowledged() => RunAsync((owned, shard) =>
+    {
+        var empty = owned.Shards[shard.Number ^ 1];
+        empty.TryOpen(grain: null, latestLoss: 5);
+        empty.TryTakePage(ShardPage.None, out _);
+
+        var repeated = empty.TryTakePage(ShardPage.None, out _)!;
+
+        Assert.Equal(new ShardSeal(0, 5), repeated.Seal);
+        Assert.True(empty.IsHeld);
+        Assert.Equal(0, empty.TryTakePage(repeated.Id, out _)!.Id);
+        Assert.False(empty.IsHeld);
+    });
+
+    [Fact]
+    public Task TakePage_OfAnEmptyShardForAnOlderSilo_KeepsNothing() => RunAsync((owned, shard) =>
+    {
+        var empty = owned.Shards[shard.Number ^ 1];
+        empty.TryOpen(grain: null, latestLoss: 5);
+
+        Assert.Empty(empty.TryTakePage(0, out _)!.Items);
+        Assert.False(empty.IsHeld);
+    });
+
+    [Fact]
     public Task Acknowledgement_AfterAnOpeningOfThisSilo_DeletesNothing() => RunAsync((owned, shard) =>
     {
         var (page, grain) = (shard.TryTakePage(0, out _)!, NewGrain());

@@ -3,7 +3,7 @@
  *
  * Upper bound: each grant is made on the key's latest state. A new bucket may take its place only if a lost silo had the key, and the shard
  * counts as lost. The manual states a bound for a silo that was declared dead, so its grants are not checked, but the overlap must end.
- * Lower bound: a shard counts as lost only if a lost silo had a part of it, if it was never open, or if it was empty and its only page was lost.
+ * Lower bound: a shard counts as lost only if a lost silo had a part of it, or if it was never open.
  * Progress: there is no cycle, and in every final state each stop has ended and the key has one owner.
  *
  * A call is one step unless it is lost or late. ModelTests sets the numbers below, and removes each guard with -DWITHOUT=guard.
@@ -46,6 +46,7 @@
 #define PagesKept 13
 #define Snapshot 14
 #define WaitForSnapshot 15
+#define EmptyPage 16
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -127,6 +128,8 @@ byte answerTo = Nobody, answerValue;
 #define First(set) (set & 1 -> 0 : (set & 2 -> 1 : 2))
 #define HasKey(h) (s[h].entry != NoEntry || s[h].parcel != Nothing)
 #define Holds(h) (HasKey(h) || s[h].isWhole || s[h].seal != 0)
+#define IsSealedEmpty(h) (s[h].seal != 0 && !(s[h].seal & CountsRow) && Has(EmptyPage))
+#define HasPage(h) (s[h].parcel != Nothing || IsSealedEmpty(h))
 #define SeesActive(h) (Sees(h, 0) == Active || Sees(h, 1) == Active || Sees(h, 2) == Active)
 #define MayStore(h, x) (HostBit(h, x) && (!s[x].runs || s[x].isStoring || Sees(x, h) == Absent))
 #define HasRestored(h, x) (x != h && Sees(h, x) == Active && s[x].isRestored && !s[x].isStoring)
@@ -174,7 +177,9 @@ inline lose(h) {
 
 inline acknowledge(h, id) {
     if
-    :: id != 0 && (id == s[h].page || !Has(PageId)) -> s[h].parcel = Nothing; s[h].page = 0
+    :: id != 0 && (id == s[h].page || !Has(PageId)) ->
+        s[h].parcel = Nothing; s[h].page = 0;
+        s[h].seal = (IsSealedEmpty(h) -> 0 : s[h].seal)
     :: else
     fi
 }
@@ -220,11 +225,11 @@ inline between(h, x) {
         acknowledge(x, s[h].toAcknowledge);
         if
         /* The pages of other keys follow. */
-        :: s[x].parcel == Nothing && s[h].toAcknowledge != 0 -> s[h].toAcknowledge = 0
-        :: s[x].parcel == Nothing && s[h].toAcknowledge == 0 ->
+        :: !HasPage(x) && s[h].toAcknowledge != 0 -> s[h].toAcknowledge = 0
+        :: !HasPage(x) && s[h].toAcknowledge == 0 ->
             if
             :: s[h].seal = s[h].seal | s[x].seal; s[h].holders = s[h].holders & ~(1 << x)
-            :: mishaps > 0 -> mishaps--; shardWasLost = shardWasLost || s[x].seal == Sealed; beginRound(h)
+            :: mishaps > 0 -> mishaps--; beginRound(h)
             fi;
             s[x].seal = 0;
             if
@@ -234,7 +239,8 @@ inline between(h, x) {
         :: else ->
             numberPage(x);
             if
-            :: s[h].parcel = s[x].parcel; s[h].seal = s[h].seal | s[x].seal; s[h].toAcknowledge = s[x].page;
+            :: s[h].parcel = (s[x].parcel == Nothing -> s[h].parcel : s[x].parcel);
+                s[h].seal = s[h].seal | s[x].seal; s[h].toAcknowledge = s[x].page;
                 if
                 :: s[h].status == Dead -> lose(h)
                 :: else

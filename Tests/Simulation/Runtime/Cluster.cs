@@ -258,8 +258,7 @@ internal sealed class Cluster
         {
             var others = Alive.Where(other => other != silo && Members.GetSiloStatus(other.Address) != SiloStatus.Dead);
             var open = others.SelectMany(other => other.Get<OwnedBuckets>().Shards.All).Where(shard => shard.State == ShardState.Open);
-            var taken = silo.Get<OwnedBuckets>().Shards.All.Where(shard => shard.Grain is not null);
-            Losses.Add(new(silo, Timeline.Now, [.. open.Select(shard => shard.Number)], [.. taken.Select(shard => shard.Number)]));
+            Losses.Add(new(silo, Timeline.Now, [.. open.Select(shard => shard.Number)]));
         }
     }
 

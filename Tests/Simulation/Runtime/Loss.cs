@@ -6,12 +6,8 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// <param name="Silo">The silo.</param>
 /// <param name="At">The instant at which it crashed, or was declared dead.</param>
 /// <param name="KeptShards">The shards that were open on other silos.</param>
-/// <param name="TakenShards">The shards that the silo had opened, or was taking over.</param>
-internal sealed record Loss(Silo Silo, long At, HashSet<int> KeptShards, HashSet<int> TakenShards)
+internal sealed record Loss(Silo Silo, long At, HashSet<int> KeptShards)
 {
-    /// <summary>Whether a key's shard may have been on its way to the silo.</summary>
-    public bool WasTaking(string owner, string key) => TakenShards.Contains(ShardNumber.Of(owner, key));
-
     /// <summary>Whether the silo may have had a key, and has ended or run beside its successor in an interval.</summary>
     public bool Hits(string owner, string key, long begin, long end) =>
         At <= end && (Silo.EndedAt ?? end) >= begin && !KeptShards.Contains(ShardNumber.Of(owner, key));
