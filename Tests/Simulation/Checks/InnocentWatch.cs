@@ -1,5 +1,6 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
 
@@ -12,29 +13,39 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
 {
     private readonly HashSet<string> _keysBeforeFaults = new(StringComparer.Ordinal);
 
-    // The instant by which the last call of a key has reached its bucket. A call without an answer may still be on its way.
-    private readonly Dictionary<(string Rule, string Key), long> _arrivedBy = [];
+    // The instant at which the last request of each bucket has ended for its caller.
+    private readonly Dictionary<string, long> _endedAt = new(StringComparer.Ordinal);
+
+    // A call can also reach its bucket after its caller has given up.
+    private readonly List<(string Bucket, long SentAt, long RunAt)> _runs = [];
 
     public List<string> Violations { get; } = [];
 
+    public void NoteRun(GrainCall call)
+    {
+        var bucket = $"{call.Target.Key}";
+        if (call.Method == nameof(ITokenBucketGrain.AcquireAsync) && _endedAt.ContainsKey(bucket))
+        {
+            _runs.Add((bucket, call.SentAt, cluster.Timeline.Now));
+        }
+    }
+
     public async Task WatchAsync(AskInnocently ask, Task<Reply> asking)
     {
-        var bucket = (ask.Rule.Id, ask.Key);
-        var isTooSoon = HasNoBurst(ask) && _arrivedBy.TryGetValue(bucket, out var last) && last > ask.At - InnocentClients.LongestInterval;
-        _arrivedBy[bucket] = long.MaxValue;
+        var bucket = BucketGrainKey.Of(ask.Rule.Id, ask.Key);
+        var previousEnd = _endedAt.GetValueOrDefault(bucket, long.MinValue);
+        _endedAt[bucket] = long.MaxValue;
         var reply = await asking;
-        if (reply.Error is null)
-        {
-            _arrivedBy[bucket] = cluster.Timeline.Now;
-        }
-
+        _endedAt[bucket] = cluster.Timeline.Now;
         if (reply.IsGranted && cluster.Timeline.Now < firstFault && !ask.Rule.IsPersisted())
         {
             _keysBeforeFaults.Add(ask.Key);
         }
 
         // A caller with an inline limit gets the failure, and decides by itself.
-        var isExcused = reply.Error is null ? IsPresumed(ask) || IsChargedTwice(ask) || isTooSoon : ask.IsInline || ask.Rule.OnError == OnError.Deny;
+        var isExcused = reply.Error is null
+            ? IsPresumed(ask) || IsChargedTwice(ask) || IsTooSoon(ask, bucket, previousEnd)
+            : ask.IsInline || ask.Rule.OnError == OnError.Deny;
         if (!reply.IsAllowed && !isExcused)
         {
             Violations.Add($"{ask} at {Run.Seconds(ask.At)}, and is refused: {reply}");
@@ -42,6 +53,14 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
     }
 
     private static bool HasNoBurst(AskInnocently ask) => ask.Rule.Limit is SpacingSpec or QueueSpec;
+
+    /// <summary>Whether the client's previous request was so late that this one follows it within the limit's interval.</summary>
+    private bool IsTooSoon(AskInnocently ask, string bucket, long previousEnd)
+    {
+        var since = ask.At - InnocentClients.LongestInterval;
+        var hasRunLate = _runs.Exists(run => run.Bucket == bucket && run.SentAt < ask.At && run.RunAt > since);
+        return HasNoBurst(ask) && (previousEnd > since || hasRunLate);
+    }
 
     private bool IsPresumed(AskInnocently ask)
     {
@@ -58,5 +77,6 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
     }
 
     /// <summary>A call whose answer was lost is sent again. Under a limit without a burst, its own first copy then refuses it.</summary>
-    private bool IsChargedTwice(AskInnocently ask) => HasNoBurst(ask) && cluster.Ends.Any(end => end >= ask.At && end <= cluster.Timeline.Now);
+    private bool IsChargedTwice(AskInnocently ask) =>
+        HasNoBurst(ask) && cluster.Ends.Any(end => end >= ask.At && end <= cluster.Timeline.Now);
 }

@@ -9,6 +9,9 @@ internal sealed class Router(Cluster cluster)
 {
     private const int MostForwards = 2;
 
+    /// <summary>A silo has received or answered a call, whether or not its caller still waits.</summary>
+    public event Action<GrainCall>? Handled;
+
     private Timeline Timeline => cluster.Timeline;
 
     /// <summary>Sends a call from its caller. A program beside the cluster sends it through a silo.</summary>
@@ -41,6 +44,7 @@ internal sealed class Router(Cluster cluster)
     /// <summary>Sends the answer of a grain to its caller.</summary>
     public void Answer(Silo silo, GrainCall call, Response response)
     {
+        Handled?.Invoke(call);
         var bytes = Wire.Write(response);
         cluster.Network.Send(silo, call.Caller, $"answer of {call}", Arrive, () => { });
 
@@ -92,7 +96,13 @@ internal sealed class Router(Cluster cluster)
         }
 
         call.SentTo = to;
-        cluster.Network.Send(from, to, $"{call}", () => to.Receive(call), () => Reject(from, call, "no connection"));
+        cluster.Network.Send(from, to, $"{call}", Arrive, () => Reject(from, call, "no connection"));
+
+        void Arrive()
+        {
+            Handled?.Invoke(call);
+            to.Receive(call);
+        }
     }
 
     private void Reject(Silo from, GrainCall call, string reason) =>

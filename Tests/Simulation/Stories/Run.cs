@@ -30,6 +30,7 @@ internal sealed class Run
         Array.ForEach(story.CallLimits, limit => Cluster.Limits.Add(RuleChoice.InCalls, limit));
         var inline = RuleChoice.OfCalls(story.CallLimits[0]) with { OnError = Cluster.InlineOnError };
         Innocents = new(Cluster, story.Steps.FirstOrDefault(step => step is Fault and not StopSilo)?.At ?? long.MaxValue);
+        Cluster.Router.Handled += Innocents.NoteRun;
         (Observer, Ledger, Slots) = (new([.. story.Rules.Rules, inline], Cluster), new(), new(story.Rules, Cluster));
         var mayLose = story.Steps.Any(step => step is Fault and not (StopSilo or BreakStorage or BreakHandover { IsHarmless: true }));
         Work = story.Rules.Rules.Where(rule => rule.Deliver is not null)
