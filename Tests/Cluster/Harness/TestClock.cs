@@ -15,7 +15,7 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
     public int Turns => Volatile.Read(ref _turns);
 
     /// <summary>Whether a timer made by this clock waits for an instant of the common time, in ticks.</summary>
-    public bool IsArmedFor(long instant) => _dueAt.Any(timer => timer.Value == instant && !timer.Key.IsChanging);
+    public bool IsArmedFor(long instant) => _dueAt.Any(timer => timer.Value == instant && timer.Key is { IsChanging: false, IsOfOrleans: false });
 
     /// <summary>Counts the timers that wait, and that were created on a scheduler, such as that of a grain.</summary>
     public int CountArmed(TaskScheduler creator) => _dueAt.Keys.Count(timer => timer.Creator == creator);
@@ -48,6 +48,9 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
 
         /// <summary>Whether the delay has not begun yet. An advance of the clock would not count toward it.</summary>
         public bool IsChanging => _isChanging;
+
+        /// <summary>Orleans has a timer for each second, which is often due together with that of a bucket.</summary>
+        public bool IsOfOrleans => state is IGrainTimer && $"{state}".Contains("[SystemTarget:", StringComparison.Ordinal);
 
         public TaskScheduler Creator { get; } = TaskScheduler.Current;
 

@@ -34,12 +34,12 @@ public sealed class QueueTests : IAsyncLifetime
         await _cluster.Rules.ReplaceAsync([Mail with { Id = "post", Buckets = "mail" }]);
         await _cluster.Queues.EnqueueAsync("post", "1", Work("2"));
         await _cluster.EveryoneHasAsync((await _cluster.Rules.PurgeAsync("post")).Version);
-        for (var count = 2; count <= 3; count++)
-        {
-            await _cluster.ArmedAsync(_cluster.Time.GetUtcNow().UtcTicks + Ticks.PerSecond);
-            await _cluster.AdvanceAsync(Second);
-            await GotAsync("1", count);
-        }
+
+        // The purged bucket has a slot free, so the second item goes at once.
+        await GotAsync("1", 2);
+        await _cluster.ArmedAsync(_cluster.Time.GetUtcNow().UtcTicks + Ticks.PerSecond);
+        await _cluster.AdvanceAsync(Second);
+        await GotAsync("1", 3);
 
         Assert.Equal(["0", "1", "2"], _worker.Of("1"));
     }
