@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
@@ -16,13 +17,13 @@ internal static class RuleWarnings
     /// <summary>Describes the effect of a crash on a long limit in memory that fails closed; null for any other rule.</summary>
     public static string? LockoutAfterCrash(Rule rule)
     {
-        var longest = rule.AllLimits.Max(limit => limit is QueueSpec or { HasBuckets: false } ? 0 : limit.RefillTicks);
-        if (longest <= TimeSpan.TicksPerMinute || !rule.PresumesUse())
+        var longLimits = rule.AllLimits.Where(limit => limit is not QueueSpec && limit.RefillTicks > TimeSpan.TicksPerMinute).ToList();
+        if (longLimits.Count == 0 || !rule.PresumesUse())
         {
             return null;
         }
 
-        var lasting = rule.AllLimits.Max(limit => limit is SlidingWindowSpec sliding ? Math.Max(longest, 2 * sliding.WindowTicks) : longest);
+        var lasting = longLimits.Max(PresumedUse.LongestTicks);
         var remedy = rule.Limit is SpacingSpec ? "durability: persisted" : "durability: persisted, or on-error: allow";
         return $"after a crash, this limit in memory presumes even new keys used for up to {Durations.Format(lasting)}; use {remedy}.";
     }

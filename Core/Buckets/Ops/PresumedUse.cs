@@ -6,11 +6,14 @@ namespace Throttle.Core.Buckets.Ops;
 /// <summary>The permits that a bucket lacks only because its state was lost, and it started as if it had been spent at that instant.</summary>
 internal static class PresumedUse
 {
+    /// <summary>Returns the most ticks for which a presumption lasts. A sliding window counts permits for up to two windows.</summary>
+    public static long LongestTicks(LimiterSpec limit) =>
+        limit is SlidingWindowSpec sliding ? Math.Max(limit.RefillTicks, 2 * sliding.WindowTicks) : limit.RefillTicks;
+
     /// <summary>Returns a bucket that was spent at the loss; null if it would be full by now.</summary>
     public static Bucket? Create(LimiterSpec limit, long lostAt, long now)
     {
-        // A sliding window counts permits for up to two windows.
-        if (lostAt <= 0 || (now - lostAt) / 2 > limit.RefillTicks)
+        if (lostAt <= 0 || now - lostAt > LongestTicks(limit))
         {
             return null;
         }
