@@ -29,6 +29,9 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
     private readonly Dictionary<BucketTable, IEnumerator<KeyValuePair<string, OwnedBucket>>> _hands = [];
     private readonly TokenBucketReferences _references = new(silo.Grains);
 
+    // The version of the rules at the start of each table's latest pass, unless that pass has found a bucket that lacks its record.
+    private readonly Dictionary<BucketTable, long> _checkedVersions = [];
+
     // If full rows could stay again as soon as there are few, most new ones would live long enough for the collector to copy them twice.
     private long _crowdedUntil;
 
@@ -45,7 +48,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
                 _crowdedUntil = silo.Clock.Now + OwnedBucket.CollectionAge;
             }
 
-            foreach (var table in owned.Tables.Where(table => table.Asleep > 0 || _hands.ContainsKey(table) || PersistedRuleOf(table) is not null))
+            foreach (var table in owned.Tables.Where(NeedsSweep))
             {
                 Sweep(table, due);
             }
@@ -64,11 +67,27 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
         return Task.CompletedTask;
     }
 
+    private bool NeedsSweep(BucketTable table)
+    {
+        if (table.Asleep > 0 || _hands.ContainsKey(table))
+        {
+            return true;
+        }
+
+        return PersistedRuleOf(table) is { } rule && _checkedVersions.GetValueOrDefault(table) != rule.Set.Version;
+    }
+
     private void Sweep(BucketTable table, List<Row> due)
     {
-        var hand = _hands.TryGetValue(table, out var known) ? known : _hands[table] = table.Entries.GetEnumerator();
-        var now = silo.Clock.Now;
         var persisted = PersistedRuleOf(table);
+        if (!_hands.TryGetValue(table, out var hand))
+        {
+            hand = table.Entries.GetEnumerator();
+            _hands[table] = hand;
+            _checkedVersions[table] = persisted?.Set.Version ?? 0;
+        }
+
+        var now = silo.Clock.Now;
         for (var left = LeastChecked + (table.Asleep / SweepsOfPass); left > 0; left--)
         {
             if (!hand.MoveNext())
@@ -89,6 +108,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
             else if (persisted is { } rule && LacksRecord(rule, key, bucket, now))
             {
                 due.Add(new(table, key, bucket, LacksRecord: true));
+                _checkedVersions.Remove(table);
             }
         }
     }
