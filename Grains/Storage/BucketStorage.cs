@@ -33,7 +33,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     private long _previousAt;
     private (long Sequence, long At) _inherited = (-1, 0);
 
-    // The instant at which the record's bucket is full again.
+    // The instant at which the record's window is full again.
     private long _freshAt;
 
     // Null for the many buckets that never had a page of ids.
@@ -174,7 +174,8 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
             return null;
         }
 
-        var bucket = record is { Pages: null, DroppedPages: null } ? Restore(wire, limit, state) : await ReadPagesAsync(record, limit, state);
+        var isWhole = record is { Pages: null, DroppedPages: null };
+        var bucket = isWhole ? Restore(wire, limit, state) : await ReadPagesAsync(record, limit, state);
         NoteFreshAt(bucket, record.WrittenAt);
         return bucket;
     }
@@ -296,9 +297,15 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         return !isLeftToSweep && TimeToKeepWindow(bucket, now) == 0 && bucket.IsFresh(now);
     }
 
-    private bool HasWindow(Bucket bucket) => Record.HasRecord && bucket.Spec is FixedWindowSpec or SlidingWindowSpec;
+    private bool HasWindow(Bucket bucket) => Record.HasRecord && IsWindow(bucket);
 
-    private void NoteFreshAt(Bucket? bucket, long at) => _freshAt = Ticks.Add(at, bucket?.FreshAfter(at) ?? 0);
+    private static bool IsWindow(Bucket bucket) => bucket.Spec is FixedWindowSpec or SlidingWindowSpec;
+
+    private void NoteFreshAt(Bucket? bucket, long at)
+    {
+        var ticks = bucket is not null && IsWindow(bucket) ? bucket.FreshAfter(at) : 0;
+        _freshAt = Ticks.Add(at, ticks);
+    }
 
     private static InvalidOperationException NoBucket() => new("the grain no longer has the bucket");
 
