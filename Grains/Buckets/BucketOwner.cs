@@ -423,7 +423,9 @@ internal sealed class BucketOwner
 
         if (!hasEnded)
         {
-            _keepAlive.Update(Activation, now, Math.Max(Durable.TimeToKeep(now, level, Direct.NeedsTurn), (Work?.KeptUntil ?? 0) - now));
+            var forBucket = TimeToKeep.Of(this, now, level, Direct.NeedsTurn);
+            var forWork = (Work?.KeptUntil ?? 0) - now;
+            _keepAlive.Update(Activation, now, Math.Max(forBucket, forWork));
         }
 
         Direct.Allow(State != OwnerState.Direct ? null : Key.IsInline ? Key.Rule!.Limit : Key.Rule, _keepAlive.Until, level.Remaining);

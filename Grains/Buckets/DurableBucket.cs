@@ -5,7 +5,6 @@ using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Storage;
 
@@ -210,54 +209,6 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             Bucket!.TakeUpTo(Bucket.Peek(0, now).Remaining - presumed.Peek(0, now).Remaining, now);
             PresumedAt = lostAt;
         }
-    }
-
-    /// <summary>Returns the ticks for which even a full bucket is needed: to delete its record then, or because a new one would be presumed used.</summary>
-    public long TimeToKeepIfFull(long now)
-    {
-        if (Storage is { } storage)
-        {
-            return storage.TimeToKeepWindow(Bucket!, now);
-        }
-
-        return Key.Rule is { } rule ? Presumptions.TimeLeft(rule, Presumptions.LossOf(owner.Tenancy.Shard), now) : 0;
-    }
-
-    /// <summary>Returns the ticks for which the activation must stay: until the bucket is full again, or briefly if its record outlasts it.</summary>
-    /// <param name="now">The current instant in ticks.</param>
-    /// <param name="level">The bucket's answer to a request for no permits.</param>
-    /// <param name="isInUse">Whether to keep even a full bucket.</param>
-    public long TimeToKeep(long now, in LimiterDecision level, bool isInUse)
-    {
-        // Unless the store is swept, only the grain can delete a record. Regions and queues have further state in memory.
-        var mayLeaveRecord = owner.Context.IsStoreSwept && owner.Work is null && Key.Rule is not ({ AcrossRegions: true } or { Limit: QueueSpec });
-        if (Bucket is not { } bucket)
-        {
-            return KeepAlive.None;
-        }
-
-        var ticks = bucket.Ledger is null ? level.ResetAfterTicks : bucket.FreshAfter(now);
-        if (ticks == 0 && !isInUse && bucket.IsFresh(now))
-        {
-            ticks = KeepAlive.None;
-        }
-
-        if (TimeToKeepIfFull(now) is > 0 and var ifFull)
-        {
-            ticks = Math.Max(ticks, ifFull);
-        }
-
-        if (Storage is not { } storage)
-        {
-            return ticks;
-        }
-
-        if (mayLeaveRecord || ticks == Ticks.Never)
-        {
-            ticks = Math.Min(ticks, mayLeaveRecord && !owner.Direct.IsSpent(level) ? KeepAlive.OfStored : KeepAlive.OfStoredAndSpent);
-        }
-
-        return storage.IsFailing ? Math.Max(ticks, owner.Context.Silo.Options.FlushInterval.Ticks) : ticks;
     }
 
     /// <summary>Applies the edits and purges that the bucket has missed, and moves it into storage or out of it, as its rule requires.</summary>

@@ -91,7 +91,7 @@ internal static class LeavePolicy
         }
 
         var traits = Loaded
-            | Full.If(bucket.IsFresh(now) && owner.Durable.TimeToKeepIfFull(now) == 0)
+            | Full.If(bucket.IsFresh(now) && TimeToKeep.IfFull(owner, now) == 0)
             | Reserved.If(bucket.HasWaiting)
             | WithLedger.If(bucket.Ledger is not null)
             | AcrossRegions.If(owner.Key.Rule is { AcrossRegions: true });

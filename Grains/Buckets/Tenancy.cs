@@ -173,11 +173,11 @@ internal sealed class Tenancy(BucketOwner owner)
         }
 
         var bucket = durable.Bucket!;
-        var kept = Math.Max(bucket.FreshAfter(now), durable.TimeToKeepIfFull(now));
+        var kept = Math.Max(bucket.FreshAfter(now), TimeToKeep.IfFull(owner, now));
         var needsGrain = durable.Storage is not null && !Context.IsStoreSwept && kept != Ticks.Never;
         if (durable.Storage is not null)
         {
-            var timeToKeep = durable.TimeToKeep(now, bucket.Peek(0, now), isInUse: false);
+            var timeToKeep = TimeToKeep.Of(owner, now, bucket.Peek(0, now), isInUse: false);
             kept = Math.Min(kept, Math.Max(OwnedBucket.CollectionAge, timeToKeep));
         }
 
