@@ -13,7 +13,8 @@ internal static class OrleansText
     }
 
     /// <summary>Returns the exception itself, unless it shows a key.</summary>
-    public static Exception WithoutKeys(Exception e) => e.ToString().Contains(BeforeKey, StringComparison.Ordinal) ? new OrleansException(Of(e)) : e;
+    public static Exception WithoutKeys(Exception e) =>
+        e.ToString().Contains(BeforeKey, StringComparison.Ordinal) ? new OrleansException(Of(e)) : e;
 
     /// <summary>Returns the type and the message of an exception, without its stack trace.</summary>
     public static string Of(Exception e) => $"{e.GetType().Name}: {WithoutKeys(e.Message)}";

@@ -24,7 +24,9 @@ public sealed record RuleSetWire(
     [Id(3)]
     public Dictionary<string, long>? StoredUntil { get; init; }
 
-    /// <summary>For each id of buckets, the instant before which the loss of a silo has not touched its present limits; null for none.</summary>
+    /// <summary>
+    /// For each id of buckets, the instant before which the loss of a silo has not touched its present limits; null for none.
+    /// </summary>
     [Id(4)]
     public Dictionary<string, long>? MemorySince { get; init; }
 

@@ -127,7 +127,8 @@ public static class ServeCommand
     }
 
     /// <returns>The exit code.</returns>
-    private static async Task<int> WaitForStopAsync(ServerBuilder builder, ThrottleServer server, TextWriter output, TextWriter error, bool ownsProcess)
+    private static async Task<int> WaitForStopAsync(
+        ServerBuilder builder, ThrottleServer server, TextWriter output, TextWriter error, bool ownsProcess)
     {
         var stopped = server.WaitForShutdownAsync(CancellationToken.None);
         if (ownsProcess && !await server.StopsInTimeAsync(stopped).ConfigureAwait(false))

@@ -68,7 +68,9 @@ public sealed partial class ThrottleServer
         }
     }
 
-    /// <summary>The file of a server that runs alone decides from the first request on. A silo of a cluster must not wait for the others.</summary>
+    /// <summary>
+    /// The file of a server that runs alone decides from the first request on. A silo of a cluster must not wait for the others.
+    /// </summary>
     private void FollowFilesBeforeListening(IServiceCollection services)
     {
         if (_engine.WatchesRules)

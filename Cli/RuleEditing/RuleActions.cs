@@ -18,7 +18,8 @@ internal static class RuleActions
     public static int Validate(Terminal terminal, string file)
     {
         var rules = RuleLoading.Load(terminal, file);
-        var verdict = RuleWarnings.Of(rules.Rules).Count() is > 0 and var warnings ? $"loads, with {Tables.Count(warnings, "warning")}" : "is good";
+        var warnings = RuleWarnings.Of(rules.Rules).Count();
+        var verdict = warnings > 0 ? $"loads, with {Tables.Count(warnings, "warning")}" : "is good";
         terminal.Output.WriteLine($"'{file}' {verdict}: {Tables.Count(rules.Rules.Length, "rule")}.");
         return ExitCodes.Success;
     }

@@ -52,7 +52,9 @@ internal sealed class MemorySince
         }
     }
 
-    /// <summary>Short limits carry a presumption over, like any use. From or to a quota, it would stand for use that the other limit never had.</summary>
+    /// <summary>
+    /// Short limits carry a presumption over, like any use. From or to a quota, it would stand for use that the other limit never had.
+    /// </summary>
     private static bool Continues(Rule old, Rule rule)
     {
         if (old.IsPersisted() != rule.IsPersisted() || (old.Mode == RuleMode.Off && rule.Mode != RuleMode.Off))

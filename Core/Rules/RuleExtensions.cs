@@ -147,7 +147,8 @@ public static class RuleExtensions
     }
 
     /// <summary>Whether the rule's lost buckets start spent. A spacing and a queue protect a receiver that allows no burst.</summary>
-    internal static bool PresumesUse(this Rule rule) => (rule.OnError == OnError.Deny || rule.Limit is SpacingSpec or QueueSpec) && !rule.IsPersisted();
+    internal static bool PresumesUse(this Rule rule) =>
+        (rule.OnError == OnError.Deny || rule.Limit is SpacingSpec or QueueSpec) && !rule.IsPersisted();
 
     private static bool HasBuckets(Rule rule) => rule.AllLimits.Any(limit => limit.HasBuckets);
 

@@ -129,7 +129,9 @@ internal static partial class BucketLoader
         durable.Adapt(turn.Now);
     }
 
-    /// <summary>Reads the record that a stop has left of a queue's bucket; null if there is none, or if a lost silo may have used it since.</summary>
+    /// <summary>
+    /// Reads the record that a stop has left of a queue's bucket; null if there is none, or if a lost silo may have used it since.
+    /// </summary>
     private static async Task<BucketRecord?> ReadLeftRecordAsync(BucketOwner owner, long lostAt)
     {
         var storage = owner.Durable.OpenStorage();

@@ -117,8 +117,12 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
         return decision;
     }
 
-    public override LimiterSpec? UnstoredLimitBefore(long rulesVersion) =>
-        owner.Durable is { Home: not BucketHome.Storage, BucketVersion: > 0 and var own } && own < rulesVersion ? owner.Key.Rule?.Limit : null;
+    public override LimiterSpec? UnstoredLimitBefore(long rulesVersion)
+    {
+        var version = owner.Durable.BucketVersion;
+        var isBehind = version > 0 && version < rulesVersion;
+        return isBehind && owner.Durable.Home != BucketHome.Storage ? owner.Key.Rule?.Limit : null;
+    }
 
     public override bool TryEnd(long now, bool isUrgent)
     {

@@ -152,7 +152,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             Own = RegionShare.OwnCount(owner),
         };
 
-        // A write that is under way still uses its bucket, and ids take far less room as bytes. Most other rows end too soon to be worth packing.
+        // A write that is under way still uses its bucket, and ids take far less room as bytes.
+        // Most other rows end too soon to be worth packing.
         var isPacked = Storage is not null || bucket is { Ledger: not null, HasWaiting: false };
         Forget();
         return new(owner.Context.Owned.Share(facts), isPacked ? bucket.Save() : bucket);
@@ -200,7 +201,9 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
     }
 
-    /// <summary>Leaves an inline bucket no more than a new one would have under its new limit. The lost bucket may have had that limit.</summary>
+    /// <summary>
+    /// Leaves an inline bucket no more than a new one would have under its new limit. The lost bucket may have had that limit.
+    /// </summary>
     public void PresumeAgain(long now)
     {
         var lostAt = Presumptions.LossOf(owner.Tenancy.Shard);
@@ -310,7 +313,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
         else if (!MustRead)
         {
-            (Home, UsedUnread) = (BucketHome.MustRead, KeyLimit.CountsUse(Bucket!.Spec) ? PresumedUse.CountRealUse(Bucket, PresumedAt, now) : 0);
+            Home = BucketHome.MustRead;
+            UsedUnread = KeyLimit.CountsUse(Bucket!.Spec) ? PresumedUse.CountRealUse(Bucket, PresumedAt, now) : 0;
         }
     }
 

@@ -24,8 +24,10 @@ internal sealed class Presumptions : IHealthWarning
         _silo = silo;
         _losses = losses;
         var meter = instruments.Meter;
-        _refusals = meter.CreateCounter<long>("throttle.presumed.refusals", "{request}", "Refusals of buckets that are presumed used, by rule.");
-        meter.CreateObservableGauge("throttle.loss.time", () => UnixSecondsOf(losses.LatestLoss), "s", "The latest loss of buckets in memory; 0 for none.");
+        _refusals = meter.CreateCounter<long>(
+            "throttle.presumed.refusals", "{request}", "Refusals of buckets that are presumed used, by rule.");
+        meter.CreateObservableGauge(
+            "throttle.loss.time", () => UnixSecondsOf(losses.LatestLoss), "s", "The latest loss of buckets in memory; 0 for none.");
         meter.CreateObservableGauge("throttle.presumed.until", MeasureEnds, "s", "The end of the presumed use after that loss, by rule.");
     }
 
@@ -53,10 +55,12 @@ internal sealed class Presumptions : IHealthWarning
     public bool Holds(Rule rule, long lostAt) => lostAt > 0 && rule.PresumesUse() && _silo.Rules.MemorySince.Of(rule) <= lostAt;
 
     /// <summary>Returns the bucket of a key without a state; null if it starts full.</summary>
-    public Bucket? Create(Rule rule, long lostAt, long now) => TimeLeft(rule, lostAt, now) > 0 ? PresumedUse.Create(rule.Limit, lostAt, now) : null;
+    public Bucket? Create(Rule rule, long lostAt, long now) =>
+        TimeLeft(rule, lostAt, now) > 0 ? PresumedUse.Create(rule.Limit, lostAt, now) : null;
 
     /// <summary>Returns the most ticks for which keys without a state are still presumed used.</summary>
-    public long TimeLeft(Rule rule, long lostAt, long now) => Holds(rule, lostAt) ? Math.Max(0, Ticks.Add(lostAt, rule.Limit.RefillTicks) - now) : 0;
+    public long TimeLeft(Rule rule, long lostAt, long now) =>
+        Holds(rule, lostAt) ? Math.Max(0, Ticks.Add(lostAt, rule.Limit.RefillTicks) - now) : 0;
 
     /// <summary>Counts a refusal if the bucket still lacks presumed permits. Call it under the owner's lock.</summary>
     public void CountRefusal(BucketOwner owner, long now)
@@ -73,7 +77,8 @@ internal sealed class Presumptions : IHealthWarning
 
     private static string TextOf(long ticks) => Ticks.ToInstant(ticks).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    private IEnumerable<Measurement<long>> MeasureEnds() => ListEnds().Select(each => new Measurement<long>(UnixSecondsOf(each.End), TagOf(each.Rule)));
+    private IEnumerable<Measurement<long>> MeasureEnds() =>
+        ListEnds().Select(each => new Measurement<long>(UnixSecondsOf(each.End), TagOf(each.Rule)));
 
     private IEnumerable<(Rule Rule, long End)> ListEnds()
     {

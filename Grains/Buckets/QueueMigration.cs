@@ -78,7 +78,9 @@ internal sealed class QueueMigration(BucketOwner owner)
         }
     }
 
-    /// <summary>Continues with a bucket that has arrived, and counts it for its stopping silo. Call it when the activation has started.</summary>
+    /// <summary>
+    /// Continues with a bucket that has arrived, and counts it for its stopping silo. Call it when the activation has started.
+    /// </summary>
     public void Begin()
     {
         if (_arrived is not null && owner.Context.Owned.Reader.TryRead(owner.Key.Name.RuleId, _arrived) is { } snapshot)

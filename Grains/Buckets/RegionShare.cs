@@ -34,7 +34,8 @@ internal static class RegionShare
         if (own is not null)
         {
             var (ruleId, key) = owner.Key.Name;
-            owner.Context.Region?.Adopt(ruleId, key, (own.Count, own.Consumed, own.Returned), Ticks.Add(now, owner.Durable.Bucket!.FreshAfter(now)));
+            var freshAt = Ticks.Add(now, owner.Durable.Bucket!.FreshAfter(now));
+            owner.Context.Region?.Adopt(ruleId, key, (own.Count, own.Consumed, own.Returned), freshAt);
         }
     }
 
@@ -53,7 +54,8 @@ internal static class RegionShare
         foreach (var charge in charges)
         {
             var entry = new RegionEntry("", "", charge.Count, 0, 0, charge.Consumed, charge.Returned, charge.Outstanding);
-            var permits = heard.Hear(charge.Region, entry, charge.HasFollowed, durable.PresumedAt > 0 ? bucket.Run(new MissingOp(), now) : 0);
+            var presumed = durable.PresumedAt > 0 ? bucket.Run(new MissingOp(), now) : 0;
+            var permits = heard.Hear(charge.Region, entry, charge.HasFollowed, presumed);
             bucket.Run(new ChargeOp(permits), now);
         }
 

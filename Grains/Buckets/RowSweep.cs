@@ -9,7 +9,9 @@ using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;
 
-/// <summary>Drops the rows of buckets that are full again, and wakes those that need their grain, or a first record after an edit.</summary>
+/// <summary>
+/// Drops the rows of buckets that are full again, and wakes those that need their grain, or a first record after an edit.
+/// </summary>
 internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycleParticipant<ISiloLifecycle>
 {
     private const int WokenTogether = 256;

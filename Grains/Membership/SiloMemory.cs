@@ -35,7 +35,9 @@ internal sealed class SiloMemory(SiloContext silo, HostMembership hosts, Cluster
         _restored.SetResult();
     }
 
-    /// <summary>Decides for good that no other silo gets this one's memory, if none is active. Call it only after this silo has ceased to be.</summary>
+    /// <summary>
+    /// Decides for good that no other silo gets this one's memory, if none is active. Call it only after this silo has ceased to be.
+    /// </summary>
     public bool TryBeginStoring()
     {
         lock (_gate)
@@ -56,7 +58,8 @@ internal sealed class SiloMemory(SiloContext silo, HostMembership hosts, Cluster
         {
             // The store may still show that a dead silo has stopped cleanly.
             var known = Restored.IsCompleted ? losses.Report() : new(null, []);
-            return known.WithShards() with { Phase = _phase, Members = hosts.CurrentSnapshot.Version.Value, QueuesStoredUntil = _queuesStoredUntil };
+            var members = hosts.CurrentSnapshot.Version.Value;
+            return known.WithShards() with { Phase = _phase, Members = members, QueuesStoredUntil = _queuesStoredUntil };
         }
     }
 }

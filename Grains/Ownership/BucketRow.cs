@@ -19,7 +19,9 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
 
     public BucketSnapshot Snapshot { get; private set; } = snapshot;
 
-    /// <summary>The instant from which the row is not needed, or must be woken. A bucket in memory is needed until it is full again.</summary>
+    /// <summary>
+    /// The instant from which the row is not needed, or must be woken. A bucket in memory is needed until it is full again.
+    /// </summary>
     public long EndsAt { get; private set; } = endsAt;
 
     /// <summary>The instant of the last call that the row has answered, apart from its first; 0 for none.</summary>

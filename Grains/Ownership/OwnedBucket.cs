@@ -57,7 +57,9 @@ internal abstract class OwnedBucket
     /// <summary>Takes the permits that <see cref="TryPeekLocked"/> has just allowed, or none. The caller still locks this object.</summary>
     public virtual LimiterDecision TakeLocked(long permits, long now) => throw new UnreachableException();
 
-    /// <summary>Returns the limit of a bucket that is only in memory and has not followed these rules yet, or else null. It can be out of date.</summary>
+    /// <summary>
+    /// Returns the limit of a bucket that is only in memory and has not followed these rules yet, or else null. It can be out of date.
+    /// </summary>
     public virtual LimiterSpec? UnstoredLimitBefore(long rulesVersion) => null;
 
     /// <summary>Gives the bucket up if it is full or stored, and its grain does not work with it. The caller locks this object.</summary>

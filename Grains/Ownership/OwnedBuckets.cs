@@ -13,7 +13,8 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Grains.Ownership;
 
 /// <summary>The buckets that live on this silo. Safe for concurrent use.</summary>
-internal sealed partial class OwnedBuckets(MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options, ILogger<OwnedBuckets> log)
+internal sealed partial class OwnedBuckets(
+    MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options, ILogger<OwnedBuckets> log)
     : IOwnedBuckets
 {
     private readonly ConcurrentDictionary<string, BucketTable> _rules = new(StringComparer.Ordinal);

@@ -43,7 +43,9 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     /// <summary>Whether the next opening needs anything from this silo, if only the fact that the shard is empty.</summary>
     public bool IsHeld => _isWhole || HasBuckets;
 
-    /// <summary>The instant in ticks at which the shard last lost buckets with their silo; 0 for never. It is known while the shard is open.</summary>
+    /// <summary>
+    /// The instant in ticks at which the shard last lost buckets with their silo; 0 for never. It is known while the shard is open.
+    /// </summary>
     public long LostAt { get; private set; }
 
     /// <summary>The rows in the parcel.</summary>

@@ -46,22 +46,34 @@ internal sealed partial class LeftQueues(SiloContext silo)
         }
     }
 
-    private async Task ListAsync(IGrouping<string, string> part, CancellationToken cancellationToken) => await _storage.ChangeAsync<WorkIndexRecord>(
-        new("work-index", "throttle-work-index", part.Key),
-        listed => new() { Queues = [.. part.Union(listed?.Queues ?? [], StringComparer.Ordinal)], Stamp = Guid.NewGuid() },
-        cancellationToken).ConfigureAwait(false);
+    private async Task ListAsync(IGrouping<string, string> part, CancellationToken cancellationToken)
+    {
+        var name = new RecordName("work-index", "throttle-work-index", part.Key);
+        await _storage.ChangeAsync<WorkIndexRecord>(name, AddQueues, cancellationToken).ConfigureAwait(false);
+
+        WorkIndexRecord AddQueues(WorkIndexRecord? listed) =>
+            new() { Queues = [.. part.Union(listed?.Queues ?? [], StringComparer.Ordinal)], Stamp = Guid.NewGuid() };
+    }
 
     private async Task StoreAsync(LeftQueue queue, CancellationToken cancellationToken)
     {
         if (queue.Bucket is { } bucket)
         {
-            var record = new BucketRecord { Limit = bucket.Limit, State = bucket.State, RulesVersion = bucket.RulesVersion, WrittenAt = silo.Clock.Now };
-            await _storage.ChangeAsync<BucketRecord>(RecordName.Of("bucket", queue.GrainId), _ => record, cancellationToken).ConfigureAwait(false);
+            var record = new BucketRecord
+            {
+                Limit = bucket.Limit,
+                State = bucket.State,
+                RulesVersion = bucket.RulesVersion,
+                WrittenAt = silo.Clock.Now,
+            };
+            var name = RecordName.Of("bucket", queue.GrainId);
+            await _storage.ChangeAsync<BucketRecord>(name, _ => record, cancellationToken).ConfigureAwait(false);
         }
 
         if (queue.Work is not null)
         {
-            await _storage.RepeatAsync(attempt => StoreWorkAsync(queue, attempt, cancellationToken), cancellationToken).ConfigureAwait(false);
+            await _storage.RepeatAsync(attempt => StoreWorkAsync(queue, attempt, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 

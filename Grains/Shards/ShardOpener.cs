@@ -11,7 +11,8 @@ namespace Throttle.Grains.Shards;
 /// no key a second owner.
 /// </remarks>
 internal sealed class ShardOpener(
-    SiloContext silo, SiloAgents agents, HostMembership hosts, ClusterLosses losses, SiloMemory memory, ShardDirectory directory, ILocalSiloDetails self)
+    SiloContext silo, SiloAgents agents, HostMembership hosts, ClusterLosses losses, SiloMemory memory,
+    ShardDirectory directory, ILocalSiloDetails self)
 {
     private const int MostPatienceSeconds = 5;
 
@@ -25,7 +26,8 @@ internal sealed class ShardOpener(
         {
             // A lost message should cost little time, but a slow host must be heard in the end.
             var patience = TimeSpan.FromSeconds(Math.Min(failed, MostPatienceSeconds));
-            if (await TryCollectAsync(shard, grain, patience).ConfigureAwait(false) && shard.TryOpen(grain, losses.LatestLoss) is { } arrived)
+            var isCollected = await TryCollectAsync(shard, grain, patience).ConfigureAwait(false);
+            if (isCollected && shard.TryOpen(grain, losses.LatestLoss) is { } arrived)
             {
                 directory.Learn(shard.Number, self.SiloAddress);
                 Wake(arrived);

@@ -9,7 +9,9 @@ using Throttle.Grains.Ownership;
 namespace Throttle.Grains.Snapshots;
 
 /// <summary>Shards as bytes. They are divided into blocks, so that all processors can pack and unpack them.</summary>
-/// <remarks>A block is its length and a zlib stream, with the number, the length and the serialized <see cref="ShardPage"/> of each shard.</remarks>
+/// <remarks>
+/// A block is its length and a zlib stream, with the number, the length and the serialized <see cref="ShardPage"/> of each shard.
+/// </remarks>
 /// <param name="Bytes">The blocks.</param>
 /// <param name="RulesVersion">The latest version of the rules that a bucket has followed.</param>
 internal sealed record PackedShards(ReadOnlyMemory<byte> Bytes, long RulesVersion)

@@ -7,7 +7,9 @@ using Throttle.Grains.Ownership;
 namespace Throttle.Grains.Snapshots;
 
 /// <summary>Continues with the snapshots of the last stop, if this silo is among the first of its cluster.</summary>
-/// <remarks>The rows go into the parcels of closed shards. From there, each opening takes them as it would from a silo that hands over.</remarks>
+/// <remarks>
+/// The rows go into the parcels of closed shards. From there, each opening takes them as it would from a silo that hands over.
+/// </remarks>
 internal sealed partial class SiloRestore(
     SiloContext silo,
     SiloMemory memory,
@@ -85,10 +87,12 @@ internal sealed partial class SiloRestore(
                 .Where(member => losses.MayHaveBuckets(member) && !member.SiloAddress.Equals(self.SiloAddress))
                 .OrderBy(member => member.SiloAddress)
                 .ToArray();
+            var addresses = others.Select(member => member.SiloAddress);
             var reports = await agents.AskAsync<LossReport>(
-                others.Select(member => member.SiloAddress), async agent => await agent.GetLossesAsync().ConfigureAwait(false), cancellationToken)
+                addresses, async agent => await agent.GetLossesAsync().ConfigureAwait(false), cancellationToken)
                 .ConfigureAwait(false);
-            var running = reports.Where((report, i) => report?.Phase == MemoryPhase.Serving && others[i].Status == SiloStatus.Active).FirstOrDefault();
+            var ofActive = reports.Where((_, i) => others[i].Status == SiloStatus.Active).ToList();
+            var running = ofActive.Find(report => report?.Phase == MemoryPhase.Serving);
             if (running is not null)
             {
                 losses.Learn(running);
@@ -100,7 +104,7 @@ internal sealed partial class SiloRestore(
                 return null;
             }
 
-            if (others.Where((member, i) => member.Status == SiloStatus.Active && reports[i] is null).Any())
+            if (ofActive.Contains(null))
             {
                 _heldUp.TrySetResult();
             }
@@ -183,7 +187,9 @@ internal sealed partial class SiloRestore(
         }
     }
 
-    /// <summary>First names the dead silos in the record. One that was only cut off can then no longer leave an outdated snapshot.</summary>
+    /// <summary>
+    /// First names the dead silos in the record. One that was only cut off can then no longer leave an outdated snapshot.
+    /// </summary>
     private async Task CleanUpAsync()
     {
         var ended = losses.Report().Goodbyes;

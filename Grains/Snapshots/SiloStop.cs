@@ -8,7 +8,9 @@ using Throttle.Grains.Shards;
 
 namespace Throttle.Grains.Snapshots;
 
-/// <summary>Ends a stop: hands over the shards that are left, or stores them if no silo stays. Only then does the silo say goodbye.</summary>
+/// <summary>
+/// Ends a stop: hands over the shards that are left, or stores them if no silo stays. Only then does the silo say goodbye.
+/// </summary>
 internal sealed partial class SiloStop(
     SiloContext silo,
     SiloMemory memory,

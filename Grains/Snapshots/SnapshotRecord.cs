@@ -11,7 +11,9 @@ internal sealed record SnapshotRecord
     [Id(0)]
     public SnapshotEntry[] Entries { get; init; } = [];
 
-    /// <summary>The silos whose end is no further loss: they have stopped cleanly, or <see cref="LatestLoss"/> covers their death.</summary>
+    /// <summary>
+    /// The silos whose end is no further loss: they have stopped cleanly, or <see cref="LatestLoss"/> covers their death.
+    /// </summary>
     [Id(1)]
     public string[] Ended { get; init; } = [];
 

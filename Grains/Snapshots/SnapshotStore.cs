@@ -12,7 +12,8 @@ namespace Throttle.Grains.Snapshots;
 /// that nobody finds again.
 /// </remarks>
 internal sealed partial class SnapshotStore(
-    SiloContext silo, ILocalSiloDetails self, [FromKeyedServices(ThrottleProviders.Storage)] IGrainStorage provider, ILogger<SnapshotStore> log)
+    SiloContext silo, ILocalSiloDetails self, [FromKeyedServices(ThrottleProviders.Storage)] IGrainStorage provider,
+    ILogger<SnapshotStore> log)
 {
     public const string Kind = "snapshot";
     public const string PageKind = "rows";
@@ -101,10 +102,13 @@ internal sealed partial class SnapshotStore(
 
         return new(record, whole);
 
-        Task<SnapshotPageRecord?> ReadPageAsync(int number) => _storage.ReadAsync<SnapshotPageRecord>(NameOfPage(number), cancellationToken);
+        Task<SnapshotPageRecord?> ReadPageAsync(int number) =>
+            _storage.ReadAsync<SnapshotPageRecord>(NameOfPage(number), cancellationToken);
     }
 
-    /// <summary>Makes the snapshots that were read invalid. Of several silos that do this at once, one gets them all. It can be repeated.</summary>
+    /// <summary>
+    /// Makes the snapshots that were read invalid. Of several silos that do this at once, one gets them all. It can be repeated.
+    /// </summary>
     /// <returns>The new record, and the snapshots that are this silo's.</returns>
     public async Task<FoundSnapshots> ClaimAsync(FoundSnapshots read, CancellationToken cancellationToken)
     {
@@ -118,7 +122,9 @@ internal sealed partial class SnapshotStore(
         var record = await ChangeAsync(Claim, cancellationToken).ConfigureAwait(false);
         return record.TakenBy == Self ? new(record, read.Whole, damaged.Length) : new(record, []);
 
-        SnapshotRecord Claim(SnapshotRecord stored) => !stored.Entries.Contains(valid[0]) ? stored : stored.WithValidity(false, _ => true) with
+        SnapshotRecord Claim(SnapshotRecord stored) => !stored.Entries.Contains(valid[0]) ? stored : Take(stored);
+
+        SnapshotRecord Take(SnapshotRecord stored) => stored.WithValidity(false, _ => true) with
         {
             TakenBy = Self,
             LatestLoss = damaged.Select(entry => entry.StoredAt).Append(stored.LatestLoss).Max(),
@@ -139,7 +145,8 @@ internal sealed partial class SnapshotStore(
                 .ConfigureAwait(false);
         }
 
-        static SnapshotRecord Invalidate(SnapshotRecord stored) => stored.FindValid() is [] ? stored : stored.WithValidity(false, _ => true);
+        static SnapshotRecord Invalidate(SnapshotRecord stored) =>
+            stored.FindValid() is [] ? stored : stored.WithValidity(false, _ => true);
     }
 
     private static IOException TooLate() => new("Other silos have gone on without this one.");
@@ -154,7 +161,8 @@ internal sealed partial class SnapshotStore(
         return bytes;
     }
 
-    private static async Task<List<SnapshotPageRecord?>> ForEachPageAsync(SnapshotEntry entry, Func<int, Task<SnapshotPageRecord?>> operation)
+    private static async Task<List<SnapshotPageRecord?>> ForEachPageAsync(
+        SnapshotEntry entry, Func<int, Task<SnapshotPageRecord?>> operation)
     {
         var pages = new List<SnapshotPageRecord?>();
         foreach (var numbers in entry.ListPages().Chunk(PagesAtOnce))

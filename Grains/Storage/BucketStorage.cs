@@ -95,7 +95,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     /// <summary>Whether <see cref="FlushAsync"/> has nothing to do.</summary>
     public bool IsExact(Bucket bucket, long now) => !IsBusy && !IsDirty && !(Record.HasRecord && NeedsNoRecord(bucket, now));
 
-    /// <summary>Returns the ticks until the owner may delete the record of a window; 0 for other records, and if a sweep deletes them.</summary>
+    /// <summary>
+    /// Returns the ticks until the owner may delete the record of a window; 0 for other records, and if a sweep deletes them.
+    /// </summary>
     public long TimeToKeepWindow(Bucket bucket, long now) =>
         HasWindow(bucket) && !owner.IsStoreSwept ? Math.Max(0, Ticks.Add(_freshAt, ExpiryMarginTicks) - now) : 0;
 
@@ -290,7 +292,9 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         owner.OnConflict();
     }
 
-    /// <summary>The record of a window stays for its margin. Without the record, a clock that is behind would grant the window again.</summary>
+    /// <summary>
+    /// The record of a window stays for its margin. Without the record, a clock that is behind would grant the window again.
+    /// </summary>
     private bool NeedsNoRecord(Bucket bucket, long now)
     {
         var isLeftToSweep = HasWindow(bucket) && owner.IsStoreSwept;

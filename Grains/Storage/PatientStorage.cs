@@ -45,7 +45,9 @@ internal sealed class PatientStorage(SiloContext silo)
         }
     }
 
-    /// <summary>Runs an operation until it succeeds, or throws its last failure. The operation gets a token that ends one attempt.</summary>
+    /// <summary>
+    /// Runs an operation until it succeeds, or throws its last failure. The operation gets a token that ends one attempt.
+    /// </summary>
     public async Task<T> RepeatAsync<T>(Func<CancellationToken, Task<T>> operation, CancellationToken cancellationToken)
     {
         var failures = 0;

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace Throttle.Silo.Logging;
 
-/// <summary>Ends a silo that cannot go on with one sentence and the exit code 1. Orleans would abort the process with a stack trace.</summary>
+/// <summary>
+/// Ends a silo that cannot go on with one sentence and the exit code 1. Orleans would abort the process with a stack trace.
+/// </summary>
 internal sealed partial class FatalExit(ILogger<FatalExit> log, IEnumerable<ILoggerProvider> providers) : IFatalErrorHandler
 {
     public bool IsUnexpected(Exception exception) => true;

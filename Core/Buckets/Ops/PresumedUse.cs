@@ -3,7 +3,9 @@ using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets.Ops;
 
-/// <summary>The permits that a bucket lacks only because its state was lost, and it started as if it had been spent at that instant.</summary>
+/// <summary>
+/// The permits that a bucket lacks only because its state was lost, and it started as if it had been spent at that instant.
+/// </summary>
 internal static class PresumedUse
 {
     /// <summary>Returns the most ticks for which a presumption lasts. A sliding window counts permits for up to two windows.</summary>

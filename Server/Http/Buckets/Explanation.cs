@@ -18,7 +18,8 @@ internal static class Explanation
     /// <param name="balance">The prepaid balance, if there is one.</param>
     /// <param name="presumption">The use that is only presumed, if there is any.</param>
     /// <param name="now">The current instant in ticks.</param>
-    public static string Of(Rule rule, RuleDecision bucket, Decision one, Holders holders, long? balance, Presumption? presumption, long now)
+    public static string Of(
+        Rule rule, RuleDecision bucket, Decision one, Holders holders, long? balance, Presumption? presumption, long now)
     {
         if (one.Rules is not [var answer])
         {

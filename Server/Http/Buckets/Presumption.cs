@@ -11,7 +11,9 @@ internal sealed record Presumption(long LostAt, long Until)
 {
     /// <returns>Null if the bucket lacks no such permits.</returns>
     public static Presumption? Of(Standing? standing, long now) =>
-        standing is { Limit: { } limit } && PresumedUse.EndOf(limit, standing.PresumedAt, now) is { } until ? new(standing.PresumedAt, until) : null;
+        standing is { Limit: { } limit } && PresumedUse.EndOf(limit, standing.PresumedAt, now) is { } until
+            ? new(standing.PresumedAt, until)
+            : null;
 
     /// <summary>Leaves out the lease that stands for the presumed permits, because nobody holds it.</summary>
     public Holders Filter(Holders holders) => holders with { Leases = [.. holders.Leases.Where(lease => lease.EndsAt != Until)] };

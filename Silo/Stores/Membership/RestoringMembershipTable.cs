@@ -90,7 +90,8 @@ internal sealed partial class RestoringMembershipTable(
 
     public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) => WriteRowAsync(entry, tableVersion, mustExist: false);
 
-    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => WriteRowAsync(entry, tableVersion, mustExist: true);
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) =>
+        WriteRowAsync(entry, tableVersion, mustExist: true);
 
     public Task UpdateIAmAlive(MembershipEntry entry) => store.Members.ConfirmAsync(self.ClusterId, entry.SiloAddress, entry.IAmAliveTime);
 
@@ -114,7 +115,12 @@ internal sealed partial class RestoringMembershipTable(
     {
         var table = await store.Members.ReadAsync(self.ClusterId).ConfigureAwait(false);
         var exists = table?.TryGet(entry.SiloAddress) is not null;
-        return exists == mustExist && await store.Members.WriteAsync(self.ClusterId, next.Version - 1, next.Version, [entry]).ConfigureAwait(false);
+        if (exists != mustExist)
+        {
+            return false;
+        }
+
+        return await store.Members.WriteAsync(self.ClusterId, next.Version - 1, next.Version, [entry]).ConfigureAwait(false);
     }
 
     private async Task AwaitMembersAsync(CancellationToken cancellationToken)

@@ -16,7 +16,9 @@ internal sealed class SilentSilos(Func<SiloAddress, Task<SiloDetailsWire?>> ask,
     private readonly Dictionary<SiloAddress, Answers> _answers = [];
     private long? _askedAt;
 
-    /// <summary>Whether a silo has worked with its store between two calls. If a later read shows no heartbeat, this store is a copy.</summary>
+    /// <summary>
+    /// Whether a silo has worked with its store between two calls. If a later read shows no heartbeat, this store is a copy.
+    /// </summary>
     public bool UseAnotherStore { get; private set; }
 
     /// <summary>Calls the silos, at most once in the interval of heartbeats.</summary>

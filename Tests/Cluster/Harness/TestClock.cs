@@ -15,7 +15,8 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
     public int Turns => Volatile.Read(ref _turns);
 
     /// <summary>Whether a timer made by this clock waits for an instant of the common time, in ticks.</summary>
-    public bool IsArmedFor(long instant) => _dueAt.Any(timer => timer.Value == instant && timer.Key is { IsChanging: false, IsOfOrleans: false });
+    public bool IsArmedFor(long instant) =>
+        _dueAt.Any(timer => timer.Value == instant && timer.Key is { IsChanging: false, IsOfOrleans: false });
 
     /// <summary>Counts the timers that wait, and that were created on a scheduler, such as that of a grain.</summary>
     public int CountArmed(TaskScheduler creator) => _dueAt.Keys.Count(timer => timer.Creator == creator);

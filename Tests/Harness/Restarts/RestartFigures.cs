@@ -8,7 +8,8 @@ namespace Throttle.Tests.Harness.Restarts;
 /// <param name="Uncounted">Those among them that no bucket answered.</param>
 /// <param name="Excess">The most permits that one greedy client got beyond its limit, under <c>on-error: allow</c>.</param>
 /// <param name="StrictExcess">The same under <c>on-error: deny</c>.</param>
-internal sealed record RestartFigures(string Event, int Crashes, long Innocent, long Refused, long Uncounted, long Excess, long StrictExcess)
+internal sealed record RestartFigures(
+    string Event, int Crashes, long Innocent, long Refused, long Uncounted, long Excess, long StrictExcess)
 {
     /// <summary>The time of the longest clean stop; 0 for none.</summary>
     public double StopSeconds { get; init; }

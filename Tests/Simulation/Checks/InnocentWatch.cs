@@ -72,7 +72,8 @@ internal sealed class InnocentWatch(Cluster cluster, long firstFault)
         var now = cluster.Timeline.Now;
         var isLost = cluster.Losses.Exists(loss => loss.Hits(ask.Rule.Id, ask.Key, 0, now));
 
-        // Here, a shard opens with its first key. Before that, a stop whose goodbye was lost cannot be told from a crash that has hit the shard.
+        // Here, a shard opens with its first key.
+        // Before that, a stop whose goodbye was lost cannot be told from a crash that has hit the shard.
         return isLost || (now >= firstFault && !_keysBeforeFaults.Contains(ask.Key));
     }
 

@@ -43,7 +43,9 @@ internal static class FullStop
     // A simulated snapshot takes a few milliseconds, and a silo hears of the others within 300.
     private static long Soon(Fate fate) => fate.Between("soon", 0, fate.Happens("very soon", 700) ? 15 * Millisecond : 400 * Millisecond);
 
-    /// <summary>Keys use their whole bursts just before the stop, and ask for them again just after. Their queues have work meanwhile.</summary>
+    /// <summary>
+    /// Keys use their whole bursts just before the stop, and ask for them again just after. Their queues have work meanwhile.
+    /// </summary>
     private static IEnumerable<Step> Requests(long at, Rule[] rules)
     {
         long[] instants = [at - (100 * Millisecond), at + (600 * Millisecond), at + (2 * Second)];

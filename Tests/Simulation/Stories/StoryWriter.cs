@@ -105,7 +105,9 @@ internal sealed class StoryWriter
         }
     }
 
-    /// <summary>Some stories have a second owner, a broken handover or several stops. By the number of the seed, any range has all scenes.</summary>
+    /// <summary>
+    /// Some stories have a second owner, a broken handover or several stops. By the number of the seed, any range has all scenes.
+    /// </summary>
     private void AddScene(ulong seed) => _steps.AddRange((seed % 10) switch
     {
         0 => new SecondOwner(_fate).AfterAPause(_rules.Rules.Take(RuleChoice.Varied)),
