@@ -8,7 +8,8 @@ namespace Throttle.Grains.Membership;
 /// handing over or storing all buckets and saying goodbye. A silo without Throttle needs no goodbye. Safe for concurrent use.
 /// </summary>
 internal sealed partial class ClusterLosses(
-    IClusterMembershipService membership, HostMembership hosts, MonotonicClock clock, SiloDrain drain, ILogger<ClusterLosses> log)
+    IClusterMembershipService membership, HostMembership hosts, MonotonicClock clock, SiloDrain drain, ILocalSiloDetails self,
+    ILogger<ClusterLosses> log)
 {
     private const int MostGoodbyes = 1000;
     private readonly Lock _gate = new();
@@ -19,6 +20,9 @@ internal sealed partial class ClusterLosses(
 
     // The deaths that the store or another silo may still show to have been clean stops; null once the silo has asked both.
     private Dictionary<SiloAddress, long>? _doubtful = [];
+
+    // A stopping silo gets no goodbyes, so it cannot tell a joining one whether later deaths were losses.
+    private (long Latest, ClusterMembershipSnapshot Members)? _beforeStop;
 
     /// <summary>The instant of the latest known loss in ticks; 0 if none is known.</summary>
     public long LatestLoss
@@ -51,6 +55,11 @@ internal sealed partial class ClusterLosses(
         {
             if (_seen is { } seen && snapshot.Version > seen.Version)
             {
+                if (snapshot.GetSiloStatus(self.SiloAddress) == SiloStatus.ShuttingDown)
+                {
+                    _beforeStop ??= (_latest, seen);
+                }
+
                 foreach (var change in snapshot.CreateUpdate(seen).Changes)
                 {
                     Observe(change, seen);
@@ -156,9 +165,11 @@ internal sealed partial class ClusterLosses(
         Observe(membership.CurrentSnapshot);
         lock (_gate)
         {
+            var (latest, members) = _beforeStop ?? (_latest, _seen!);
+
             // The membership table dates these deaths less exactly, and in the future if the clock was set back since.
-            var dead = _seen!.Members.Values.Where(member => member.Status == SiloStatus.Dead).Select(member => member.SiloAddress);
-            return new(_latest == 0 ? null : Ticks.ToTimeSpan(clock.Now - _latest), [.. dead.Union(_goodbyes).Union(hosts.Outsiders)]);
+            var dead = members.Members.Values.Where(member => member.Status == SiloStatus.Dead).Select(member => member.SiloAddress);
+            return new(latest == 0 ? null : Ticks.ToTimeSpan(clock.Now - latest), [.. dead.Union(_goodbyes).Union(hosts.Outsiders)]);
         }
     }
 
