@@ -155,24 +155,47 @@ internal sealed partial class SiloStop(
             return;
         }
 
-        var others = hosts.CurrentSnapshot.Members.Values
-            .Where(member => member.Status is SiloStatus.Active or SiloStatus.Joining && !member.SiloAddress.Equals(self.SiloAddress))
-            .Select(member => member.SiloAddress)
-            .Order();
-        await agents.AskAsync(others, TellAsync, cancellationToken).ConfigureAwait(false);
-        if (memory.Phase != MemoryPhase.Storing && store.IsLasting)
+        var told = FindListeners();
+        await agents.AskAsync(told, TellAsync, cancellationToken).ConfigureAwait(false);
+        if (memory.Phase == MemoryPhase.Storing)
         {
-            // The others may stop before they can pass the goodbye on. That is not worth a long wait for the store.
-            using var patience = new CancellationTokenSource(SiloAgents.Patience, silo.RealTime);
-            Task writing = store.ChangeAsync(record => AddGoodbye(record, isComplete: true), patience.Token);
-            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return;
         }
+
+        if (store.IsLasting)
+        {
+            // The others may stop before they can pass the goodbye on.
+            await TryBrieflyAsync(WriteAsync).ConfigureAwait(false);
+        }
+
+        // A silo that this one has not heard of may have asked the others too early. One that joins after this read learns it from them.
+        await TryBrieflyAsync(token => hosts.Refresh(default, token).AsTask()).ConfigureAwait(false);
+        await agents.AskAsync(FindListeners().Except(told), TellAsync, cancellationToken).ConfigureAwait(false);
+
+        Task WriteAsync(CancellationToken token) => store.ChangeAsync(record => AddGoodbye(record, isComplete: true), token);
 
         async Task<bool> TellAsync(ISiloAgent agent)
         {
             await agent.GoodbyeAsync(self.SiloAddress).ConfigureAwait(false);
             return true;
         }
+    }
+
+    private SiloAddress[] FindListeners() =>
+    [
+        .. hosts.CurrentSnapshot.Members.Values
+            .Where(member => member.Status is SiloStatus.Active or SiloStatus.Joining && !member.SiloAddress.Equals(self.SiloAddress))
+            .Select(member => member.SiloAddress)
+            .Order(),
+    ];
+
+    /// <summary>Runs a step that is not worth a long wait for the store, and ignores its failure.</summary>
+    private async Task TryBrieflyAsync(Func<CancellationToken, Task> step)
+    {
+        using var patience = new CancellationTokenSource(SiloAgents.Patience, silo.RealTime);
+        var running = step(patience.Token);
+        running.Ignore();
+        await running.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     [LoggerMessage(1, LogLevel.Error, "The stop has not kept all buckets in memory, so it counts as a crash: {Reason}")]

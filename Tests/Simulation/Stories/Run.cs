@@ -199,7 +199,8 @@ internal sealed class Run
     /// <summary>A loss excuses much, so stops alone must not cause one.</summary>
     private IEnumerable<string> JudgeStops()
     {
-        if (!_story.Steps.OfType<Fault>().All(fault => fault is StopSilo or BreakHandover { IsHarmless: true }))
+        var faults = _story.Steps.OfType<Fault>();
+        if (!faults.All(fault => fault is StopSilo or CrashRegion or CutOffRegion or BreakHandover { IsHarmless: true }))
         {
             return [];
         }

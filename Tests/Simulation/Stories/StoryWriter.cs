@@ -113,6 +113,7 @@ internal sealed class StoryWriter
         0 => new SecondOwner(_fate).AfterAPause(_rules.Rules.Take(RuleChoice.Varied)),
         3 or 9 => BreakHandover.Write(_fate, _rules.Rules.Take(RuleChoice.Varied), isHarmless: seed % 20 == 3),
         4 => FullStop.Write(_fate, [.. _rules.Rules.Take(RuleChoice.Varied)], isKilled: seed % 40 == 14),
+        7 when seed % 40 == 27 => SurgingRollout.Write(_fate),
         7 => OverlappingStops.Write(_fate, _rules.Rules.Take(RuleChoice.Varied)),
         5 => new SecondOwner(_fate).DuringACut(),
         _ => [],
