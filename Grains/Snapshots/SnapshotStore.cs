@@ -113,9 +113,12 @@ internal sealed partial class SnapshotStore(
     public async Task<FoundSnapshots> ClaimAsync(FoundSnapshots read, CancellationToken cancellationToken)
     {
         var valid = read.Record.FindValid();
+
+        // A stop that was cut short may have stored work, too. New work must not overtake it.
+        var hasQueues = Array.Exists(read.Record.Entries, entry => entry.HasQueues);
         if (valid is [])
         {
-            return read;
+            return hasQueues ? new(await ChangeAsync(NoteQueues, cancellationToken).ConfigureAwait(false), []) : read;
         }
 
         var damaged = valid.Except(read.Whole.Select(snapshot => snapshot.Entry)).ToArray();
@@ -124,12 +127,13 @@ internal sealed partial class SnapshotStore(
 
         SnapshotRecord Claim(SnapshotRecord stored) => !stored.Entries.Contains(valid[0]) ? stored : Take(stored);
 
-        SnapshotRecord Take(SnapshotRecord stored) => stored.WithValidity(false, _ => true) with
+        SnapshotRecord Take(SnapshotRecord stored) => NoteQueues(stored).WithValidity(false, _ => true) with
         {
             TakenBy = Self,
             LatestLoss = damaged.Select(entry => entry.StoredAt).Append(stored.LatestLoss).Max(),
-            QueuesStoredUntil = Array.Exists(valid, entry => entry.HasQueues) ? silo.Clock.Now + QueueTicks : 0,
         };
+
+        SnapshotRecord NoteQueues(SnapshotRecord stored) => stored with { QueuesStoredUntil = hasQueues ? silo.Clock.Now + QueueTicks : 0 };
     }
 
     /// <summary>Deletes all snapshots. While this silo serves, each of them is either taken or out of date.</summary>
