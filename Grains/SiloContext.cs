@@ -52,6 +52,20 @@ internal sealed partial class SiloContext(
     /// <summary>Cancelled when the silo begins to stop.</summary>
     public CancellationToken Draining { get; } = drain.Token;
 
+    /// <summary>Lets a call wait for the first rules. A call that outlasted the silo's drain would keep its grain from ending.</summary>
+    /// <exception cref="SiloUnavailableException">The silo stops. The caller asks again.</exception>
+    public async Task WaitForRulesAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Rules.Ready.WaitAsync(Draining).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (Draining.IsCancellationRequested)
+        {
+            throw new SiloUnavailableException(CallFailures.NotTheOwner);
+        }
+    }
+
     /// <summary>Runs loops that end when the silo begins to stop.</summary>
     public BackgroundLoops Loops { get; } = new(realTime, log, drain.Token);
 

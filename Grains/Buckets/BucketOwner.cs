@@ -80,7 +80,11 @@ internal sealed class BucketOwner
         BucketAccess access, Func<BucketTransaction, TResult> operation, CancellationToken cancellationToken)
     {
         var rules = Context.Silo.Rules;
-        await rules.Ready.WaitAsync(cancellationToken);
+        if (!rules.Ready.IsCompletedSuccessfully)
+        {
+            await Context.Silo.WaitForRulesAsync(cancellationToken);
+        }
+
         if (access.RulesVersion > rules.Current.Version)
         {
             CheckOwnership(Now);

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Serialization;
 using Throttle.Client;
+using Throttle.Core.Time;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
@@ -27,7 +28,11 @@ internal sealed partial class SiloStop(
     ILogger<SiloStop> log,
     ClusterCircuit? circuit = null) : ILifecycleParticipant<ISiloLifecycle>
 {
+    private const string OutOfTime = "it has run out of time (HostOptions.ShutdownTimeout, or --drain-timeout), "
+        + "or the host was disposed without a stop, as after a failed start";
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LongestPutBack = TimeSpan.FromSeconds(30);
 
     private bool _hasStarted;
 
@@ -72,7 +77,8 @@ internal sealed partial class SiloStop(
     {
         // A failed start gets no time for its stop, but it must not use up the snapshot that it has taken.
         var putsBack = !_hasStarted && memory.Restored.IsCompleted && memory.TryBeginStoring();
-        var token = putsBack ? CancellationToken.None : cancellationToken;
+        using var ownTime = new CancellationTokenSource(Timeouts.OfStep(LongestPutBack), silo.RealTime);
+        var token = putsBack ? ownTime.Token : cancellationToken;
         try
         {
             token.ThrowIfCancellationRequested();
@@ -85,7 +91,7 @@ internal sealed partial class SiloStop(
             Fault = token.IsCancellationRequested ? null : ReasonOf(e);
             if (_hasStarted)
             {
-                LogUnclean(log, Fault ?? "it has run out of time (HostOptions.ShutdownTimeout, or --drain-timeout)");
+                LogUnclean(log, Fault ?? OutOfTime);
             }
         }
         finally

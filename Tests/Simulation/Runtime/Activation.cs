@@ -77,6 +77,7 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
         {
             Silo.Forget(this);
             _waiting.ForEach(call => Silo.Cluster.Router.Answer(Silo, call, Response.FromException(e)));
+            _deactivated.TrySetResult();
             return;
         }
 
