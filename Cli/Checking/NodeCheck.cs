@@ -51,6 +51,21 @@ internal static class NodeCheck
         }
 
         console.Write(table);
+        if (answer.GetProperty("allowed").GetBoolean())
+        {
+            ShowErrors(console, rules);
+        }
+    }
+
+    private static void ShowErrors(IAnsiConsole console, JsonElement rules)
+    {
+        foreach (var rule in rules.EnumerateArray())
+        {
+            if (rule.TryGetProperty("error", out var error))
+            {
+                console.WriteLine(Tables.Printable($"Rule '{Text(rule, "rule")}' could not be asked: {error}"));
+            }
+        }
     }
 
     private static string Verdict(JsonElement answer)

@@ -1,4 +1,7 @@
 using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 
 namespace Throttle.Tests.Cli;
 
@@ -67,6 +70,26 @@ public sealed class CheckTests : IDisposable
         Assert.Equal([true, false], explanations.EnumerateArray().Select(e => e.GetProperty("matches").GetBoolean()));
         Assert.Equal(JsonValueKind.Null, explanations[1].GetProperty("key").ValueKind);
         Assert.NotEmpty(explanations[1].GetProperty("reason").GetString()!);
+    }
+
+    [Fact]
+    public async Task Check_RuleThatFailedOpen_NamesItsError()
+    {
+        const string Answer = """
+            {"allowed":true,"delay":0,"rules":[
+              {"rule":"api","allowed":true,"limit":2,"remaining":1,"retryAfter":0,"resetAfter":1},
+              {"rule":"daily","allowed":true,"limit":null,"retryAfter":0,"resetAfter":0,"error":"No [answer]."}]}
+            """;
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var server = builder.Build();
+        server.Run(context => context.Response.WriteAsJsonAsync(JsonElement.Parse(Answer)));
+        await server.StartAsync();
+
+        var run = await CommandRun.RunAsync("check", "--server", server.Urls.Single(), "user=42");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains("Rule 'daily' could not be asked: No [answer].", run.Output, StringComparison.Ordinal);
     }
 
     [Fact]
