@@ -33,6 +33,7 @@ public static class ThrottleApi
         services.AddSingleton(options);
         services.AddSingleton<IProblemDetailsWriter, ProblemWriter>().AddProblemDetails().AddExceptionHandler<ExceptionProblems>();
         services.AddSingleton(provider => new AuditTrail(options.Clock, provider.GetRequiredService<ILogger<AuditTrail>>(), provider.GetService<IAuditLog>()));
+        services.AddSingleton<WaitingRequests>();
         services.AddSingleton(provider => new AdminBuckets(
             provider.GetRequiredService<IThrottle>(), provider.GetRequiredService<IRules>(), provider.GetRequiredService<AuditTrail>(), options.Clock));
         services.AddSingleton<AnswerReplay>().AddSingleton<GrpcReplay>();

@@ -208,7 +208,8 @@ public sealed partial class ThrottleServer : IAsyncDisposable
         HttpRoom.AddTo(builder.Services);
         builder.Services.AddHostedService(_ => delay);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = _options.DrainDelay + _options.DrainTimeout);
-        builder.Services.AddSingleton(_options).AddHostedService<RequestDrain>();
+        builder.Services.AddSingleton(_options);
+        builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<RequestDrain>(services, _engine.WatchesRules));
         options.Webhooks.Allow ??= _listeners.All(listener => listener.IsLoopback) ? null : [];
         builder.Services.AddThrottleWebhooks(_api.Clock, options.Webhooks);
         builder.Services.AddThrottleApi(_api, _parts);

@@ -32,7 +32,7 @@ internal static class Endpoint
         await table.AddAsync(
             "POST /v1/acquire",
             [
-                Requests("by hand", new AcquireEndpoint(throttle, throttle.Rules).HandleAsync, provider),
+                Requests("by hand", new AcquireEndpoint(throttle, throttle.Rules, new(throttle)).HandleAsync, provider),
                 Requests(Typed, typed.RequestDelegate, provider),
             ]);
     }

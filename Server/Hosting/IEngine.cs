@@ -8,7 +8,7 @@ namespace Throttle.Server.Hosting;
 /// </summary>
 public interface IEngine : IFront
 {
-    /// <summary>Whether the server follows the rule file by default.</summary>
+    /// <summary>Whether the server runs alone, and so follows the rule file by default.</summary>
     bool WatchesRules { get; }
 
     /// <summary>Whether a program with this engine should answer short requests on the threads of its sockets.</summary>

@@ -7,7 +7,8 @@ namespace Throttle.Server.Hosting;
 /// Stops the fronts before the engine. First the server reports that it is not ready. After a delay it refuses new connections, and
 /// requests in flight finish. They get at most two thirds of the time, so that a silo can hand over its buckets in the rest.
 /// </summary>
-internal sealed class RequestDrain(IServer server, IHostApplicationLifetime lifetime, ServerOptions options) : IHostedLifecycleService
+internal sealed class RequestDrain(
+    IServer server, IHostApplicationLifetime lifetime, ServerOptions options, WaitingRequests waiting, bool isAlone) : IHostedLifecycleService
 {
     private int _hasDelayed;
 
@@ -22,6 +23,10 @@ internal sealed class RequestDrain(IServer server, IHostApplicationLifetime life
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        // Nobody serves new callers while a single server waits. In a cluster, a wait may go on until just before the connections close.
+        var forWaits = options.DrainTimeout * (isAlone ? 0.1 : 0.6);
+        using var waits = new CancellationTokenSource(forWaits, options.DrainClock);
+        using var cutting = waits.Token.Register(waiting.CutShort);
         using var share = new CancellationTokenSource(options.DrainTimeout * 2 / 3, options.DrainClock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(share.Token, cancellationToken);
         await server.StopAsync(either.Token).ConfigureAwait(false);

@@ -16,7 +16,6 @@ internal sealed class RedisConnection : IDisposable
     private readonly RespParser _parser = new();
     private readonly RedisSession _session;
     private readonly RespWriter _writer;
-    private readonly CancellationTokenSource _waiting;
     private readonly CancellationTokenRegistration _stop;
     private readonly TimeProvider _time;
 
@@ -32,9 +31,8 @@ internal sealed class RedisConnection : IDisposable
     {
         (_front, _connection, _time) = (front, connection, time);
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
-        _waiting = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, stopping);
         _writer = new(connection.Transport.Output);
-        _session = new(front, _parser, _writer, id, connection.RemoteEndPoint, connection.LocalEndPoint, FlushAsync, _waiting.Token);
+        _session = new(front, _parser, _writer, id, connection.RemoteEndPoint, connection.LocalEndPoint, FlushAsync, connection.ConnectionClosed);
         connection.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(static state => ((RedisConnection)state).Look(), this);
         _stop = stopping.UnsafeRegister(static state => ((RedisConnection)state!)._connection.Transport.Input.CancelPendingRead(), this);
     }
@@ -67,7 +65,6 @@ internal sealed class RedisConnection : IDisposable
         // Discard commands that the client queued before it disconnected.
         _session.EndTransaction();
         _stop.Dispose();
-        _waiting.Dispose();
     }
 
     private async ValueTask DoAllAsync(ReadOnlySequence<byte> buffer)

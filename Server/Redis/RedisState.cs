@@ -7,13 +7,15 @@ using Throttle.Core.Inline;
 using Throttle.Core.Rules;
 using Throttle.Server.Access;
 using Throttle.Server.Audit;
+using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 
 namespace Throttle.Server.Redis;
 
 /// <summary>The state that all connections of a node share.</summary>
 internal sealed partial class RedisState(
-    IThrottle throttle, AdminBuckets admin, IRules rules, IInlineLimits limits, ThrottleApiOptions api, Callers callers, RedisOptions options, ILogger<RedisState> log)
+    IThrottle throttle, WaitingRequests waiting, AdminBuckets admin, IRules rules, IInlineLimits limits, ThrottleApiOptions api,
+    Callers callers, RedisOptions options, ILogger<RedisState> log)
 {
     private long _lastId;
     private long _connections;
@@ -24,6 +26,8 @@ internal sealed partial class RedisState(
     private int _hasWarned;
 
     public IThrottle Throttle => throttle;
+
+    public WaitingRequests Waiting => waiting;
 
     /// <summary>Changes buckets, and records that.</summary>
     public AdminBuckets Admin => admin;

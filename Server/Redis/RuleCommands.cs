@@ -186,7 +186,7 @@ internal static class RuleCommands
             await session.FlushAsync().ConfigureAwait(false);
         }
 
-        Write(session, request, await session.Front.Throttle.AcquireAsync(request, Until(session, request)).ConfigureAwait(false));
+        Write(session, request, await session.Front.Waiting.AcquireAsync(request, Until(session, request)).ConfigureAwait(false));
     }
 
     /// <summary>Reads a request by attributes, or by a rule and a key.</summary>

@@ -5,13 +5,14 @@ using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Remote.Messages;
+using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 using Wire = Throttle.Remote.Protocol;
 
 namespace Throttle.Server.Remote;
 
 /// <summary>Decides the requests of a stream, and writes decisions and errors as messages.</summary>
-internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests, ExceptionProblems problems)
+internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests, ExceptionProblems problems, WaitingRequests waiting)
 {
     private static readonly DateTimeOffset NeverExpires = Ticks.ToInstant(Ticks.Never);
 
@@ -65,7 +66,7 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
         {
             var asked = requests.Read(context, message.Requests);
             var decisions = asked is [var only] ? [await DecideAsync(only, message, cancellationToken).ConfigureAwait(false)]
-                : await throttle.ReserveEachAsync(asked, cancellationToken).ConfigureAwait(false);
+                : await waiting.ReserveEachAsync(asked, cancellationToken).ConfigureAwait(false);
             for (var i = 0; i < decisions.Count; i++)
             {
                 answer.Decisions.Add(Write(decisions[i], message.Requests[i].WithGrants, asked[i].Id?.Text, message.Peek));
@@ -101,8 +102,8 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
 
     private ValueTask<Decision> DecideAsync(ThrottleRequest request, Wire.AcquireEachRequest message, CancellationToken cancellationToken) =>
         message.Peek ? throttle.PeekAsync(request, cancellationToken)
-        : message.WhenDue ? throttle.AcquireAsync(request, cancellationToken)
-        : throttle.ReserveAsync(request, cancellationToken);
+        : message.WhenDue ? waiting.AcquireAsync(request, cancellationToken)
+        : waiting.ReserveAsync(request, cancellationToken);
 
     private static Wire.Error ErrorOf(ArgumentException e, int index)
     {

@@ -15,7 +15,8 @@ namespace Throttle.Server.Remote;
 
 /// <summary>Throttle's own gRPC service. Its words, limits and scopes are those of the HTTP API.</summary>
 internal sealed partial class RemoteGrpc(
-    IThrottle throttle, AdminBuckets admin, IRules rules, RemoteRequests requests, RemoteAnswers answers, GrpcReplay replay, ServerOptions? options = null)
+    IThrottle throttle, AdminBuckets admin, IRules rules, RemoteRequests requests, RemoteAnswers answers, GrpcReplay replay,
+    WaitingRequests waiting, ServerOptions? options = null)
     : Service.ThrottleBase
 {
     // An application that embeds the API has no options of a server.
@@ -23,7 +24,7 @@ internal sealed partial class RemoteGrpc(
 
     /// <inheritdoc/>
     [OwnIdempotency]
-    public override Task<Wire.Decision> Acquire(Wire.AcquireRequest request, ServerCallContext context) => AskAsync(throttle.ReserveAsync, request, context);
+    public override Task<Wire.Decision> Acquire(Wire.AcquireRequest request, ServerCallContext context) => AskAsync(waiting.ReserveAsync, request, context);
 
     /// <inheritdoc/>
     [OwnIdempotency]
@@ -34,7 +35,7 @@ internal sealed partial class RemoteGrpc(
     public override Task<Wire.Decision> Hold(Wire.AcquireRequest request, ServerCallContext context)
     {
         request.Hold = true;
-        return AskAsync(throttle.AcquireAsync, request, context);
+        return AskAsync(waiting.AcquireAsync, request, context);
     }
 
     /// <inheritdoc/>

@@ -6,11 +6,12 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Server.Hosting;
 
 namespace Throttle.Server.Http;
 
 /// <summary><c>POST /v1/acquire</c>: one request for permits, or a batch.</summary>
-internal sealed class AcquireEndpoint(IThrottle throttle, IRules rules)
+internal sealed class AcquireEndpoint(IThrottle throttle, IRules rules, WaitingRequests waiting)
 {
     /// <summary>The name of the operation in the OpenAPI document.</summary>
     public const string Name = "acquire";
@@ -66,7 +67,7 @@ internal sealed class AcquireEndpoint(IThrottle throttle, IRules rules)
         id is null || asked.Request.Id is not null ? asked : asked with { Request = asked.Request with { Id = new(id) } };
 
     private ValueTask<Decision> AskOneAsync(in BatchItem asked, string path, CancellationToken cancellationToken) => Misuse.CatchAsync<Decision>(
-        asked.IsPeek ? throttle.PeekAsync : throttle.ReserveAsync, asked.Request, path, cancellationToken);
+        asked.IsPeek ? throttle.PeekAsync : waiting.ReserveAsync, asked.Request, path, cancellationToken);
 
     /// <summary>Decides all requests of a batch, and returns the answers in order. A faulty request gets its fault as the answer. Peeks come last.</summary>
     private async Task<BatchAnswer[]> DecideEachAsync(HttpContext context, List<BatchItem> batch)
@@ -121,7 +122,7 @@ internal sealed class AcquireEndpoint(IThrottle throttle, IRules rules)
     {
         try
         {
-            var decisions = await throttle.ReserveEachAsync(places.ConvertAll(i => batch[i].Request), cancellationToken).ConfigureAwait(false);
+            var decisions = await waiting.ReserveEachAsync(places.ConvertAll(i => batch[i].Request), cancellationToken).ConfigureAwait(false);
             for (var i = 0; i < places.Count; i++)
             {
                 answers[places[i]] = new BatchAnswer(decisions[i], null, batch[places[i]].Request.Id);

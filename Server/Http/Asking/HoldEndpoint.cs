@@ -6,11 +6,12 @@ using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Server.Audit;
+using Throttle.Server.Hosting;
 
 namespace Throttle.Server.Http;
 
 /// <summary><c>/v1/holds</c>: takes permits for an estimated cost, and corrects them when the real cost is known.</summary>
-internal sealed class HoldEndpoint(IThrottle throttle, IRules rules)
+internal sealed class HoldEndpoint(IThrottle throttle, IRules rules, WaitingRequests waiting)
 {
     /// <summary>Adds the endpoints to the server's routes.</summary>
     public static void Map(IEndpointRouteBuilder routes)
@@ -35,7 +36,7 @@ internal sealed class HoldEndpoint(IThrottle throttle, IRules rules)
         var request = new ThrottleRequest(asked.Attributes.Value, asked.Cost, asked.Wait) { Id = id };
         context.CheckRules(rules.Current, request);
         var decision = await Misuse.CatchAsync(
-            throttle.AcquireAsync,
+            waiting.AcquireAsync,
             request,
             "",
             context.RequestAborted).ConfigureAwait(false);

@@ -35,7 +35,8 @@ internal sealed class RedisTarget() : FuzzTarget("redis", "Redis commands, one a
         var admin = new AdminBuckets(throttle, throttle.Rules, new AuditTrail(TimeProvider.System, NullLogger<AuditTrail>.Instance, entries: null), TimeProvider.System);
         var log = new FailureNote<RedisState>();
         var front = new RedisState(
-            throttle, admin, throttle.Rules, throttle.InlineLimits, new ThrottleApiOptions(), new Callers(() => null, null, TimeProvider.System), new RedisOptions(), log);
+            throttle, new(throttle), admin, throttle.Rules, throttle.InlineLimits,
+            new ThrottleApiOptions(), new Callers(() => null, null, TimeProvider.System), new RedisOptions(), log);
         using var replies = new MemoryStream();
         var pipe = PipeWriter.Create(replies, new StreamPipeWriterOptions(leaveOpen: true));
         var commands = Run(front, input, pipe);

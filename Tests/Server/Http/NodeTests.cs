@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core.Rules;
 using Throttle.Server.Hosting;
@@ -95,7 +97,7 @@ public sealed class NodeTests
             version: 1
             rules:
               - { id: jobs, limit: { algorithm: concurrency, limit: 1, lease: 1h } }
-            """);
+            """, o => o.Options.DrainTimeout = TimeSpan.FromHours(1));
         await node.AskAsync("""{"attributes":{}}""");
         using var client = node.NewClient();
         var waiting = client.PostAsync("/v1/acquire", new StringContent("""{"attributes":{},"wait":"5s"}"""));
@@ -116,20 +118,15 @@ public sealed class NodeTests
     [Fact]
     public async Task Stop_RequestThatDoesNotEnd_IsCutOffAfterTheDrainTime()
     {
+        var hanging = new HangingRequests();
         await using var node = await TestNode.StartAsync(
-            """
-            version: 1
-            rules:
-              - { id: jobs, limit: { algorithm: concurrency, limit: 1, lease: 1h } }
-            """,
-            o => o.Options.DrainTimeout = TimeSpan.FromHours(1));
+            configure: server => server.Options.DrainTimeout = TimeSpan.FromHours(1),
+            addServices: services => services.AddSingleton<IStartupFilter>(hanging));
         var clock = new SkippingClock();
         node.Node.Services.GetRequiredService<ServerOptions>().DrainClock = clock;
-        await node.AskAsync("""{"attributes":{}}""");
         using var client = node.NewClient();
-        var waiting = client.PostAsync("/v1/acquire", new StringContent("""{"attributes":{},"wait":"5s"}"""));
-        var engine = Assert.IsType<Throttle.Core.Local.LocalThrottle>(node.Node.Throttle);
-        await Eventually.IsTrueAsync(() => engine.WaiterCount == 1, "the request waits in the engine");
+        var waiting = client.PostAsync("/hangs", null);
+        await hanging.Entered.Task.WaitAsync(Patience.OfTest);
 
         var stop = node.Node.StopAsync();
         await RefusedAsync(client.BaseAddress!);
@@ -167,7 +164,7 @@ public sealed class NodeTests
     }
 
     /// <summary>Waits until nobody listens at the address.</summary>
-    private static Task RefusedAsync(Uri address) => Eventually.IsTrueAsync(
+    internal static Task RefusedAsync(Uri address) => Eventually.IsTrueAsync(
         async () =>
         {
             using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -182,4 +179,19 @@ public sealed class NodeTests
             }
         },
         $"{address} takes no connection after the node was asked to stop");
+
+    private sealed class HangingRequests : IStartupFilter
+    {
+        public TaskCompletionSource Entered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+        {
+            app.Map("/hangs", branch => branch.Run(context =>
+            {
+                Entered.SetResult();
+                return new TaskCompletionSource().Task.WaitAsync(context.RequestAborted);
+            }));
+            next(app);
+        };
+    }
 }

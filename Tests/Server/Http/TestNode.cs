@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Server;
 using Throttle.Server.Grpc;
 using Throttle.Server.Http;
@@ -40,21 +41,22 @@ internal sealed class TestNode : IAsyncDisposable
 
     public string RulesPath => Path.Combine(_folder, "rules.yaml");
 
-    public static async Task<TestNode> StartAsync(string rules = PerClient, Action<ServerBuilder>? configure = null)
+    public static async Task<TestNode> StartAsync(
+        string rules = PerClient, Action<ServerBuilder>? configure = null, Action<IServiceCollection>? addServices = null)
     {
         var folder = Directory.CreateTempSubdirectory("throttle-http-").FullName;
         var path = Path.Combine(folder, "rules.yaml");
         await File.WriteAllTextAsync(path, rules);
-        var server = NewServer();
+        var server = NewServer(addServices);
         (server.Options.Rules, server.Options.VirtualClock) = (path, Start);
         configure?.Invoke(server);
         return new TestNode(await server.StartAsync(), folder);
     }
 
     /// <summary>A server that is to listen on a free port of 127.0.0.1, and not for Redis or gRPC.</summary>
-    public static ServerBuilder NewServer()
+    public static ServerBuilder NewServer(Action<IServiceCollection>? addServices = null)
     {
-        var server = new ServerBuilder(new LocalEngine());
+        var server = new ServerBuilder(new LocalEngine()) { AddServices = addServices };
         server.Options.Urls = ["http://127.0.0.1:0"];
         (server.Get<RedisOptions>().Port, server.Get<GrpcOptions>().Port) = ("0", "0");
         return server;

@@ -33,7 +33,8 @@ internal sealed class PipedConnection : IAsyncDisposable
     {
         var limits = remote is null ? _throttle.InlineLimits : remote(_throttle.InlineLimits);
         var front = new RedisState(
-            _throttle, TestAdmin.Of(_throttle), _throttle.Rules, limits, new ThrottleApiOptions(), TestAdmin.Callers, new RedisOptions(), NullLogger<RedisState>.Instance);
+            _throttle, new(_throttle), TestAdmin.Of(_throttle), _throttle.Rules, limits,
+            new ThrottleApiOptions(), TestAdmin.Callers, new RedisOptions(), NullLogger<RedisState>.Instance);
         Connection = new(front, _context, 1, Clock);
         _running = Connection.RunAsync();
     }

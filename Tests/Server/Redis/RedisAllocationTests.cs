@@ -23,7 +23,8 @@ public sealed class RedisAllocationTests
     {
         await using var throttle = new LocalThrottle(new LocalRules([]));
         var front = new RedisState(
-            throttle, TestAdmin.Of(throttle), throttle.Rules, throttle.InlineLimits, new ThrottleApiOptions(), TestAdmin.Callers, new RedisOptions(), NullLogger<RedisState>.Instance);
+            throttle, new(throttle), TestAdmin.Of(throttle), throttle.Rules, throttle.InlineLimits,
+            new ThrottleApiOptions(), TestAdmin.Callers, new RedisOptions(), NullLogger<RedisState>.Instance);
         var pipe = new Pipe();
         var parser = new RespParser();
         var session = new RedisSession(front, parser, new RespWriter(pipe.Writer), 1, null, null, () => default, CancellationToken.None);

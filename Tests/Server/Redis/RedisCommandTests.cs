@@ -313,18 +313,6 @@ public sealed class RedisCommandTests
     }
 
     [Fact]
-    public async Task Stop_WhileAClientWaits_DoesNotWaitForIt()
-    {
-        await using var node = await RedisNode.StartAsync(Rules, node: server => server.Options.DrainTimeout = TimeSpan.FromHours(1));
-        using var client = node.Connect();
-        client.Ask("THROTTLE.ACQUIRE", "per-client", "42", "20");
-        client.Send(RedisClient.Command("THROTTLE.ACQUIRE", "ATTR", "user", "42", "path", "/api/x", "WAIT", "3600000"));
-        await WaiterAsync(node, 1);
-        await node.Node.StopAsync().WaitAsync(Patience.OfTest);
-        Assert.True(client.IsEnded());
-    }
-
-    [Fact]
     public async Task Metrics_AfterCommands_CountThem()
     {
         await using var node = await RedisNode.StartAsync(Rules);

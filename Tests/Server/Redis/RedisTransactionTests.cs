@@ -141,7 +141,8 @@ public sealed class RedisTransactionTests
     {
         await using var throttle = new LocalThrottle(new LocalRules([]));
         var front = new RedisState(
-            throttle, TestAdmin.Of(throttle), throttle.Rules, throttle.InlineLimits, new ThrottleApiOptions(), TestAdmin.Callers, new RedisOptions(), NullLogger<RedisState>.Instance);
+            throttle, new(throttle), TestAdmin.Of(throttle), throttle.Rules, throttle.InlineLimits,
+            new ThrottleApiOptions(), TestAdmin.Callers, new RedisOptions(), NullLogger<RedisState>.Instance);
         var command = new RespParser();
         command.Read(Encoding.ASCII.GetBytes(RedisClient.Command("ECHO", new string('x', RespLimits.MaxArgumentBytes))), out _);
         var all = new List<RedisTransaction>();

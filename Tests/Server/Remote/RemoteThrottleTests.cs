@@ -60,7 +60,11 @@ public sealed class RemoteThrottleTests
     [Fact]
     public async Task Server_ThatStops_AnswersWhatItHasBeenAsked()
     {
-        await using var node = await TestNode.StartAsync(Rules, GrpcCaller.Listen);
+        await using var node = await TestNode.StartAsync(Rules, server =>
+        {
+            GrpcCaller.Listen(server);
+            server.Options.DrainTimeout = TimeSpan.FromHours(1);
+        });
         using var throttle = new RemoteThrottle(RemoteHarness.AddressOf(node.Node));
         var held = await throttle.AcquireAsync([("job", "1")]);
         var waiting = throttle.AcquireAsync([("job", "1")], maxWait: TimeSpan.FromMinutes(5)).AsTask();
