@@ -40,19 +40,30 @@ internal sealed partial class AskConnection : IDisposable
     {
         var (startedAt, ask) = (_settings.Time.GetTimestamp(), new PendingAsk(request, bytes));
         var patience = _settings.Timeout + AtLeastZero(request.Requests.Count == 0 ? default : request.Requests.Max(one => MessageTime.Read(one.Wait)));
+        AcquireEachResponse answer;
         try
         {
-            return await AskAsync(ask, patience, cancellationToken).ConfigureAwait(false);
+            answer = await AskAsync(ask, patience, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcException) when (isRepeatable && StreamOf(ask) is not null && !cancellationToken.IsCancellationRequested && !_closing.IsCancellationRequested)
         {
-            var (again, spent) = (request.Clone(), _settings.Time.GetElapsedTime(startedAt));
-            foreach (var one in again.Requests)
-            {
-                one.Wait = MessageTime.Write(AtLeastZero(MessageTime.Read(one.Wait) - spent));
-            }
+            return await AskAgainAsync(ask, startedAt, patience, cancellationToken).ConfigureAwait(false);
+        }
 
-            return await AskAsync(new(again, bytes), AtLeastZero(patience - spent), cancellationToken).ConfigureAwait(false);
+        if (!IsCutShort(ask, answer, startedAt))
+        {
+            return answer;
+        }
+
+        // A refusal has taken nothing, so the wait can go on at another server. If there is none, the refusal stands.
+        try
+        {
+            var later = await AskAgainAsync(ask, startedAt, patience, cancellationToken).ConfigureAwait(false);
+            return later.Errors.Count == 0 || cancellationToken.IsCancellationRequested ? later : answer;
+        }
+        catch (Exception e) when (e is RpcException or TimeoutException or ObjectDisposedException)
+        {
+            return answer;
         }
     }
 
@@ -92,6 +103,29 @@ internal sealed partial class AskConnection : IDisposable
     public void Dispose() => _servers.Dispose();
 
     private static TimeSpan AtLeastZero(TimeSpan time) => time > TimeSpan.Zero ? time : TimeSpan.Zero;
+
+    private bool IsCutShort(PendingAsk ask, AcquireEachResponse answer, long startedAt)
+    {
+        if (ask.Request.Requests is not [{ Wait: { } wait }] || answer.Decisions is not [{ Allowed: false, OutcomeUnknown: false }])
+        {
+            return false;
+        }
+
+        var hasTimeLeft = MessageTime.Read(wait) > _settings.Time.GetElapsedTime(startedAt);
+        return hasTimeLeft && StreamOf(ask) is { IsServerStopping: true };
+    }
+
+    private Task<AcquireEachResponse> AskAgainAsync(PendingAsk ask, long startedAt, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        var again = ask.Request.Clone();
+        var spent = _settings.Time.GetElapsedTime(startedAt);
+        foreach (var one in again.Requests)
+        {
+            one.Wait = MessageTime.Write(AtLeastZero(MessageTime.Read(one.Wait) - spent));
+        }
+
+        return AskAsync(new(again, ask.Bytes), AtLeastZero(patience - spent), cancellationToken);
+    }
 
     private async Task<AcquireEachResponse> AskAsync(PendingAsk ask, TimeSpan patience, CancellationToken cancellationToken)
     {

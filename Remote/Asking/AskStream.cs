@@ -54,6 +54,9 @@ internal sealed class AskStream : IDisposable
     /// <summary>Whether the stream takes requests.</summary>
     public bool IsOpen => !_isClosing;
 
+    /// <summary>Whether the server has announced its stop, after which it cuts waits short.</summary>
+    public bool IsServerStopping { get; private set; }
+
     /// <summary>Whether the stream has carried all that a proxy allows, which says nothing against its server.</summary>
     public bool IsFull => Volatile.Read(ref _bytes) > MaxBytes;
 
@@ -165,6 +168,7 @@ internal sealed class AskStream : IDisposable
         }
         else if (answer.Number == 0)
         {
+            IsServerStopping = true;
             Retire();
         }
         else if (_open.TryRemove(answer.Number, out var asked))

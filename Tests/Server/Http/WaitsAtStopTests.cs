@@ -50,6 +50,24 @@ public sealed class WaitsAtStopTests
         Assert.Equal((false, null), (decision.IsAllowed, decision.Error));
     }
 
+    [Fact]
+    public async Task Stop_WhileAGrpcCallerWaits_LetsItGoOnAtAnotherServer()
+    {
+        await using var one = await StartSpentAsync(Token);
+        await using var other = await StartSpentAsync(Token);
+        using var throttle = RemoteThrottle.Create($"{RemoteHarness.AddressOf(one.Node)},{RemoteHarness.AddressOf(other.Node)}");
+        var waiting = throttle.AcquireAsync([("job", "1")], maxWait: TimeSpan.FromMinutes(30)).AsTask();
+        await Eventually.IsTrueAsync(() => HasWaiter(one) || HasWaiter(other), "the request waits at a server");
+        var staying = HasWaiter(one) ? other : one;
+
+        await StopAsync(staying == one ? other : one);
+        await Eventually.IsTrueAsync(() => HasWaiter(staying), "the request waits at the other server");
+        staying.Node.VirtualClock!.Advance(TimeSpan.FromMinutes(1));
+
+        var decision = await waiting;
+        Assert.Equal((true, null), (decision.IsAllowed, decision.Error));
+    }
+
     [Theory]
     [InlineData(Lease)]
     [InlineData(Token)]
@@ -64,6 +82,8 @@ public sealed class WaitsAtStopTests
         Assert.Contains("allowed,0", client.Read(), StringComparison.Ordinal);
         Assert.True(client.IsEnded());
     }
+
+    private static bool HasWaiter(TestNode node) => node.Node.Throttle is LocalThrottle { WaiterCount: 1 };
 
     private static async Task<TestNode> StartSpentAsync(string limit)
     {
@@ -80,7 +100,6 @@ public sealed class WaitsAtStopTests
     /// <summary>Stops the server once a caller waits, within a tenth of its time.</summary>
     private static async Task StopAsync(TestNode node)
     {
-        var engine = Assert.IsType<LocalThrottle>(node.Node.Throttle);
         await Eventually.IsTrueAsync(IsWaitingAsync, "the request waits in the engine");
         var clock = new SkippingClock();
         node.Node.Services.GetRequiredService<ServerOptions>().DrainClock = clock;
@@ -92,8 +111,8 @@ public sealed class WaitsAtStopTests
         // A request with an id reserves its permit, and waits outside the bucket.
         async Task<bool> IsWaitingAsync()
         {
-            var next = await engine.PeekAsync(new([("job", "1")]));
-            return engine.WaiterCount == 1 || next.RetryAfter == TimeSpan.FromMinutes(2);
+            var next = await node.Node.Throttle.PeekAsync(new([("job", "1")]));
+            return HasWaiter(node) || next.RetryAfter == TimeSpan.FromMinutes(2);
         }
     }
 }
