@@ -15,6 +15,7 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
 
     private readonly RowSweep _rows;
     private readonly BucketOwner _owner;
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private LeaveReason _reason = LeaveReason.Evicted;
 
     // Ends the wait for the grain, which cannot start while its shard waits for this owner to leave.
@@ -30,7 +31,7 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
 
     public MembershipVersion RegisteredAt => MembershipVersion.MinValue;
 
-    public Task Ended => Task.CompletedTask;
+    public Task Ended => _ended.Task;
 
     private bool IsAdopted => _owner.Activation != this;
 
@@ -59,6 +60,7 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
             }
 
             _owner.ContinueIn(grain);
+            _ended.SetResult();
             return _owner;
         }
     }
@@ -122,6 +124,7 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
             _owner.End();
             await BucketLoader.StoreAtEndAsync(_owner);
             _owner.Tenancy.End(_reason);
+            _ended.SetResult();
         }
     }
 
