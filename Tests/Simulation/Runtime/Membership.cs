@@ -36,16 +36,22 @@ internal sealed class Membership(Silo silo) : IClusterMembershipService
     public ValueTask Refresh(MembershipVersion minimumVersion = default, CancellationToken cancellationToken = default)
     {
         var read = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        silo.After(TimeSpan.TicksPerMillisecond, "reads the members", () =>
+        silo.After(TimeSpan.TicksPerMillisecond, "reads the members", Read);
+        return new(read.Task);
+
+        void Read()
         {
-            // Without a connection, there is no answer.
+            // Without a connection, there is no answer. A caller that needs a version gets it when the connection is back.
             if (silo.Cluster.Network.ReachesStorage(silo))
             {
                 silo.See(silo.Cluster.Members);
                 read.SetResult();
             }
-        });
-        return new(read.Task);
+            else if (minimumVersion != default)
+            {
+                silo.After(TimeSpan.TicksPerSecond, "reads the members", Read);
+            }
+        }
     }
 
     public Task<bool> TryKill(SiloAddress siloAddress) => throw new NotSupportedException();

@@ -5,7 +5,8 @@ internal sealed record StopSilo(long At, string Silo, long For) : Fault(At, For)
 {
     public override bool Do(Run run)
     {
-        if (run.SiloAt(Silo) is not { } silo)
+        // Orleans runs the stop of a silo only once.
+        if (run.SiloAt(Silo) is not { IsStopping: false } silo)
         {
             return false;
         }
