@@ -121,6 +121,23 @@ public sealed class LongTailTests : SleepingBucketTests
         Assert.Equal((3_999, 0), (await cluster.TakeAsync("1"), cluster.Silos[0].Sleeping()));
     }
 
+    [Fact]
+    public async Task Evict_WhileACallWithoutGrainWaitsForStorage_CompletesWhenItHasLeft()
+    {
+        await using var cluster = await StartWithQuotaAsync();
+        cluster.Storage.Hold(StorageOperation.Write);
+        var taking = cluster.TakeAsync("1", 6_000);
+        await Eventually.IsTrueAsync(() => cluster.Storage.Waiting > 0, "the call waits for storage");
+        var owned = cluster.Silos[0].Owned();
+
+        var evicting = owned.TableOf("hourly").Entries.Find("1")!.EvictAsync();
+
+        Assert.False(evicting.IsCompleted);
+        cluster.Storage.Release();
+        await evicting.WaitAsync(Patience.OfTest);
+        Assert.Equal(4_000, await taking);
+    }
+
     [Theory]
     [InlineData(StorageFault.FailsBefore)]
     [InlineData(StorageFault.FailsAfter)]
