@@ -95,7 +95,8 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
     public async Task CompareAsync(CancellationToken cancellationToken)
     {
         var others = await AskAsync([.. _agents.ActiveSilos.Where(silo => !silo.Equals(_self.SiloAddress))], cancellationToken).ConfigureAwait(false);
-        others.RemoveAll(other => other.UncertainTicks > MostUncertainTicks);
+        others = others.ConvertAll(AtLeast);
+        others.RemoveAll(other => other is { UncertainTicks: > MostUncertainTicks, AheadTicks: <= PauseTicks });
         if (others.Count == 0)
         {
             return;
@@ -114,6 +115,10 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
             ? _clock.Now + first.AheadTicks - _time.GetUtcNow().UtcTicks
             : Middle([0, .. others.Select(other => other.WallClockAheadTicks)]));
     }
+
+    /// <summary>A slow answer is too vague to follow, but it still shows how far the other silo is ahead at least.</summary>
+    private static Other AtLeast(Other other) =>
+        other.UncertainTicks > MostUncertainTicks ? other with { AheadTicks = other.AheadTicks - other.UncertainTicks } : other;
 
     private static string Describe(TimeSpan difference) =>
         FormattableString.Invariant($"{difference.Duration().TotalSeconds:0.#} s {(difference > TimeSpan.Zero ? "ahead of" : "behind")}");

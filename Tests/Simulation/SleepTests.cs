@@ -29,7 +29,7 @@ public sealed class SleepTests
     [Theory]
     [InlineData(nameof(SiloMode.Sleeping), "810017,810149,830073,830933,831093,851192,851617,851664,851990,901020,921506,940375,961965,1050688,1090816")]
     [InlineData(nameof(SiloMode.LongTail), "820019,820304,840920,841319,910212,910590,931050,931232,951875,970125,981200,981955")]
-    [InlineData(nameof(SiloMode.LongTail), "1030897,1040219,1040360,1060502,1081717,1080095,1330294,1371694,1371894,1372054")]
+    [InlineData(nameof(SiloMode.LongTail), "1030897,1040219,1040360,1060502,1081717,1080095,1330294,1371694,1371894,1420598")]
     public async Task Story_ThatHasFoundAFault_KeepsEveryPromise(string mode, string seeds)
     {
         var output = await SimulatedSeeds.RunAsync("--mode", mode, "--seeds", seeds, "--no-progress", "--no-shrink");
