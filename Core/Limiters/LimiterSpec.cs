@@ -41,6 +41,9 @@ public abstract record LimiterSpec
     /// </remarks>
     public abstract long RefillTicks { get; }
 
+    /// <summary>The most ticks for which permits that were taken still count, also in part.</summary>
+    internal virtual long LongestUseTicks => RefillTicks;
+
     /// <summary>How many permits the limit allows in which time, for the numbers of a valid rule.</summary>
     public abstract Quota Quota { get; }
 

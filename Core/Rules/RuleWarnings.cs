@@ -1,4 +1,3 @@
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
@@ -23,7 +22,7 @@ internal static class RuleWarnings
             return null;
         }
 
-        var lasting = longLimits.Max(PresumedUse.LongestTicks);
+        var lasting = longLimits.Max(limit => limit.LongestUseTicks);
         var remedy = rule.Limit is SpacingSpec ? "durability: persisted" : "durability: persisted, or on-error: allow";
         return $"after a crash, this limit in memory presumes even new keys used for up to {Durations.Format(lasting)}; use {remedy}.";
     }

@@ -8,14 +8,10 @@ namespace Throttle.Core.Buckets.Ops;
 /// </summary>
 internal static class PresumedUse
 {
-    /// <summary>Returns the most ticks for which a presumption lasts. A sliding window counts permits for up to two windows.</summary>
-    public static long LongestTicks(LimiterSpec limit) =>
-        limit is SlidingWindowSpec sliding ? Math.Max(limit.RefillTicks, 2 * sliding.WindowTicks) : limit.RefillTicks;
-
     /// <summary>Returns a bucket that was spent at the loss; null if it would be full by now.</summary>
     public static Bucket? Create(LimiterSpec limit, long lostAt, long now)
     {
-        if (lostAt <= 0 || now - lostAt > LongestTicks(limit))
+        if (lostAt <= 0 || now - lostAt > limit.LongestUseTicks)
         {
             return null;
         }

@@ -32,6 +32,8 @@ public sealed record SlidingWindowSpec(long Limit, long WindowTicks) : LimiterSp
     /// <inheritdoc/>
     public override Quota Quota => new(Limit, WindowTicks);
 
+    internal override long LongestUseTicks => AtLeastLockout(2 * WindowTicks);
+
     /// <inheritdoc/>
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
         VisitWithLockout(visitor, new SlidingWindow(Limit, WindowTicks));
