@@ -127,7 +127,8 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
     {
         var limits = Limits.Where(limit => limit.From <= to && limit.To >= from).Select(limit => (QueueSpec)limit.Limit).Distinct().ToArray();
         var interval = limits.Min(limit => limit.IntervalTicks);
-        return 1 + limits.Length + (rule.IsPersisted() && cluster.Disk.WasSlow ? 1 : 0)
+        var wasSlow = cluster.Disk.WasSlow || cluster.Disk.TimeOuts.Exists(at => at <= from && from <= at + LongestWrite);
+        return 1 + limits.Length + (rule.IsPersisted() && wasSlow ? 1 : 0)
             + ((Tolerance.Of(cluster, from, to) + (rule.IsPersisted() ? LongestWrite : 0)) / interval)
             + cluster.Splits.Sum(split => TurnsIn(Math.Max(from, split.From), Math.Min(to, split.Silo.EndedAt ?? to), interval));
     }

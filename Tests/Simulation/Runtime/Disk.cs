@@ -29,4 +29,7 @@ internal sealed class Disk
 
     /// <summary>Whether operations have ever been slow.</summary>
     public bool WasSlow { get; private set; }
+
+    /// <summary>The instants at which operations of a silo without a connection gave up, after seconds.</summary>
+    public List<long> TimeOuts { get; } = [];
 }

@@ -63,6 +63,7 @@ internal sealed class NodeStorage(Silo silo) : IGrainStorage
         var delay = fate.Between(name, Millisecond / 10, isSlow ? 8000 * Millisecond : 2 * Millisecond);
         if (!silo.Cluster.Network.ReachesStorage(silo))
         {
+            Disk.TimeOuts.Add(timeline.Now + ConnectionTimeout);
             silo.After(ConnectionTimeout, $"storage cannot be reached: {what}", () => answer.SetException(new IOException("The storage cannot be reached.")));
             return answer.Task;
         }
