@@ -8,7 +8,8 @@ namespace Throttle.Server.Hosting;
 /// requests in flight finish. They get at most two thirds of the time, so that a silo can hand over its buckets in the rest.
 /// </summary>
 internal sealed class RequestDrain(
-    IServer server, IHostApplicationLifetime lifetime, ServerOptions options, WaitingRequests waiting, bool isAlone) : IHostedLifecycleService
+    IServer server, IHostApplicationLifetime lifetime, ServerOptions options, WaitingRequests waiting, bool isAlone)
+    : IHostedLifecycleService
 {
     private int _hasDelayed;
 

@@ -32,7 +32,8 @@ internal sealed class RedisConnection : IDisposable
         (_front, _connection, _time) = (front, connection, time);
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         _writer = new(connection.Transport.Output);
-        _session = new(front, _parser, _writer, id, connection.RemoteEndPoint, connection.LocalEndPoint, FlushAsync, connection.ConnectionClosed);
+        _session = new(
+            front, _parser, _writer, id, connection.RemoteEndPoint, connection.LocalEndPoint, FlushAsync, connection.ConnectionClosed);
         connection.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(static state => ((RedisConnection)state).Look(), this);
         _stop = stopping.UnsafeRegister(static state => ((RedisConnection)state!)._connection.Transport.Input.CancelPendingRead(), this);
     }

@@ -22,7 +22,7 @@ internal sealed class RedisConnectionHandler(RedisState front) : ConnectionHandl
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {
-            // The client has disconnected, or the node stops. Permits that the client waited for were given back.
+            // The client has disconnected, or a stop has run out of time. Permits that the client waited for were given back.
         }
         catch (Exception e)
         {

@@ -24,7 +24,8 @@ internal sealed partial class RemoteGrpc(
 
     /// <inheritdoc/>
     [OwnIdempotency]
-    public override Task<Wire.Decision> Acquire(Wire.AcquireRequest request, ServerCallContext context) => AskAsync(waiting.ReserveAsync, request, context);
+    public override Task<Wire.Decision> Acquire(Wire.AcquireRequest request, ServerCallContext context) =>
+        AskAsync(waiting.ReserveAsync, request, context);
 
     /// <inheritdoc/>
     [OwnIdempotency]

@@ -122,7 +122,8 @@ internal sealed class AcquireEndpoint(IThrottle throttle, IRules rules, WaitingR
     {
         try
         {
-            var decisions = await waiting.ReserveEachAsync(places.ConvertAll(i => batch[i].Request), cancellationToken).ConfigureAwait(false);
+            var requests = places.ConvertAll(i => batch[i].Request);
+            var decisions = await waiting.ReserveEachAsync(requests, cancellationToken).ConfigureAwait(false);
             for (var i = 0; i < places.Count; i++)
             {
                 answers[places[i]] = new BatchAnswer(decisions[i], null, batch[places[i]].Request.Id);
