@@ -20,8 +20,12 @@ public sealed class PauseTests
         Assert.Equal((200, """{"paused":true,"retryAfter":5,"rules":[{"rule":"calls","key":"a","retryAfter":5}]}"""), paused);
         Assert.Equal(429, (await node.AskAsync("""{"attributes":{"host":"a"}}""")).Item1);
         Assert.Equal((200, """{"outcome":"expired","wait":0}"""), await node.AskAsync("""{"attributes":{"host":"a"},"at":1767225600}""", "/v1/start"));
+        var clock = node.Node.VirtualClock!;
+        var timers = clock.TimerCount;
         var waiting = node.AskAsync("""{"attributes":{"host":"a"},"wait":9}""");
+        await Eventually.IsTrueAsync(() => clock.TimerCount > timers, "the request waits for the end of the pause");
         await node.AdvanceAsync("5s");
+        Assert.Equal(200, (await waiting).Status);
         Assert.Contains("\"delay\":0,", (await waiting).Item2, StringComparison.Ordinal);
         Assert.Contains("\"delay\":0.5,", (await node.AskAsync("""{"attributes":{"host":"a"},"wait":9}""")).Item2, StringComparison.Ordinal);
     }
