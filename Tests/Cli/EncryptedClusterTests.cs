@@ -14,6 +14,7 @@ using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains;
 using Throttle.Server;
+using Throttle.Server.Grpc;
 using Throttle.Server.Hosting;
 using Throttle.Server.Redis;
 using Throttle.Silo;
@@ -245,6 +246,7 @@ public sealed partial class EncryptedClusterTests : IAsyncLifetime
         (server.Options.Urls, server.Options.Rules) = (["http://127.0.0.1:0"], _folder.PathOf("rules.yaml"));
         server.Options.Log = ["Error"];
         server.Get<RedisOptions>().Port = "0";
+        server.Get<GrpcOptions>().Port = "0";
         var member = server.Get<MemberOptions>();
         (member.SiloPort, member.GatewayPort) = (FreePorts.Take(), FreePorts.Take());
         if (redis is null)
