@@ -13,6 +13,7 @@ using Throttle.Cli.Serving;
 using Throttle.Cli.Simulating;
 using Throttle.Cli.Tokens;
 using Throttle.Cli.Usages;
+using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Server;
 using Throttle.Server.Hosting;
@@ -119,7 +120,8 @@ internal static class ThrottleCommand
         var faults = command.Subcommands.Count > 0
             ? [$"'{parsed.UnmatchedTokens[0]}' is not a command; use {string.Join(", ", command.Subcommands.Select(c => c.Name))}."]
             : parsed.Errors.Select(error => error.Message.ReplaceLineEndings(" ")).Distinct(StringComparer.Ordinal);
-        var text = Passwords.Hide(string.Join(' ', faults), parsed).Replace(" \t", " ", StringComparison.Ordinal);
+        var words = parsed.Tokens.Select(token => token.Value);
+        var text = Passwords.Hide(string.Join(' ', faults), words, parsed.UnmatchedTokens).Replace(" \t", " ", StringComparison.Ordinal);
         terminal.Error.WriteLine($"throttle: {Tables.Printable(text)} See '{name} --help'.");
         return ExitCodes.Error;
     }

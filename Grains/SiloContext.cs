@@ -28,9 +28,6 @@ internal sealed partial class SiloContext(
     IGrainContextAccessor current,
     ILogger<SiloContext> log)
 {
-    /// <summary>The name of the grain storage for buckets and rules.</summary>
-    public const string StorageName = ThrottleProviders.Storage;
-
     public ClusterRules Rules { get; } = rules;
 
     public MonotonicClock Clock { get; } = clock;
@@ -91,12 +88,7 @@ internal sealed partial class SiloContext(
     /// <summary>Logs each failure in full. Callers receive only its reason and its id.</summary>
     public FailureLog Failures { get; } = new((failure, whose, thrown) => LogFailed(new BucketLog(log, TimeProvider.System), thrown, whose, failure.Id), TimeProvider.System);
 
-    public MeasuredStorage Storage { get; } = new(
-        SafeKeyStorage.Around(
-            services.GetKeyedService<IGrainStorage>(StorageName) ?? throw new InvalidOperationException(
-                $"The silo has no grain storage named '{StorageName}', which Throttle's grains need for rules and buckets; add it, "
-                + $"for example with AddMemoryGrainStorage(\"{StorageName}\") or AddRedisGrainStorage(\"{StorageName}\", …).")),
-        new(clock, realTime));
+    public MeasuredStorage Storage { get; } = new(SafeKeyStorage.Around(GrainStorage.Of(services)), new(clock, realTime));
 
     [LoggerMessage(41, LogLevel.Warning, "{Whose} could not be prepared or stored (failure {Id})")]
     private static partial void LogFailed(ILogger log, Exception reason, string whose, string? id);

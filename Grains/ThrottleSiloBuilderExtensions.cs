@@ -9,6 +9,7 @@ using Orleans.Serialization.Configuration;
 using Throttle.AspNetCore.Queues;
 using Throttle.Client;
 using Throttle.Client.Rules;
+using Throttle.Core.Audit;
 using Throttle.Core.Engine;
 using Throttle.Core.Local;
 using Throttle.Core.Queues;
@@ -25,6 +26,8 @@ using Throttle.Grains.Reports;
 using Throttle.Grains.Routing;
 using Throttle.Grains.Rules;
 using Throttle.Grains.Snapshots;
+using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
 using Throttle.Remote.Hosting;
 
 namespace Throttle.Grains;
@@ -98,6 +101,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton(provider => new MonotonicClock(
             provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains)));
+        services.TryAddKeyedSingleton(GrainStorage.StoreKey, (provider, _) => GrainStorage.GetProvider(provider));
         services.AddClusterRules();
         services.TryAddSingleton(CreateInstruments);
         services.AddOwnership();
@@ -110,6 +114,8 @@ public static class ThrottleSiloBuilderExtensions
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<Presumptions>());
         services.TryAddSingleton<BucketContext>();
         services.TryAddSingleton<IBucketList, ClusterBucketList>();
+        services.TryAddSingleton<RecordCodec>();
+        services.TryAddSingleton<IErasure, ClusterErasure>();
         services.TryAddSingleton<SiloReports>();
         services.TryAddSingleton<INodes>(CreateOverHosts<ClusterNodes>);
 
@@ -133,7 +139,7 @@ public static class ThrottleSiloBuilderExtensions
     private static void AddMembership(IServiceCollection services)
     {
         services.TryAddSingleton<HostMembership>();
-        services.TryAddSingleton<FirstHost>();
+        services.TryAddSingleton(provider => new FirstHost(provider.GetRequiredService<HostMembership>(), GrainStorage.Of(provider)));
         services.TryAddSingleton<ClusterLosses>();
         services.TryAddSingleton<SiloAgentReferences>();
         services.TryAddSingleton<Func<SiloAddress, ISiloAgent>>(provider => provider.GetRequiredService<SiloAgentReferences>().Find);

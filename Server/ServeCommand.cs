@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Throttle.Core;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Server;
@@ -34,7 +35,8 @@ public static class ServeCommand
         if (parsed.Action is ParseErrorAction)
         {
             var faults = parsed.Errors.Select(fault => fault.Message.ReplaceLineEndings(" ")).Distinct(StringComparer.Ordinal);
-            error.WriteLine($"throttle: {Passwords.Hide(string.Join(' ', faults), parsed)} See --help.");
+            var words = parsed.Tokens.Select(token => token.Value);
+            error.WriteLine($"throttle: {Passwords.Hide(string.Join(' ', faults), words, parsed.UnmatchedTokens)} See --help.");
             return 1;
         }
 

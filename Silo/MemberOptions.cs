@@ -1,4 +1,7 @@
 using System.ComponentModel.DataAnnotations;
+using Throttle.Core;
+using Throttle.Grains.Stores;
+using Throttle.Persistence.Redis;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Stores;
 

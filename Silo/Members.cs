@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using Throttle.Client.Connections;
 using Throttle.Core.Certificates;
 using Throttle.Core.Time;
+using Throttle.Grains.Stores;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Stores;
 

@@ -20,6 +20,7 @@ using Throttle.Core.Inline;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Grains;
+using Throttle.Grains.Stores;
 using Throttle.Server.Hosting;
 using Throttle.Server.Http;
 using Throttle.Silo.Data;

@@ -12,8 +12,12 @@ using Throttle.Core.Time;
 using Throttle.Grains;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Stores;
+using Throttle.Grains.Upkeep;
+using Throttle.Persistence.Redis;
 using Throttle.Server.Hosting;
 using Throttle.Server.Http;
+using Throttle.Silo.Backups;
 using Throttle.Silo.Data;
 using Throttle.Silo.Stores;
 
@@ -26,10 +30,9 @@ namespace Throttle.Silo;
 /// <param name="store">The connection to Redis or PostgreSQL; null if the data is elsewhere.</param>
 /// <param name="data">The folder for the data of a silo that runs alone. If both are null, all data is in memory.</param>
 /// <param name="certificate">The certificate for the connections of the cluster; null if they are not encrypted.</param>
-internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buckets, MemberAddresses addresses, SharedStore? store, DataFolder? data, CertificateFiles? certificate)
+internal sealed class SiloSetup(MemberOptions member, BucketOptions buckets, MemberAddresses addresses, SharedStore? store, DataFolder? data, CertificateFiles? certificate)
 {
     private const string StorageName = "throttle";
-    private const int LeastSilentTicks = 4;
     private static readonly TimeSpan NoCollection = TimeSpan.FromDays(3650);
 
     /// <summary>Configures a silo.</summary>
@@ -50,7 +53,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
 
         if (!orleans.GetSection($"GrainStorage:{StorageName}").Exists())
         {
-            AddStorage(silo);
+            AddStorage(silo, hasRuleFile: context.RuleFile is not null);
         }
 
         silo.UseThrottleServerDefaults().AddThrottleGrains(grains =>
@@ -66,11 +69,23 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
             grains.MonitoredKeys = context.Options.TopKeys;
         });
         AddExtras(silo, orleans, context);
-        AddUpkeep(silo, context);
+        if (data is not null)
+        {
+            AddFolderReports(silo, data);
+        }
     }
 
-    /// <summary>Adds the services that list, expire and erase records.</summary>
-    partial void AddUpkeep(ISiloBuilder silo, EngineContext context);
+    private static void AddFolderReports(ISiloBuilder silo, DataFolder folder)
+    {
+        silo.Services.AddSingleton<IHealthWarning>(folder);
+        silo.AddStartupTask(
+            (_, _) =>
+            {
+                folder.ReportRules();
+                return Task.CompletedTask;
+            },
+            ServiceLifecycleStage.Active + 1);
+    }
 
     private void AddExtras(ISiloBuilder silo, IConfiguration orleans, EngineContext context)
     {
@@ -139,7 +154,7 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
         RestoringMembershipTable.AddTo(silo, store);
     }
 
-    private void AddStorage(ISiloBuilder silo)
+    private void AddStorage(ISiloBuilder silo, bool hasRuleFile)
     {
         if (((IRecords?)store ?? data?.Records) is not { } records)
         {
@@ -147,20 +162,18 @@ internal sealed partial class SiloSetup(MemberOptions member, BucketOptions buck
             return;
         }
 
-        // A store that is silent for longer than callers wait is of no use to them.
-        var patience = Math.Max(LeastSilentTicks, (int)(Timeouts.OfCall(buckets.AnswerTimeout) / StoreWatch.TickInterval));
-        var circuit = new StoreCircuit(records, store?.Address.ToString() ?? "The data folder", patience);
-        silo.Services.AddSingleton(circuit).AddSingleton<IRecords>(circuit).AddSingleton<IStoreHealth>(circuit).AddSingleton<IHealthWarning>(circuit);
-        silo.Services.AddSingleton<IStoreState>(circuit);
-        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StoreWatch>();
-        silo.Services.AddKeyedSingleton<IGrainStorage, RecordStorage>(StorageName);
+        silo.Services.AddStore(provider =>
+        {
+            var check = new StoredRulesCheck(records, provider.GetRequiredService<RecordCodec>(), hasRuleFile);
+            return new(records, store?.Address.ToString() ?? "The data folder", member.JoinTimeout, check.FindFaultAsync);
+        });
+        silo.Services.AddSingleton<IStoreState, StoreState>();
         if (store is not null)
         {
             var kind = new ServerStore(store.Address is RedisAddress ? ServerStore.Redis : ServerStore.Postgres);
             silo.Services.AddSingleton(kind).AddSingleton<IGrainPropertiesProvider>(kind);
-            silo.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<StoreRisks>(provider, store))
-                .AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<StoreRisks>())
-                .AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreRisks>());
+            silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
+                provider => ActivatorUtilities.CreateInstance<MemberWatch>(provider, store));
         }
     }
 

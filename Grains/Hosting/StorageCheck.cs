@@ -41,7 +41,7 @@ internal sealed class StorageCheck(IServiceProvider services, HostMembership hos
     /// <summary>Finds the faults that show even while the cluster has no record.</summary>
     private string? FaultOfProvider(string store)
     {
-        var provider = services.GetRequiredKeyedService<IGrainStorage>(ThrottleProviders.Storage);
+        var provider = GrainStorage.Of(services);
         var serializer = provider.GetType().GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
             .Select(field => field.GetValue(provider)).OfType<IGrainStorageSerializer>();
         return store == ServerStore.Postgres ? "the servers keep them in PostgreSQL, in tables that no provider of Orleans reads"

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
 using Throttle.Client;
 using Throttle.Grains.Interfaces;
@@ -7,7 +6,7 @@ using Throttle.Grains.Rules;
 namespace Throttle.Grains.Membership;
 
 /// <summary>Recognizes the first silo that brings Throttle into an existing cluster. The silos that ended before it have lost no buckets.</summary>
-internal sealed class FirstHost(HostMembership hosts, [FromKeyedServices(ThrottleProviders.Storage)] IGrainStorage? storage = null)
+internal sealed class FirstHost(HostMembership hosts, IGrainStorage? storage = null)
 {
     // Orleans' memory storage consists of grains, so it cannot answer while no silo is active.
     private TimeSpan Patience => TimeSpan.FromSeconds(hosts.Outsiders.Any() ? 30 : 5);

@@ -21,7 +21,7 @@ namespace Throttle.Grains.Rules;
 [GrainType("throttle-rules")]
 internal sealed partial class RuleGrain(
     IGrainContext grainContext,
-    [PersistentState(RuleGrain.StateName, SiloContext.StorageName)] IPersistentState<RulesRecord> stored,
+    [PersistentState(RuleGrain.StateName, GrainStorage.StoreKey)] IPersistentState<RulesRecord> stored,
     SiloContext context,
     RuleRollout rollout,
     ILogger<RuleGrain> log) : IGrainBase, IRuleGrain, IPurgeGrain, IIncomingGrainCallFilter, IDisposable

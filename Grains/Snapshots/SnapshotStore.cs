@@ -1,7 +1,5 @@
 using System.Security.Cryptography;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Orleans.Storage;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Snapshots;
@@ -11,9 +9,7 @@ namespace Throttle.Grains.Snapshots;
 /// The record names a snapshot before its first page is written, and until its last page is deleted. So no crash leaves a page with client keys
 /// that nobody finds again.
 /// </remarks>
-internal sealed partial class SnapshotStore(
-    SiloContext silo, ILocalSiloDetails self, [FromKeyedServices(ThrottleProviders.Storage)] IGrainStorage provider,
-    ILogger<SnapshotStore> log)
+internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails self, IServiceProvider services, ILogger<SnapshotStore> log)
 {
     public const string Kind = "snapshot";
     public const string PageKind = "rows";
@@ -28,8 +24,8 @@ internal sealed partial class SnapshotStore(
 
     public static RecordName Name { get; } = new(Kind, GrainType, Kind);
 
-    /// <summary>Whether the storage outlasts the cluster. Orleans' memory storage consists of grains.</summary>
-    public bool IsLasting { get; } = provider.GetType().FullName != "Orleans.Storage.MemoryGrainStorage";
+    /// <summary>Whether the storage outlasts the cluster.</summary>
+    public bool IsLasting { get; } = !GrainStorage.IsInMemory(services);
 
     private string Self => self.SiloAddress.ToParsableString();
 

@@ -36,4 +36,7 @@ internal interface IRecords
     /// <summary>Removes the bytes of deleted records from the store's files, if the store lets a client do so. Only SQLite does.</summary>
     /// <returns>False if another program's read keeps the bytes for now.</returns>
     Task<bool> ScrubAsync() => Task.FromResult(true);
+
+    /// <summary>Describes the settings of the store that put data at risk, without its address; null if there are none.</summary>
+    Task<string?> FindRiskAsync() => Task.FromResult<string?>(null);
 }

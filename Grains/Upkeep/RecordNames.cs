@@ -29,6 +29,9 @@ internal static class RecordNames
     /// <summary>The <see cref="ClockMark"/>.</summary>
     public static RecordName Clock { get; } = new("clock", "throttle-sweep", "clock");
 
+    /// <summary>The marker of an import that has not finished.</summary>
+    public static RecordName Import { get; } = new("import", "throttle-import", "unfinished");
+
     public static IEnumerable<RecordName> OverridePages => Enumerable.Range(0, StoredOverrides.PageCount).Select(number => Rules with { State = $"{Overrides}-{number}" });
 
     /// <summary>Returns the state name without the number of a page.</summary>

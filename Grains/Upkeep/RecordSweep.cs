@@ -10,8 +10,8 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Upkeep;
 
 /// <summary>
-/// Reads the whole store again and again, to delete expired records and to find unreadable ones. The first server in the order of addresses does
-/// this, because own silos cannot. Two sweeps at once do no harm.
+/// Reads the whole store again and again, to delete expired records and to find unreadable ones. Of the hosts that can, the first in
+/// the order of addresses does this. Two sweeps at once do no harm.
 /// </summary>
 internal sealed partial class RecordSweep(
     IRecords records, RecordCodec codec, UnreadableRecords unreadable, SiloContext context, SiloAgents agents, HostMembership hosts, ILocalSiloDetails self,
@@ -39,7 +39,7 @@ internal sealed partial class RecordSweep(
     public void Dispose() => _loops.Dispose();
 
     private bool CanSweep(SiloAddress silo) =>
-        silo.Equals(self.SiloAddress) || hosts.ActiveHosts.Any(host => host.Silo.Equals(silo) && host.Properties.ContainsKey(ServerStore.Property));
+        silo.Equals(self.SiloAddress) || hosts.ActiveHosts.Any(host => host.Silo.Equals(silo) && SweepingHost.Is(host.Properties));
 
     private Task Start(CancellationToken cancellationToken)
     {

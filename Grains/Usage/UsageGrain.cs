@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Usage;
 
@@ -11,7 +12,7 @@ namespace Throttle.Grains.Usage;
 [GrainType("throttle-usage")]
 internal sealed partial class UsageGrain(
     IGrainContext grainContext,
-    [PersistentState("usage", SiloContext.StorageName)] IPersistentState<UsageRecord> stored,
+    [PersistentState("usage", GrainStorage.StoreKey)] IPersistentState<UsageRecord> stored,
     SiloContext context,
     ILogger<UsageGrain> log) : IGrainBase, IUsageGrain
 {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Throttle.Core;
 using Throttle.Core.Text;
 
 namespace Throttle.Server.Hosting;

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Data;
 using Throttle.Silo.Stores;

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
 
 namespace Throttle.Silo.Backups;
@@ -19,7 +20,7 @@ internal sealed class StoreExport(IRecords records, RecordCodec codec, Action<Re
     {
         if (await records.ReadAsync(StoreImport.Unfinished).ConfigureAwait(false) is not null)
         {
-            throw new IOException(StoreImport.UnfinishedFault);
+            throw new IOException(StartCheck.UnfinishedImport);
         }
 
         var (buffered, count) = (new BufferedStream(output, 1 << 16), 0L);

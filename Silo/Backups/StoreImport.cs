@@ -14,8 +14,6 @@ namespace Throttle.Silo.Backups;
 /// </remarks>
 internal sealed class StoreImport
 {
-    public const string UnfinishedFault = "An import into the store has not finished. Repeat 'throttle import' with the same file.";
-
     private const int MostPageBytes = 4 << 20;
 
     private readonly ExportReader _file;
@@ -24,7 +22,7 @@ internal sealed class StoreImport
     private StoreImport(ExportReader file) => (_file, _marker) = (file, RecordChecksum.Seal(Unfinished, file.Hash));
 
     /// <summary>The name of the marker.</summary>
-    public static RecordName Unfinished { get; } = new("import", "throttle-import", "unfinished");
+    public static RecordName Unfinished => RecordNames.Import;
 
     /// <summary>The number of Throttle's records in the export.</summary>
     public long Count { get; private init; }

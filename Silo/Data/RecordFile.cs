@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Data.Sqlite;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Stores;
 

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Stores;
+using Throttle.Persistence.Redis;
 
 namespace Throttle.Silo.Stores;
 
@@ -31,7 +33,6 @@ internal abstract class SharedStore(StoreAddress address, IMemberRows members) :
 
     public abstract Task<RecordPage> ScanAsync(RecordName? prefix, string? cursor, int count);
 
-    /// <summary>Describes the settings of the store that put data at risk, without its address; null if there are none.</summary>
     public virtual Task<string?> FindRiskAsync() => Task.FromResult<string?>(null);
 
     /// <summary>Sets the log for failures of the connection's background loops. A server connects before it has a log.</summary>

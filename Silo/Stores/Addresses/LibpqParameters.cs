@@ -1,4 +1,5 @@
 using System.Globalization;
+using Throttle.Grains.Stores;
 
 namespace Throttle.Silo.Stores;
 

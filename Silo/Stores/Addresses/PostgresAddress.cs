@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Npgsql;
+using Throttle.Grains.Stores;
 
 namespace Throttle.Silo.Stores;
 

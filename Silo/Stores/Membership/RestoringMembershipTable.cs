@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Stores;
 
 namespace Throttle.Silo.Stores;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using StackExchange.Redis;
+using Throttle.Persistence.Redis;
 
 namespace Throttle.Silo.Stores;
 

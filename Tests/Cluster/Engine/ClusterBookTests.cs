@@ -25,7 +25,7 @@ public sealed class ClusterBookTests
     public async Task Cluster_WithRandomSequences_AgreesWithTheBook()
     {
         const int Restarts = 3;
-        await using var cluster = await ThrottleCluster.StartAsync(new() { Services = services => services.AddUpkeep() });
+        await using var cluster = await ThrottleCluster.StartAsync(new());
         var host = new ClusterBookHost(cluster, Restarts);
 
         await RunSeedsAsync(host);

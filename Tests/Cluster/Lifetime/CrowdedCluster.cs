@@ -22,7 +22,6 @@ internal static class CrowdedCluster
         {
             Silos = silos,
             Rules = rules,
-            Services = services => services.AddUpkeep(),
             Buckets = options =>
             {
                 (options.FewActivations, options.IsStoreSwept) = (0, true);

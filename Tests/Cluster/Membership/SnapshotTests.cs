@@ -32,7 +32,7 @@ public sealed class SnapshotTests
     private static readonly Rule Leases = LimitBy.Concurrency("leases", 1, "1m", "worker");
     private static readonly Rule Mail = LimitBy.Queue("mail", 1_000, "1/m", "box") with { Durability = Durability.Memory };
 
-    private readonly ClusterSetup _setup = new() { Silos = 1, Rules = [Open, Closed, Leases, Mail], Services = services => services.AddUpkeep() };
+    private readonly ClusterSetup _setup = new() { Silos = 1, Rules = [Open, Closed, Leases, Mail] };
 
     private int Pages => _setup.Storage.Grains.Count(grain => grain == SnapshotStore.Name.GrainId) - 1;
 

@@ -39,7 +39,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
         var workLog = typeof(BucketContext).GetProperty(nameof(BucketContext.WorkLog))!.PropertyType;
         _services = new ServiceCollection().AddLogging()
             .AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, Time).AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, RealTime)
-            .AddKeyedSingleton<IGrainStorage>(SiloContext.StorageName, Storage)
+            .AddKeyedSingleton<IGrainStorage>(ThrottleProviders.Storage, Storage)
             .AddSingleton(grains).AddSingleton(_rules).AddSingleton(new MonotonicClock(Time))
             .AddSingleton(Options.Create(new BucketGrainOptions { IsAlone = true }))
             .AddSingleton(Fake.Of<IClusterMembershipService>(_ => members))

@@ -49,7 +49,7 @@ internal sealed class TestRegion : IAsyncDisposable
             Silos = silos,
             Rules = [rule],
             Buckets = buckets ?? (_ => { }),
-            Services = services => services.AddRegions(options).AddThrottleRegion().AddUpkeep(),
+            Services = services => services.AddRegions(options).AddThrottleRegion(),
         });
 
         // Whichever silo is there: all of them take pages.

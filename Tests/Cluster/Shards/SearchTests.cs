@@ -94,7 +94,6 @@ public sealed class SearchTests
             Rules = [Memory],
             Services = services =>
             {
-                services.AddUpkeep();
                 new CallFilter(call => _send(call)).AddTo(services);
             },
             Buckets = options => options.RebalanceInterval = Timeout.InfiniteTimeSpan,

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Throttle.Grains.Upkeep;
+using Throttle.Persistence.Redis;
 using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;

@@ -2,6 +2,8 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
+using Throttle.Grains.Stores;
+using Throttle.Persistence.Redis;
 using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Orleans.Storage;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Stores;
 

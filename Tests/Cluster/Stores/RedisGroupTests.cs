@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using StackExchange.Redis;
 using Throttle.Grains.Storage;
+using Throttle.Persistence.Redis;
 using Throttle.Silo.Stores;
 using static Throttle.Tests.Cluster.Stores.RecordsContract;
 

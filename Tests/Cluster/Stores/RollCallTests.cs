@@ -4,6 +4,7 @@ using Orleans.Configuration;
 using Throttle.Core.Time;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Storage;
+using Throttle.Persistence.Redis;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Stores;
 using Throttle.Silo.Stores.Membership;

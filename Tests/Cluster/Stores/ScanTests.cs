@@ -1,5 +1,6 @@
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
+using Throttle.Persistence.Redis;
 using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;

@@ -1,6 +1,7 @@
 using System.Net;
-using Throttle.Silo.Stores;
 using Throttle.Core.Time;
+using Throttle.Persistence.Redis;
+using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;
 

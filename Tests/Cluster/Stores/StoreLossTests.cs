@@ -7,6 +7,8 @@ using Orleans.Messaging;
 using Throttle.Core;
 using Throttle.Core.Failures;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Stores;
+using Throttle.Persistence.Redis;
 using Throttle.Server;
 using Throttle.Silo.Stores;
 using Throttle.Tests.Cluster.Silo;

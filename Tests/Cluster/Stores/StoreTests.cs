@@ -1,5 +1,7 @@
 using Npgsql;
 using StackExchange.Redis;
+using Throttle.Grains.Stores;
+using Throttle.Persistence.Redis;
 using Throttle.Server.Hosting;
 using Throttle.Silo;
 using Throttle.Silo.Backups;

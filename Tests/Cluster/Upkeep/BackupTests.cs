@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
+using Throttle.Persistence.Redis;
 using Throttle.Silo.Backups;
 using Throttle.Silo.Data;
 using Throttle.Silo.Stores;

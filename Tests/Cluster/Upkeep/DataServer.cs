@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core.Time;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
+using Throttle.Persistence.Redis;
 using Throttle.Server;
 using Throttle.Silo.Backups;
 using Throttle.Silo.Stores;

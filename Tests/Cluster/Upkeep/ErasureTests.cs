@@ -54,7 +54,7 @@ public sealed class ErasureTests
     public async Task Erase_OnSilosWhoseStoreHasNoScan_FindsLiveKeysAndWholeStoredKeys()
     {
         Rule[] rules = [LimitBy.TokenBucket("paths", 2, "1/s", "user", "path"), LimitBy.SlidingLog("kept", 9, "1d", "account")];
-        await using var cluster = await ThrottleCluster.StartAsync(new() { Rules = rules, Services = services => services.AddUpkeep() });
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Rules = rules });
         await cluster.Throttle.AcquireAsync([("account", "ann")]);
         await cluster.EndBucketsAsync();
         await Task.WhenAll(Enumerable.Range(0, 20).Select(i => cluster.Throttle.AcquireAsync([("user", i < 19 ? "ann" : "bob"), ("path", $"{i}")]).AsTask()));

@@ -1,3 +1,4 @@
+using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Backups;
@@ -47,6 +48,6 @@ public sealed class UnreadableRecordTests
         await server.SendAsync("POST /v1/rules/prepaid/purge");
         Assert.Equal(0, await server.RemainingAsync("prepaid/a"));
         await server.Records.PutAsync(StoreImport.Unfinished, [1]);
-        Assert.Equal(StoreImport.UnfinishedFault, (await Assert.ThrowsAsync<ServerStartException>(() => server.StartAsync())).Message);
+        Assert.Equal(StartCheck.UnfinishedImport, (await Assert.ThrowsAsync<ServerStartException>(() => server.StartAsync())).Message);
     }
 }

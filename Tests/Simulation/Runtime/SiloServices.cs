@@ -39,7 +39,7 @@ internal static class SiloServices
         }
 
         new Builder(services).AddThrottleGrains(options => Configure(options, silo));
-        services.AddSingleton(Wire.Serializer).AddUpkeep();
+        services.AddSingleton(Wire.Serializer);
 
         // Only buckets are cached, and only by their shards.
         services.Configure<GrainDirectoryOptions>(options => options.CacheSize = 0);

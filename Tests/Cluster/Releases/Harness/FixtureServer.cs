@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
+using Throttle.Persistence.Redis;
 using Throttle.Server;
 using Throttle.Server.Local;
 

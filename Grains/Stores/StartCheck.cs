@@ -1,0 +1,70 @@
+using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
+
+namespace Throttle.Grains.Stores;
+
+/// <summary>Ends the start of a silo whose store would make it answer with wrong balances or wrong rules.</summary>
+internal sealed class StartCheck(StoreSetup setup, RecordCodec codec) : ILifecycleParticipant<ISiloLifecycle>
+{
+    public const string UnfinishedImport = "An import into the store has not finished. Repeat 'throttle import' with the same file.";
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        lifecycle.Subscribe(nameof(StartCheck), ServiceLifecycleStage.RuntimeInitialize - 1, token => CheckAsync(FaultOfAsync, token));
+
+        // An import writes its marker and then looks for silos. The silo has written its row by this stage, so one of the two sees the other.
+        lifecycle.Subscribe(nameof(StartCheck), ServiceLifecycleStage.AfterRuntimeGrainServices + 1, token => CheckAsync((store, _) => FindImportAsync(store), token));
+    }
+
+    private static async Task<string?> FindImportAsync(IRecords store) =>
+        await store.ReadAsync(RecordNames.Import).ConfigureAwait(false) is null ? null : UnfinishedImport;
+
+    private async Task CheckAsync(Func<IRecords, CancellationToken, Task<string?>> findFault, CancellationToken cancellationToken)
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                // The check runs before the silo watches its store, so it bypasses the circuit breaker.
+                if (await findFault(setup.Records, cancellationToken).ConfigureAwait(false) is { } fault)
+                {
+                    throw new OrleansConfigurationException(fault);
+                }
+
+                return;
+            }
+            catch (StoreRefusedException e)
+            {
+                throw new OrleansConfigurationException(e.Message);
+            }
+            catch (IOException) when (TimeProvider.System.GetElapsedTime(began) < setup.StartTimeout)
+            {
+                // A starting silo waits for its store.
+                await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<string?> FaultOfAsync(IRecords store, CancellationToken cancellationToken)
+    {
+        if (await FindImportAsync(store).ConfigureAwait(false) is { } import)
+        {
+            return import;
+        }
+
+        var needed = await Task.WhenAll(RecordNames.OverridePages.Prepend(RecordNames.Rules).Select(store.ReadAsync)).ConfigureAwait(false);
+        if (await setup.CheckRulesAsync(needed[0], cancellationToken).ConfigureAwait(false) is { } fault)
+        {
+            return fault;
+        }
+
+        if (Array.Find(needed, raw => raw is not null && !codec.IsReadable(raw)) is { } bad)
+        {
+            return $"The stored record '{bad.Name.State}' is damaged, or is from a newer version of Throttle. "
+                + "Restore a backup with 'throttle import', or remove the record with 'throttle salvage'.";
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,52 @@
+using Microsoft.Extensions.Logging;
+using Throttle.Client;
+
+namespace Throttle.Grains.Stores;
+
+/// <summary>Drives the <see cref="StoreCircuit"/>, and logs outages.</summary>
+internal sealed partial class StoreWatch(StoreCircuit circuit, SiloContext context, ILogger<StoreWatch> log)
+    : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+{
+    public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
+
+    private const int TicksBetweenWarnings = 120;
+    private readonly BackgroundLoops _loops = new(context.RealTime, log);
+    private long _ticks;
+    private long _warnAtTick;
+    private bool _hasWarned;
+
+    public void Participate(ISiloLifecycle observer) =>
+        observer.Subscribe(nameof(StoreWatch), ServiceLifecycleStage.ApplicationServices, StartAsync, _ => _loops.CancelAsync());
+
+    public void Dispose() => _loops.Dispose();
+
+    private Task StartAsync(CancellationToken cancellationToken)
+    {
+        _loops.Repeat("The probe of the store", () => TickInterval, Probe);
+        return Task.CompletedTask;
+    }
+
+    private void Probe()
+    {
+        _ticks++;
+        circuit.Tick();
+        var problem = circuit.Problem;
+        if (problem is not null && _ticks >= _warnAtTick)
+        {
+            _warnAtTick = _ticks + TicksBetweenWarnings;
+            _hasWarned = true;
+            LogProblem(log, problem);
+        }
+        else if (problem is null && _hasWarned)
+        {
+            _hasWarned = false;
+            LogBack(log);
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "{Problem} Meanwhile on-error answers for persisted buckets")]
+    private static partial void LogProblem(ILogger log, string problem);
+
+    [LoggerMessage(2, LogLevel.Warning, "The store works again")]
+    private static partial void LogBack(ILogger log);
+}

@@ -1,0 +1,79 @@
+using Microsoft.Extensions.Logging;
+using StackExchange.Redis;
+
+namespace Throttle.Persistence.Redis;
+
+/// <summary>Runs commands on the primary of Redis, and explains their failures. The client pipelines concurrent ones. Safe for concurrent use.</summary>
+internal sealed class RedisLink(RedisAddress address, RedisPrimary primary) : IAsyncDisposable
+{
+    public RedisAddress Address => address;
+
+    /// <inheritdoc cref="RedisPrimary.IsSharded"/>
+    public bool IsSharded => primary.IsSharded;
+
+    /// <param name="address">The store.</param>
+    /// <param name="unusedKey">A key of Throttle's that never exists.</param>
+    /// <exception cref="IOException">Redis cannot be reached, or refuses.</exception>
+    public static async Task<RedisLink> OpenAsync(RedisAddress address, string unusedKey)
+    {
+        try
+        {
+            return new(address, await RedisPrimary.ConnectAsync(address.Options, unusedKey).ConfigureAwait(false));
+        }
+        catch (Exception e) when (RedisErrors.IsOfRedis(e))
+        {
+            throw Explain(address, e);
+        }
+    }
+
+    /// <inheritdoc cref="RedisPrimary.LogTo"/>
+    public void LogTo(ILogger log) => primary.LogTo(log);
+
+    /// <exception cref="IOException">The command has failed, or its outcome is unknown.</exception>
+    public async Task<T> RunAsync<T>(Func<IDatabase, Task<T>> command)
+    {
+        try
+        {
+            var database = await primary.Database.ConfigureAwait(false);
+            var answer = await command(database).ConfigureAwait(false);
+            return await primary.ConfirmsAsync(database).ConfigureAwait(false) ? answer : throw address.Failure("Sentinel is replacing the primary");
+        }
+        catch (Exception e) when (RedisErrors.IsOfRedis(e))
+        {
+            if (RedisErrors.SuggestsNewPrimary(e))
+            {
+                primary.Doubt();
+            }
+
+            throw Explain(address, e);
+        }
+    }
+
+    /// <summary>Runs a script on one key.</summary>
+    /// <inheritdoc cref="RunAsync{T}" path="/exception"/>
+    public Task<RedisResult> EvaluateAsync(string script, string key, params RedisValue[] values) =>
+        RunAsync(database => database.ScriptEvaluateAsync(script, new RedisKey[] { key }, values, CommandFlags.DemandMaster));
+
+    public ValueTask DisposeAsync() => primary.DisposeAsync();
+
+    private static IOException Explain(RedisAddress address, Exception e) => e switch
+    {
+        RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure } =>
+            address.Failure($"authentication failed; check {LoginOf(address.Options)}", isRefusal: true),
+
+        // The client does not tell why a connection that has worked cannot be opened again.
+        RedisConnectionException when !string.IsNullOrEmpty(address.Options.Password) =>
+            address.Failure("there is no connection to a primary; it is down, or no longer takes the password"),
+        RedisConnectionException or ObjectDisposedException => address.Failure("there is no connection to a primary"),
+        TimeoutException => address.Failure("it does not answer"),
+        _ when RedisErrors.IsForbidden(e) => address.Failure($"its user lacks a right that Throttle needs ({TextOf(e)})", isRefusal: true),
+        _ => address.Failure(TextOf(e)),
+    };
+
+    // The client does not tell a wrong password from an untrusted certificate.
+    private static string LoginOf(ConfigurationOptions options) => "the user and the password"
+        + (string.IsNullOrEmpty(options.ServiceName) ? "" : ", also sentinelUser and sentinelPassword")
+        + (options.Ssl ? ", and the TLS certificate, whose authority SSL_CERT_FILE can name" : "");
+
+    private static string TextOf(Exception e) => e.Message.Split(["\r", "\n", " script: "], StringSplitOptions.None)[0];
+}

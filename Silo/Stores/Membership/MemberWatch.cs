@@ -1,0 +1,78 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Throttle.Client;
+using Throttle.Grains;
+using Throttle.Grains.Stores;
+
+namespace Throttle.Silo.Stores;
+
+/// <summary>Writes a server's heartbeats, and has members and rules checked for lost writes.</summary>
+internal sealed class MemberWatch(
+    SharedStore store,
+    StoreCircuit circuit,
+    IMembershipTable table,
+    ILocalSiloDetails self,
+    SiloContext context,
+    IOptions<MembershipTiming> timing,
+    ILogger<MemberWatch> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+{
+    private const int SecondsBetweenChecks = 30;
+    private readonly BackgroundLoops _loops = new(context.RealTime, log);
+    private long _seconds;
+    private int? _checkedVersion;
+
+    public void Participate(ISiloLifecycle observer)
+    {
+        store.LogTo(log);
+        circuit.Heartbeats = 0;
+        observer.Subscribe(nameof(MemberWatch), ServiceLifecycleStage.ApplicationServices, StartAsync, _ => _loops.CancelAsync());
+    }
+
+    public void Dispose() => _loops.Dispose();
+
+    private Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (table is RestoringMembershipTable)
+        {
+            _loops.Repeat("The check for lost writes", () => TimeSpan.FromSeconds(1), CheckAsync);
+            _loops.Repeat("The heartbeat in the store", () => timing.Value.SignInterval, GiveSignAsync);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    /// <summary>See <see cref="RollCall"/>. A sign is also a write, which an old primary refuses even while no bucket writes.</summary>
+    private async Task GiveSignAsync()
+    {
+        var sign = new MembershipEntry { SiloAddress = self.SiloAddress, IAmAliveTime = context.RealTime.GetUtcNow().UtcDateTime };
+        var writing = table.UpdateIAmAliveAsync(sign, _loops.Stopping);
+        await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (writing.IsCompletedSuccessfully)
+        {
+            circuit.Heartbeats++;
+        }
+    }
+
+    /// <summary>Reading the table repairs it. The rules are checked after a repair by any silo, after an outage, and now and then for a quick failover.</summary>
+    private async Task CheckAsync()
+    {
+        var isDue = _seconds % SecondsBetweenChecks == 0;
+        _seconds++;
+        try
+        {
+            var members = await table.ReadAllAsync(_loops.Stopping).ConfigureAwait(false);
+            var version = members.Version.Version;
+            var isMember = members.TryGet(self.SiloAddress)?.Item1.Status == SiloStatus.Active;
+            if (isMember && (isDue || version != _checkedVersion))
+            {
+                var writing = context.Storage.WriteBackAsync();
+                await writing.WaitAsync(TimeSpan.FromSeconds(SecondsBetweenChecks), context.RealTime, _loops.Stopping).ConfigureAwait(false);
+                _checkedVersion = version;
+            }
+        }
+        catch (Exception)
+        {
+            _checkedVersion = null;
+        }
+    }
+}
