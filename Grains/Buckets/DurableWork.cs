@@ -210,6 +210,15 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     /// <summary>Marks the queue for writing, because its slots have changed.</summary>
     public void Touch() => _storage?.Touch();
 
+    /// <summary>Lets the next write delete a record whose last ids are forgotten.</summary>
+    public void TouchIfOutlived()
+    {
+        if (_storage is { HoldsOnlyIds: true } && Queue?.IsEmpty(owner.Now) == true)
+        {
+            _storage.Touch();
+        }
+    }
+
     /// <summary>Takes stored work to memory, where the rule now keeps its queues. Run it through <see cref="BucketOwner.RunOrJoinLoadAsync"/>.</summary>
     public Task AdoptRecordAsync() => Memory.ReadAsync(Resident.Rule, async () =>
     {
@@ -285,6 +294,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
             _storage?.Touch();
         }
 
+        TouchIfOutlived();
         if ((_storage ?? _dropped) is { } storage && await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None) is { } error)
         {
             LogUnsaved(_silo.Log, owner.Activation.Id, error);
@@ -292,7 +302,10 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         else
         {
             await ((_storage ?? _dropped)?.WaitForDeletionsAsync().InTimeAsync(_silo, CancellationToken.None).AsTask() ?? Task.CompletedTask);
-            if (!MustBeWoken && !IsSleeping && reason == DeactivationReasonCode.ActivationIdle)
+
+            // Without a sweep, only a later activation can delete the record.
+            var awaitsDeletion = _storage is { HoldsOnlyIds: true } && !owner.Context.IsStoreSwept;
+            if (!MustBeWoken && !awaitsDeletion && !IsSleeping && reason == DeactivationReasonCode.ActivationIdle)
             {
                 await Listing.RemoveAsync(Queue, owner.Activation.Id);
             }

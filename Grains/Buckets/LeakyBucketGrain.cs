@@ -276,6 +276,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
 
     private async Task<WorkReply> ResumeAsync(WorkQueue queue)
     {
+        _work.TouchIfOutlived();
+
         // A record of version 0.2.0 may have to enter the index of dead letters.
         _work.SaveAsync().Ignore();
         Drain();

@@ -23,6 +23,9 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
     /// <summary>Whether storage holds the current state of the queue.</summary>
     public bool IsSaved => !_isDirty && !IsBusy && !_isClearing;
 
+    /// <summary>Whether storage has a record that holds only the ids of finished work.</summary>
+    public bool HoldsOnlyIds => Record.HasRecord && _mayExpire;
+
     protected override bool IsInCluster => owner.IsInCluster;
 
     /// <summary>Records that the queue has changed.</summary>
