@@ -5,6 +5,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Runtime.GrainDirectory;
+using Orleans.Serialization;
 using Orleans.Serialization.Configuration;
 using Throttle.AspNetCore.Queues;
 using Throttle.Client;
@@ -87,6 +88,8 @@ public static class ThrottleSiloBuilderExtensions
         services.PostConfigure<TypeManifestOptions>(GrainClasses.AddTo);
         services.PostConfigure<GrainCollectionOptions>(CollectionAges.Fit);
         services.AddSingleton<IGrainPropertiesProvider, CollectionAges>();
+        RedisProvider.Adjust(services);
+        AddToLifecycle<UnsweptStorageNotice>(services);
         DirectorySetup.AddTo(silo);
         AddToLifecycle<ThrottleDirectory>(services);
         services.AddSingleton<IGrainDirectoryResolver>(provider => provider.GetRequiredService<ThrottleDirectory>());
@@ -114,7 +117,7 @@ public static class ThrottleSiloBuilderExtensions
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<Presumptions>());
         services.TryAddSingleton<BucketContext>();
         services.TryAddSingleton<IBucketList, ClusterBucketList>();
-        services.TryAddSingleton<RecordCodec>();
+        services.TryAddSingleton(provider => new RecordCodec(provider.GetRequiredService<Serializer>(), other: null));
         services.TryAddSingleton<IErasure, ClusterErasure>();
         services.TryAddSingleton<SiloReports>();
         services.TryAddSingleton<INodes>(CreateOverHosts<ClusterNodes>);

@@ -5,6 +5,7 @@ using OpenTelemetry.Trace;
 using Orleans.Configuration;
 using Orleans.Dashboard;
 using Orleans.Metadata;
+using Orleans.Serialization;
 using Orleans.Storage;
 using Throttle.Client.Connections;
 using Throttle.Core.Certificates;
@@ -162,6 +163,8 @@ internal sealed class SiloSetup(MemberOptions member, BucketOptions buckets, Mem
             return;
         }
 
+        // A silo with Orleans' plain provider writes JSON also into a store that was restored as binary.
+        silo.Services.AddSingleton(provider => new RecordCodec(provider.GetRequiredService<Serializer>(), JsonRecords.Reader));
         silo.Services.AddStore(provider =>
         {
             var check = new StoredRulesCheck(records, provider.GetRequiredService<RecordCodec>(), hasRuleFile);

@@ -21,7 +21,7 @@ internal static class ExportCommand
             return progress.Unreadable > 0 ? ExitCodes.No : ExitCodes.Success;
 
             Task<long> ExportAsync(Stream output) => store.ReadAsync(
-                records => new StoreExport(new JsonRecords(records, OfflineStore.Codec), OfflineStore.Codec, progress.ShowUnreadable)
+                records => new StoreExport(new JsonRecords(records), OfflineStore.Codec, progress.ShowUnreadable)
                     .WriteAsync(output, done => progress.Show("exported", done), cancellationToken),
                 cancellationToken);
         });

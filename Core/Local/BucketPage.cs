@@ -11,6 +11,9 @@ public sealed record BucketPage(IReadOnlyList<RuleDecision> Buckets, string? Nex
     /// <summary>The nodes of the cluster that did not answer in time, so that their buckets are missing. Empty on a single node.</summary>
     public IReadOnlyList<string> Silent { get; init; } = [];
 
+    /// <summary>A sentence that says why the list may lack idle buckets; null if the storage can list them, or holds none.</summary>
+    public string? Incomplete { get; init; }
+
     /// <summary>The stored balances by key, which can be negative, or rest under another limit; null if the engine stores none.</summary>
     internal IReadOnlyDictionary<string, long?>? Balances { get; init; }
 }

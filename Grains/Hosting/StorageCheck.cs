@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
 using Throttle.Grains.Membership;
@@ -14,7 +13,7 @@ internal sealed class StorageCheck(IServiceProvider services, HostMembership hos
     private const int MostAttempts = 4;
 
     private const string Advice =
-        "Give own silos the servers' Redis and service id, with AddRedisGrainStorage(\"throttle\", …) and the OrleansGrainStorageSerializer; see docs/orleans.md. "
+        "Give own silos the servers' Redis and service id, with AddThrottleRedisStorage; see docs/orleans.md. "
         + "Or let the application be an Orleans client of the servers.";
 
     // Running servers write lost rules back within a second of a change of the members.
@@ -41,13 +40,23 @@ internal sealed class StorageCheck(IServiceProvider services, HostMembership hos
     /// <summary>Finds the faults that show even while the cluster has no record.</summary>
     private string? FaultOfProvider(string store)
     {
-        var provider = GrainStorage.Of(services);
-        var serializer = provider.GetType().GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
-            .Select(field => field.GetValue(provider)).OfType<IGrainStorageSerializer>();
-        return store == ServerStore.Postgres ? "the servers keep them in PostgreSQL, in tables that no provider of Orleans reads"
-            : provider.GetType().Name == "MemoryGrainStorage" ? "the servers keep them in Redis, and this silo in memory"
-            : serializer.Any(one => one is JsonGrainStorageSerializer) ? "the servers store Orleans' binary format, and this silo stores JSON"
+        if (store == ServerStore.Postgres)
+        {
+            return "the servers keep them in PostgreSQL, in tables that no provider of Orleans reads";
+        }
+
+        if (GrainStorage.IsInMemory(services))
+        {
+            return "the servers keep them in Redis, and this silo in memory";
+        }
+
+        var isPlainRedis = GrainStorage.Of(services).GetType().Name == "RedisGrainStorage";
+        return isPlainRedis && !WritesBinary(RedisProvider.FindSerializer(services)!)
+            ? "the servers store Orleans' binary format, and this silo stores JSON or another format"
             : null;
+
+        static bool WritesBinary(IGrainStorageSerializer serializer) =>
+            RecordChecksum.TryOpenUnverified(serializer.Serialize(new RulesRecord()), out _);
     }
 
     /// <summary>The rules are stored before any silo applies them, so the right store has at least their version.</summary>

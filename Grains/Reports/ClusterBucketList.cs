@@ -20,6 +20,9 @@ internal sealed class ClusterBucketList(HostSearch search, SiloContext context, 
     // The last key of a page comes back in a URL, where a character can take nine bytes. So a page ends with a short key if it has one.
     private const int ShortKeyLength = 800;
 
+    private const string OnlyInMemory = "The list may lack idle buckets, because the storage cannot list its records. "
+        + "Give a silo AddThrottleRedisStorage, or a server --data, --redis or --postgres.";
+
     /// <inheritdoc/>
     /// <remarks>
     /// Pages follow the order of the keys. A bucket that moves to another silo or to storage between two pages is therefore neither missing nor
@@ -39,8 +42,10 @@ internal sealed class ClusterBucketList(HostSearch search, SiloContext context, 
     public async Task<(string[] Keys, string? Next, bool IsWhole)> ListKeysAsync(Rule rule, string? after, CancellationToken cancellationToken)
     {
         var (keys, _, silent) = await KeysAsync(rule, after, IBucketList.MaxPage, cancellationToken).ConfigureAwait(false);
-        return (keys, keys.Length < IBucketList.MaxPage ? null : keys[^1], silent.Length == 0);
+        return (keys, keys.Length < IBucketList.MaxPage ? null : keys[^1], silent.Length == 0 && !MayMissStored(rule));
     }
+
+    private bool MayMissStored(Rule rule) => stored is null && rule.IsPersisted();
 
     private async Task<(string[] Keys, HashSet<string> Live, string[] Silent)> KeysAsync(Rule rule, string? after, int limit, CancellationToken cancellationToken)
     {
@@ -78,6 +83,7 @@ internal sealed class ClusterBucketList(HostSearch search, SiloContext context, 
         return new(rows.ConvertAll(row => row.Shown), next)
         {
             Silent = silent,
+            Incomplete = MayMissStored(rule) ? OnlyInMemory : null,
             Balances = rows.ToDictionary(row => row.Shown.Key, row => row.Balance, StringComparer.Ordinal),
         };
     }

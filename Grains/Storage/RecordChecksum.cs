@@ -15,6 +15,7 @@ internal static class RecordChecksum
     // The last byte of every object of Orleans' serializer, and so of every value without a checksum. The marker differs from it in all bits.
     private const byte EndOfObject = 0xE0;
     private const byte Marker = 0x1F;
+    private const byte StartOfObject = 0x20;
 
     /// <summary>Returns the value to store for a serialized record.</summary>
     public static byte[] Seal(RecordName name, ReadOnlySpan<byte> payload)
@@ -28,6 +29,17 @@ internal static class RecordChecksum
 
     /// <summary>Whether a value ends like one with a checksum. No value of Orleans' serializers does.</summary>
     public static bool IsSealed(byte[] value) => value.Length >= TrailerLength && value[^1] == Marker;
+
+    /// <summary>Whether a value starts like an object of Orleans' binary serializer.</summary>
+    public static bool StartsBinary(ReadOnlySpan<byte> value) => value is [StartOfObject, ..];
+
+    /// <summary>Finds a binary record in a value whose name is not known, and so does not verify it.</summary>
+    /// <returns>False if the value does not look binary.</returns>
+    public static bool TryOpenUnverified(ReadOnlySpan<byte> value, out ReadOnlySpan<byte> payload)
+    {
+        payload = value.Length >= TrailerLength && value[^1] == Marker ? value[..^TrailerLength] : value;
+        return payload is [StartOfObject, .., EndOfObject];
+    }
 
     /// <summary>Finds the serialized record in a stored value. A value of version 0.1.0 has no checksum, and passes whole.</summary>
     /// <returns>False if the value is damaged.</returns>

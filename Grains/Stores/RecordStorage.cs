@@ -1,11 +1,11 @@
-using Orleans.Serialization;
 using Orleans.Storage;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Upkeep;
 
 namespace Throttle.Grains.Stores;
 
-/// <summary>Keeps the state of grains in one of the server's stores, with checksums.</summary>
-internal sealed class RecordStorage(IRecords records, Serializer serializer) : IGrainStorage
+/// <summary>Keeps the state of grains as raw records.</summary>
+internal sealed class RecordStorage(IRecords records, RecordCodec codec) : IGrainStorage
 {
     /// <inheritdoc/>
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
@@ -19,7 +19,7 @@ internal sealed class RecordStorage(IRecords records, Serializer serializer) : I
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         var name = RecordName.Of(stateName, grainId);
-        var value = RecordChecksum.Seal(name, serializer.SerializeToArray(grainState.State));
+        var value = codec.Write(name, grainState.State);
         var tag = await records.WriteAsync(name, grainState.ETag, value).ConfigureAwait(false);
         (grainState.ETag, grainState.RecordExists) = (tag ?? throw Conflict(name, grainState.ETag), true);
     }
@@ -40,20 +40,5 @@ internal sealed class RecordStorage(IRecords records, Serializer serializer) : I
     private static InconsistentStateException Conflict(RecordName name, string? tag) =>
         new($"A record '{name.State}' of {name.Type} has changed since this activation read it.", "", tag ?? "");
 
-    private T Deserialize<T>(RawRecord record)
-    {
-        try
-        {
-            if (RecordChecksum.TryOpen(record.Name, record.Value, out var payload) && serializer.Deserialize<T>(payload) is { } state)
-            {
-                return state;
-            }
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            throw new DamagedRecordException(record.Name, record.Tag, e);
-        }
-
-        throw new DamagedRecordException(record.Name, record.Tag);
-    }
+    private T Deserialize<T>(RawRecord record) => codec.ReadAs<T>(record) ?? throw new DamagedRecordException(record.Name, record.Tag);
 }

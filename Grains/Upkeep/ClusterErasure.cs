@@ -36,7 +36,7 @@ internal sealed class ClusterErasure(
                 await (records is null ? GuessAsync(customer, keys) : SearchAsync(records, customer, keys, pages, cancellationToken)).ConfigureAwait(false);
                 var own = keys.Where(key => SiloErasure.Has(customer, key));
                 var warning = isDryRun ? null : await EraseAsync(customer, overrides, own, pages).ConfigureAwait(false);
-                return new([.. keys.Select(SiloErasure.NameOf)], warning);
+                return new([.. keys.Select(SiloErasure.NameOf)], warning ?? WarnOfGuessing(customer));
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
@@ -50,6 +50,10 @@ internal sealed class ClusterErasure(
         }
     }
 
+    private string? WarnOfGuessing(CustomerKeys customer) => records is null && customer.Rules.Rules.Any(rule => rule.IsPersisted())
+        ? "The storage cannot be searched, so an idle bucket is found only if the value is its whole key under a present rule."
+        : null;
+
     private async Task<IEnumerable<string>> SearchSilosAsync(CustomerKeys customer, CancellationToken cancellationToken)
     {
         var (keys, silent) = await search.FindAsync(
@@ -61,12 +65,14 @@ internal sealed class ClusterErasure(
 
     private async Task SearchAsync(IRecords store, CustomerKeys customer, HashSet<string> keys, List<RawRecord> pages, CancellationToken cancellationToken)
     {
-        await foreach (var page in store.PagesAsync(null, cancellationToken).ConfigureAwait(false))
+        await foreach (var page in store.ScanAllAsync(null, cancellationToken).ConfigureAwait(false))
         {
-            var own = page.Where(raw => raw.Name.IsOfBucket() && SiloErasure.MayHave(customer, raw.Name.Key)).ToList();
-            var indexed = page.Where(raw => raw.Name.State == RecordNames.WorkIndex).SelectMany(raw => (codec.Read(raw) as WorkIndexRecord)?.Queues ?? []);
+            var own = page.Records.Where(raw => raw.Name.IsOfBucket() && SiloErasure.MayHave(customer, raw.Name.Key)).ToList();
+            var indexed = page.Records.Where(raw => raw.Name.State == RecordNames.WorkIndex)
+                .SelectMany(raw => (codec.Read(raw) as WorkIndexRecord)?.Queues ?? []);
             keys.UnionWith(own.Select(raw => raw.Name.Key).Concat(indexed.Where(queue => SiloErasure.MayHave(customer, queue))));
             pages.AddRange(own.Where(raw => raw.Name.IsPage() && SiloErasure.Has(customer, raw.Name.Key)).Select(raw => raw with { Value = [] }));
+            pages.AddRange(page.Leftovers.Where(raw => raw.Name.IsOfBucket() && SiloErasure.Has(customer, raw.Name.Key)));
         }
     }
 
@@ -118,7 +124,7 @@ internal sealed class ClusterErasure(
             await snapshots.DeleteAllAsync(CancellationToken.None).ConfigureAwait(false);
         }
 
-        // Only the pages that a crash has orphaned are left.
+        // Only the pages that a crash has orphaned remain, and the provider's leftovers.
         await (records?.DeleteAllAsync(pages) ?? Task.CompletedTask).ConfigureAwait(false);
         return records is not null && !await records.ScrubAsync().ConfigureAwait(false)
             ? "Another program reads the database, so its log file still has the erased bytes. The server removes them within about a minute after that read."

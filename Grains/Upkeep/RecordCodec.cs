@@ -1,4 +1,5 @@
 using Orleans.Serialization;
+using Orleans.Storage;
 using Throttle.Core.Buckets;
 using Throttle.Grains.Audit;
 using Throttle.Grains.Idempotency;
@@ -11,32 +12,69 @@ using Throttle.Grains.Usage;
 namespace Throttle.Grains.Upkeep;
 
 /// <summary>Converts between raw records and the objects of their grains.</summary>
-internal sealed class RecordCodec(Serializer serializer)
+/// <param name="serializer">Reads and writes Orleans' binary format.</param>
+/// <param name="other">The format of an application's provider, usually JSON; null if the store has only binary records.</param>
+internal sealed class RecordCodec(Serializer serializer, IGrainStorageSerializer? other)
 {
+    private volatile bool _writesOther;
+
     // Most records share a few limits, and creating a limiter costs more than reading a record.
     private Core.Limiters.LimiterSpec _lastLimit = KeyLimit.None;
 
-    /// <summary>Returns the value to store.</summary>
-    public byte[] Write<T>(RecordName name, T record) => RecordChecksum.Seal(name, serializer.SerializeToArray(record));
+    /// <summary>
+    /// Writes all records in the format of the stored rules, and in the binary one if there are none. Silos of 0.3.0 read only the format
+    /// that they write, so a store keeps it through an upgrade and a rollback.
+    /// </summary>
+    public void UseFormatOf(RawRecord? rules) => _writesOther = other is not null && rules is not null && !IsBinary(rules);
 
-    /// <summary>Deserializes a record; null if it is damaged or missing. A kind of record that this version does not know is returned as it is.</summary>
-    public object? Read(RawRecord? raw) => raw is null || !RecordChecksum.TryOpen(raw.Name, raw.Value, out var payload) ? null : Try<object>(() => raw.Name.Kind() switch
+    /// <summary>Returns the value to store.</summary>
+    public byte[] Write<T>(RecordName name, T record) =>
+        _writesOther ? other!.Serialize(record).ToArray() : RecordChecksum.Seal(name, serializer.SerializeToArray(record));
+
+    /// <summary>Deserializes a record of either format; null if it is damaged.</summary>
+    public T? ReadAs<T>(RawRecord raw)
     {
-        RecordNames.Bucket => Checked(raw.Name, serializer.Deserialize<BucketRecord>(payload)),
-        RecordNames.Ids => serializer.Deserialize<IdPageRecord>(payload),
-        RecordNames.Work => Checked(raw.Name, serializer.Deserialize<WorkRecord>(payload)),
-        RecordNames.Items => serializer.Deserialize<WorkPageRecord>(payload),
-        RecordNames.WorkIndex => serializer.Deserialize<WorkIndexRecord>(payload),
-        RecordNames.History => serializer.Deserialize<RuleHistoryRecord>(payload),
-        RecordNames.Overrides => serializer.Deserialize<OverrideRecord>(payload),
-        "rules" => serializer.Deserialize<RulesRecord>(payload),
-        VersionFloorRecord.StateName => serializer.Deserialize<VersionFloorRecord>(payload),
-        SnapshotStore.Kind => serializer.Deserialize<SnapshotRecord>(payload),
-        SnapshotStore.PageKind => serializer.Deserialize<SnapshotPageRecord>(payload),
-        "audit" => serializer.Deserialize<AuditRecord>(payload),
-        "answers" => serializer.Deserialize<AnswerRecord>(payload),
-        "usage" => serializer.Deserialize<UsageRecord>(payload),
-        _ => raw,
+        try
+        {
+            if (RecordChecksum.TryOpen(raw.Name, raw.Value, out var payload) && (other is null || RecordChecksum.StartsBinary(raw.Value)))
+            {
+                return serializer.Deserialize<T>(payload);
+            }
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // An encrypted value can look binary by chance.
+        }
+
+        try
+        {
+            // Orleans' binary serializer would accept a value whose checksum is wrong.
+            return other is null or OrleansGrainStorageSerializer ? default : other.Deserialize<T>(new BinaryData(raw.Value));
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return default;
+        }
+    }
+
+    /// <summary>Deserializes a record; null if it is damaged or missing. A kind that this version does not know is returned as it is.</summary>
+    public object? Read(RawRecord? raw) => raw is null ? null : Try<object>(() => raw.Name.Kind() switch
+    {
+        RecordNames.Bucket => Checked(raw.Name, ReadAs<BucketRecord>(raw)),
+        RecordNames.Ids => ReadAs<IdPageRecord>(raw),
+        RecordNames.Work => Checked(raw.Name, ReadAs<WorkRecord>(raw)),
+        RecordNames.Items => ReadAs<WorkPageRecord>(raw),
+        RecordNames.WorkIndex => ReadAs<WorkIndexRecord>(raw),
+        RecordNames.History => ReadAs<RuleHistoryRecord>(raw),
+        RecordNames.Overrides => ReadAs<OverrideRecord>(raw),
+        "rules" => ReadAs<RulesRecord>(raw),
+        VersionFloorRecord.StateName => ReadAs<VersionFloorRecord>(raw),
+        SnapshotStore.Kind => ReadAs<SnapshotRecord>(raw),
+        SnapshotStore.PageKind => ReadAs<SnapshotPageRecord>(raw),
+        "audit" => ReadAs<AuditRecord>(raw),
+        "answers" => ReadAs<AnswerRecord>(raw),
+        "usage" => ReadAs<UsageRecord>(raw),
+        _ => RecordChecksum.TryOpen(raw.Name, raw.Value, out _) ? raw : null,
     });
 
     /// <summary>Whether the grain of a record could use it. Records of version 0.1.0 have no checksum, so this also looks at the content.</summary>
@@ -58,6 +96,9 @@ internal sealed class RecordCodec(Serializer serializer)
 
     /// <summary>Returns the entries of a page; null if it is unreadable.</summary>
     public static LedgerEntry[]? NotesOf(IdPageRecord? page) => page is null ? null : Try(() => BucketFormat.ReadPage(page.Notes));
+
+    private static bool IsBinary(RawRecord raw) =>
+        RecordChecksum.StartsBinary(raw.Value) && RecordChecksum.TryOpen(raw.Name, raw.Value, out _);
 
     private static object? Checked(RecordName name, object? record)
     {

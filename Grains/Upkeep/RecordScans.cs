@@ -10,14 +10,20 @@ internal static class RecordScans
     public const int PageSize = 500;
 
     /// <summary>Reads all pages of a scan; see <see cref="IRecords.ScanAsync"/>.</summary>
-    public static async IAsyncEnumerable<IReadOnlyList<RawRecord>> PagesAsync(
+    public static IAsyncEnumerable<IReadOnlyList<RawRecord>> PagesAsync(
+        this IRecords records, RecordName? prefix, CancellationToken cancellationToken) =>
+        records.ScanAllAsync(prefix, cancellationToken).Select(page => page.Records);
+
+    /// <summary>Like <see cref="PagesAsync"/>, with the leftovers.</summary>
+    public static async IAsyncEnumerable<RecordPage> ScanAllAsync(
         this IRecords records, RecordName? prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         string? cursor = null;
         do
         {
             cancellationToken.ThrowIfCancellationRequested();
-            (var page, cursor) = await records.ScanAsync(prefix, cursor, PageSize).ConfigureAwait(false);
+            var page = await records.ScanAsync(prefix, cursor, PageSize).ConfigureAwait(false);
+            cursor = page.Next;
             yield return page;
         }
         while (cursor is not null);

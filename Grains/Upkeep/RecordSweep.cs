@@ -34,6 +34,9 @@ internal sealed partial class RecordSweep(
 
     private bool IsOurs => self.SiloAddress.Equals(Array.Find(agents.ActiveSilos, CanSweep));
 
+    /// <summary>A silo with Orleans' plain provider needs the tag of a leftover for its next write.</summary>
+    private bool MayDeleteLeftovers => Array.TrueForAll(agents.ActiveSilos, CanSweep);
+
     public void Participate(ISiloLifecycle observer) => observer.Subscribe(nameof(RecordSweep), ServiceLifecycleStage.Active + 1, Start, StopAsync);
 
     public void Dispose() => _loops.Dispose();
@@ -84,6 +87,7 @@ internal sealed partial class RecordSweep(
             var began = context.RealTime.GetTimestamp();
             var page = await records.ScanAsync(null, _cursor, RecordScans.PageSize).ConfigureAwait(false);
             var deleted = await _expiry.SweepAsync(page.Records, context.Rules.Current, trusted).ConfigureAwait(false);
+            deleted += await records.DeleteAllAsync(MayDeleteLeftovers ? page.Leftovers : []).ConfigureAwait(false);
             Interlocked.Add(ref _expired, deleted);
             await ListOldDeadLettersAsync(page.Records).ConfigureAwait(false);
             if ((_cursor = page.Next) is null)

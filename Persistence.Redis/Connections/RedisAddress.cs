@@ -28,6 +28,13 @@ internal sealed class RedisAddress : StoreAddress
     /// <exception cref="FormatException">The text is faulty. The message continues a sentence that starts with the option's name.</exception>
     public static RedisAddress Parse(string text) => StoreUrl.Read(text, "redis", "rediss", "valkey", "valkeys") is { } url ? OfUrl(url) : OfOptions(text);
 
+    /// <summary>Names the servers of the application's multiplexer, for messages.</summary>
+    public static RedisAddress Of(IConnectionMultiplexer redis)
+    {
+        var servers = redis.GetEndPoints();
+        return new(new() { EndPoints = [.. servers] }, servers);
+    }
+
     private static RedisAddress OfOptions(string text)
     {
         var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)

@@ -11,7 +11,8 @@ internal static class RedisErrors
     public static bool SuggestsNewPrimary(Exception e) => e is RedisConnectionException or TimeoutException || Says(e, "READONLY", "MASTERDOWN", "to a replica");
 
     /// <summary>Whether an ACL forbids the command or its key, or the command was removed.</summary>
-    public static bool IsForbidden(Exception e) => e is RedisServerException && Says(e, "NOPERM", "ACL failure", "user executing the script", "unknown command");
+    public static bool IsForbidden(Exception e) => e is RedisException and not RedisConnectionException
+        && Says(e, "NOPERM", "ACL failure", "user executing the script", "unknown command");
 
     /// <summary>Whether the script of a group did not start, and never will: the keys must share a slot, or Redis before 7 cannot parse its flags.</summary>
     public static bool RefusesGroups(Exception e) =>

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 namespace Throttle.Persistence.Redis;
 
 /// <summary>Runs commands on the primary of Redis, and explains their failures. The client pipelines concurrent ones. Safe for concurrent use.</summary>
-internal sealed class RedisLink(RedisAddress address, RedisPrimary primary) : IAsyncDisposable
+internal sealed class RedisLink(RedisAddress address, IRedisConnection primary) : IAsyncDisposable
 {
     public RedisAddress Address => address;
 

@@ -13,7 +13,7 @@ namespace Throttle.Persistence.Redis;
 /// old primary, which takes writes for some ten seconds more and then drops them. So this class replaces the whole client. Only Redis Cluster
 /// redirects it reliably.
 /// </remarks>
-internal sealed class RedisPrimary : IAsyncDisposable
+internal sealed class RedisPrimary : IRedisConnection
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ProbePatience = Timeouts.OfStep(TimeSpan.FromSeconds(1));

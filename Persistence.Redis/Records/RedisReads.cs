@@ -3,7 +3,7 @@ using Throttle.Grains.Storage;
 
 namespace Throttle.Persistence.Redis;
 
-/// <summary>Reads records. A key of another type counts as no record.</summary>
+/// <summary>Reads records and leftovers. A key of another type counts as no record.</summary>
 internal sealed class RedisReads(RedisLink link, TimeProvider time) : RedisOperation<(string Key, RecordName Name), RawRecord?>(link, time)
 {
     // Orleans' provider can leave a cleared record behind, with a tag of this length and no data. Our tags are shorter, so an emptied record is damage.
@@ -33,6 +33,9 @@ internal sealed class RedisReads(RedisLink link, TimeProvider time) : RedisOpera
 
     private static readonly RedisValue[] Fields = ["etag", "data"];
 
+    /// <summary>Whether a key is only the rest of a cleared record.</summary>
+    public static bool IsLeftover(RawRecord? raw) => raw is { Value: [], Tag.Length: OrleansTagLength };
+
     protected override async Task<RawRecord?> SendAsync(IDatabase database, (string Key, RecordName Name) call) =>
         await RedisErrors.OfHashAsync(database.HashGetAsync(call.Key, Fields, CommandFlags.DemandMaster)).ConfigureAwait(false) is [var tag, var value]
             ? RecordOf(call.Name, tag, (byte[]?)value ?? [])
@@ -47,5 +50,5 @@ internal sealed class RedisReads(RedisLink link, TimeProvider time) : RedisOpera
     protected override bool MayRepeatAfter(RedisServerException error) => true;
 
     private static RawRecord? RecordOf(RecordName name, string? tag, byte[] value) =>
-        value.Length == 0 && tag?.Length is null or OrleansTagLength ? null : new(name, tag ?? "", value);
+        value.Length == 0 && tag is null ? null : new(name, tag ?? "", value);
 }

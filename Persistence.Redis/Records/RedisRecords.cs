@@ -20,7 +20,11 @@ internal sealed class RedisRecords(RedisLink link, string serviceId, TimeProvide
     private readonly string _prefix = $"{serviceId}/state/";
     private long _lastTag = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
-    public Task<RawRecord?> ReadAsync(RecordName name) => _reads.RunAsync((KeyOf(name), name));
+    public async Task<RawRecord?> ReadAsync(RecordName name)
+    {
+        var raw = await ReadKeyAsync(name).ConfigureAwait(false);
+        return RedisReads.IsLeftover(raw) ? null : raw;
+    }
 
     public Task<string?> WriteAsync(RecordName name, string? expected, byte[] value)
     {
@@ -45,7 +49,8 @@ internal sealed class RedisRecords(RedisLink link, string serviceId, TimeProvide
             records.AddRange(await ReadAllAsync(unread.Take(QueuesAtOnce)).ConfigureAwait(false));
         }
 
-        return new(records.FindAll(RecordNames.IsThrottles), unread.Length == 0 ? next : CursorOf(unread, next));
+        var areLeftovers = records.Where(RecordNames.IsThrottles).ToLookup(RedisReads.IsLeftover);
+        return new([.. areLeftovers[false]], unread.Length == 0 ? next : CursorOf(unread, next)) { Leftovers = [.. areLeftovers[true]] };
     }
 
     public Task<string?> FindRiskAsync() => RedisRisks.FindAsync(link, UnusedKeyOf(serviceId));
@@ -63,8 +68,10 @@ internal sealed class RedisRecords(RedisLink link, string serviceId, TimeProvide
         return ([.. parts.Skip(1).Select(key => Encoding.UTF8.GetString(Convert.FromBase64String(key)))], parts[0] is "" ? null : parts[0]);
     }
 
+    private Task<RawRecord?> ReadKeyAsync(RecordName name) => _reads.RunAsync((KeyOf(name), name));
+
     private async Task<List<RawRecord>> ReadAllAsync(IEnumerable<string> keys) =>
-        [.. (await Task.WhenAll(keys.Select(key => ReadAsync(NameOf(key[_prefix.Length..])))).ConfigureAwait(false)).OfType<RawRecord>()];
+        [.. (await Task.WhenAll(keys.Select(key => ReadKeyAsync(NameOf(key[_prefix.Length..])))).ConfigureAwait(false)).OfType<RawRecord>()];
 
     private static RecordName NameOf(string key)
     {

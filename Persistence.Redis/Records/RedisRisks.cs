@@ -5,6 +5,8 @@ namespace Throttle.Persistence.Redis;
 /// <summary>Finds the settings of Redis that let a server start, but make it lose data or fail later.</summary>
 internal static class RedisRisks
 {
+    private const string NeedsAdmin = "Expiry, lists and erasure fail on Redis Cluster, unless the multiplexer has allowAdmin=true.";
+
     /// <summary>Returns the warnings, which name no address; null if there are none.</summary>
     /// <param name="link">The store.</param>
     /// <param name="unusedKey">A key of Throttle's that never exists.</param>
@@ -26,9 +28,24 @@ internal static class RedisRisks
         [
             missing.Count == 0 ? null : $"The user of Redis may not run {string.Join(" and ", missing)}, so expiry, lists or erasure fail; grant that right.",
             policy is null ? null : $"Redis has the maxmemory-policy {policy}, so it can evict balances and rules; use noeviction.",
+            await MayListNodesAsync(primaries).ConfigureAwait(false) ? null : NeedsAdmin,
         ];
         return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } all ? all : null;
     });
+
+    private static async Task<bool> MayListNodesAsync(IServer[] primaries)
+    {
+        if (primaries is not [{ ServerType: ServerType.Cluster } first, ..])
+        {
+            return true;
+        }
+
+        var listing = ListAsync();
+        await listing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return listing.Exception?.InnerException is not RedisCommandException;
+
+        async Task ListAsync() => await first.ClusterNodesAsync().ConfigureAwait(false);
+    }
 
     // The other policies evict only keys with a time to live, which Throttle never sets.
     private static bool Evicts(string? policy) => policy?.StartsWith("allkeys-", StringComparison.Ordinal) == true;

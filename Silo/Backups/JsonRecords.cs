@@ -1,15 +1,15 @@
 using System.Reflection;
-using System.Text;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
+using Orleans.Storage;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 
 namespace Throttle.Silo.Backups;
 
-/// <summary>Reads the records that an own silo has written to Redis with Orleans' default serializer, as if they were binary. Servers cannot.</summary>
-internal sealed class JsonRecords(IRecords inner, RecordCodec codec) : IRecords
+/// <summary>Reads the records that an own silo has written to Redis as JSON, as if they were binary.</summary>
+internal sealed class JsonRecords(IRecords inner) : IRecords
 {
 #pragma warning disable CA2326, CA2327, CA2328 // The binder allows only Throttle's own types.
     private static readonly JsonSerializerSettings Settings = new()
@@ -24,6 +24,11 @@ internal sealed class JsonRecords(IRecords inner, RecordCodec codec) : IRecords
 
     // Orleans encodes a record by its declared type.
     private static readonly MethodInfo Write = typeof(RecordCodec).GetMethod(nameof(RecordCodec.Write))!;
+
+    private readonly RecordCodec _codec = new(OfflineStore.Serializer, Reader);
+
+    /// <summary>Reads the JSON of Orleans' default serializer, and that of System.Text.Json. It cannot write.</summary>
+    public static IGrainStorageSerializer Reader { get; } = new RecordReader();
 
     /// <summary>Whether a value starts like a JSON object. No binary record does.</summary>
     public static bool IsJson(RawRecord raw) => raw.Value is [(byte)'{', (byte)'"' or (byte)'\r' or (byte)'\n', ..];
@@ -43,15 +48,27 @@ internal sealed class JsonRecords(IRecords inner, RecordCodec codec) : IRecords
     /// <summary>Returns the record unchanged if it is no JSON, or cannot be read.</summary>
     private RawRecord ToBinary(RawRecord raw)
     {
-        try
-        {
-            return IsJson(raw) && JsonConvert.DeserializeObject(Encoding.UTF8.GetString(raw.Value), Settings) is { } record && OwnTypes.Has(record.GetType())
-                ? raw with { Value = (byte[])Write.MakeGenericMethod(record.GetType()).Invoke(codec, [raw.Name, record])! }
-                : raw;
-        }
-        catch (Exception e) when (e is JsonException or FormatException)
+        if (!IsJson(raw) || _codec.Read(raw) is not { } record)
         {
             return raw;
+        }
+
+        var write = Write.MakeGenericMethod(record.GetType());
+        return raw with { Value = (byte[])write.Invoke(_codec, [raw.Name, record])! };
+    }
+
+    private sealed class RecordReader : IGrainStorageSerializer
+    {
+        // Fields that another serializer has renamed must not pass for an empty record.
+        private static readonly JsonSerializerSettings Strict = new(Settings) { MissingMemberHandling = MissingMemberHandling.Error };
+
+        public BinaryData Serialize<T>(T? input) => throw new NotSupportedException();
+
+        public T? Deserialize<T>(BinaryData input)
+        {
+            var text = input.ToString();
+            var namesTypes = text.Contains("\"$type\"", StringComparison.Ordinal);
+            return JsonConvert.DeserializeObject<T>(text, namesTypes ? Settings : Strict);
         }
     }
 

@@ -13,9 +13,11 @@ namespace Throttle.Silo.Backups;
 internal sealed record OfflineStore(string? Folder, StoreAddress? Address = null, string ServiceId = "throttle")
 {
     /// <summary>The codec for programs without a silo.</summary>
-    public static RecordCodec Codec => field ??= new(new ServiceCollection()
+    public static RecordCodec Codec => field ??= new(Serializer, other: null);
+
+    public static Serializer Serializer => field ??= new ServiceCollection()
         .AddSerializer(types => types.AddAssembly(typeof(BucketRecord).Assembly).AddAssembly(typeof(LimitWire).Assembly))
-        .BuildServiceProvider().GetRequiredService<Serializer>());
+        .BuildServiceProvider().GetRequiredService<Serializer>();
 
     /// <summary>Reads the store, which servers may use meanwhile. A folder is read as of one instant.</summary>
     public async Task<T> ReadAsync<T>(Func<IRecords, Task<T>> read, CancellationToken cancellationToken)

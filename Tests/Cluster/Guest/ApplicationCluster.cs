@@ -72,6 +72,14 @@ internal sealed class ApplicationCluster : IAsyncDisposable, ILogger, ILoggerPro
         await AgreeAsync();
     }
 
+    /// <summary>Ends a live grain as Orleans would.</summary>
+    public Task DeactivateAsync(IAddressable grain, DeactivationReasonCode reason)
+    {
+        Assert.True(_cluster.TryGetGrainContext(grain.GetGrainId(), out var context), $"{grain.GetGrainId()} is not active.");
+        context.Deactivate(new(reason, "A test ends the grain."));
+        return context.Deactivated;
+    }
+
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     void IDisposable.Dispose()

@@ -24,7 +24,12 @@ public sealed class JoiningServersTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [RedisFact]
-    public async Task OwnSilo_ByTheManual_SharesTheBalancesOfServers()
+    public Task OwnSilo_ByTheManual_SharesTheBalancesOfServers() => ShareBalancesAsync(JoinServers);
+
+    [RedisFact]
+    public Task OwnSilo_WithThePlainProvider_SharesTheBalancesOfServers() => ShareBalancesAsync(JoinWithPlainProvider);
+
+    private async Task ShareBalancesAsync(Action<ISiloBuilder, string> join)
     {
         await using var redis = await RedisServer.StartAsync();
         var text = redis.ConnectionString;
@@ -35,7 +40,7 @@ public sealed class JoiningServersTests : IDisposable
         }
 
         await using var server = await StartServerAsync(("Cluster:Redis", text));
-        using var own = await StartOwnAsync(silo => JoinServers(silo, text));
+        using var own = await StartOwnAsync(silo => join(silo, text));
         Assert.Equal(98, await TakeAsync(own.Services.GetRequiredService<IThrottle>()));
         await server.StopAsync();
         Assert.Equal(97, await TakeAsync(own.Services.GetRequiredService<IThrottle>()));
@@ -60,7 +65,7 @@ public sealed class JoiningServersTests : IDisposable
             await RefusesAsync("in memory", silo => silo.UseRedisClustering(text).AddMemoryGrainStorage("throttle"));
             await RefusesAsync("another store", silo =>
             {
-                JoinServers(silo, text);
+                JoinWithPlainProvider(silo, text);
                 silo.Services.PostConfigure<Orleans.Persistence.RedisStorageOptions>("throttle", options => options.ConfigurationOptions = otherDatabase);
             });
             Assert.Equal(99, await TakeAsync(server.Throttle));
@@ -87,18 +92,23 @@ public sealed class JoiningServersTests : IDisposable
     private static void JoinServers(ISiloBuilder silo, string redis)
     {
         // snippet: join servers
-        // using Microsoft.Extensions.Hosting; using Orleans.Configuration; using Orleans.Serialization; using Orleans.Storage;
-        // using StackExchange.Redis; using Throttle.Grains;
-        silo.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = ("throttle", "throttle"));
+        // using Microsoft.Extensions.Hosting; using Orleans.Configuration; using Throttle.Grains;
+        silo.Configure<ClusterOptions>(cluster => cluster.ClusterId = cluster.ServiceId = "throttle");
+        silo.UseRedisClustering(redis);
+        silo.AddThrottleRedisStorage(redis);
+        silo.UseThrottleServerDefaults().AddThrottleGrains();
+
+        // end snippet
+    }
+
+    private static void JoinWithPlainProvider(ISiloBuilder silo, string redis)
+    {
         silo.UseRedisClustering(redis);
         silo.AddRedisGrainStorage(ThrottleProviders.Storage, storage => storage.Configure<Serializer>((options, serializer) =>
         {
             options.ConfigurationOptions = ConfigurationOptions.Parse(redis);
             options.GrainStorageSerializer = new OrleansGrainStorageSerializer(serializer);
         }));
-        silo.UseThrottleServerDefaults().AddThrottleGrains();
-
-        // end snippet
     }
 
     private static async Task RefusesAsync(string cause, Action<ISiloBuilder> addStore)

@@ -46,6 +46,9 @@ public sealed record ClusterSetup
     /// <summary>Returns the throttle that tests ask in a silo or in the client.</summary>
     public Func<IServiceProvider, IThrottle> Throttle { get; init; } = services => services.GetRequiredService<IThrottle>();
 
+    /// <summary>Configures each silo before its <see cref="Services"/>.</summary>
+    public Action<ISiloBuilder> Silo { get; init; } = _ => { };
+
     /// <summary>What the silos have besides.</summary>
     public Action<IServiceCollection> Services { get; init; } = _ => { };
 }

@@ -90,6 +90,9 @@ public sealed class TestStorage : IGrainStorage
         }
     }
 
+    /// <summary>Returns a storage that uses a real one, and keeps <see cref="UnderWay"/> and <see cref="Grains"/> true for it.</summary>
+    public IGrainStorage Watch(IGrainStorage real) => new Watched(this, real);
+
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         DoAsync(StorageOperation.Read, grainId, () =>
         {
@@ -168,4 +171,35 @@ public sealed class TestStorage : IGrainStorage
     }
 
     private sealed record Record(byte[] Bytes, string ETag, string? GrainKey);
+
+    private sealed class Watched(TestStorage counts, IGrainStorage real) : IGrainStorage
+    {
+        public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+            CountAsync(real.ReadStateAsync(stateName, grainId, grainState));
+
+        public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+        {
+            counts._records[(stateName, grainId)] = new([], "", (grainState.State as BucketRecord)?.GrainKey);
+            return CountAsync(real.WriteStateAsync(stateName, grainId, grainState));
+        }
+
+        public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+        {
+            counts._records.TryRemove((stateName, grainId), out _);
+            return CountAsync(real.ClearStateAsync(stateName, grainId, grainState));
+        }
+
+        private async Task CountAsync(Task operation)
+        {
+            Interlocked.Increment(ref counts._underWay);
+            try
+            {
+                await operation;
+            }
+            finally
+            {
+                Interlocked.Decrement(ref counts._underWay);
+            }
+        }
+    }
 }

@@ -356,6 +356,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
             silo.Services.AddSingleton(processor);
         }
 
+        setup.Silo(silo);
         setup.Services(silo.Services);
         silo.AddThrottleGrains(options =>
         {

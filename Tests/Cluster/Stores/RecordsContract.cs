@@ -22,7 +22,7 @@ internal sealed class RecordsContract(IRecords records)
     public static readonly OrleansGrainStorageSerializer Serializer = new(Binary);
 
     private static readonly RecordName One = Name("1");
-    private readonly RecordStorage _storage = new(records, Binary);
+    private readonly RecordStorage _storage = new(records, new(Binary, other: null));
 
     public static RecordName Name(string key) => new("bucket", RecordNames.QueueGrain, $"rule/{key}");
 
@@ -114,6 +114,9 @@ internal sealed class RecordsContract(IRecords records)
 
         // Without exactly its trailer, the value is a whole record of version 0.1.0.
         var cut = Enumerable.Range(0, whole.Length - 5).Select(length => whole[..length]);
+
+        // An empty value is the form in which Orleans' provider stores a cleared record.
+        cut = cut.Where(value => value.Length > 0 || records is not Persistence.Redis.ProviderRecords);
         foreach (var value in flipped.Concat(cut).Append(RecordChecksum.Seal(Name("2"), whole.AsSpan(..^5))))
         {
             Assert.NotNull(await records.WriteAsync(One, store.Etag, value));

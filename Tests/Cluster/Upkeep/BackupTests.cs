@@ -144,7 +144,7 @@ public sealed class BackupTests
     internal static async Task<MemoryStream> ExportAsync(OfflineStore store)
     {
         var file = new MemoryStream();
-        await store.ReadAsync(records => new StoreExport(new Throttle.Silo.Backups.JsonRecords(records, OfflineStore.Codec), OfflineStore.Codec, name => Assert.Fail($"{name} is unreadable.")).WriteAsync(file, _ => { }, default), default);
+        await store.ReadAsync(records => new StoreExport(new Throttle.Silo.Backups.JsonRecords(records), OfflineStore.Codec, name => Assert.Fail($"{name} is unreadable.")).WriteAsync(file, _ => { }, default), default);
         return file;
     }
 

@@ -26,7 +26,20 @@ public sealed class SuiteFramework : XunitTestFramework
         {
             var errors = new DecisionErrors(executionMessageSink);
             RuleDecision.Undecided += errors.Note;
-            base.RunTestCases(testCases, new HangWatch(errors), executionOptions);
+            base.RunTestCases(testCases.Select(SkipWithoutRedis), new HangWatch(errors), executionOptions);
+        }
+
+        private IXunitTestCase SkipWithoutRedis(IXunitTestCase test)
+        {
+            var needsRedis = test.TestMethod.TestClass.Class.ToRuntimeType().IsDefined(typeof(NeedsRedisAttribute));
+            if (!needsRedis || NeedsRedisAttribute.Missing is not { } reason)
+            {
+                return test;
+            }
+
+            return new XunitSkippedDataRowTestCase(
+                DiagnosticMessageSink, TestMethodDisplay.ClassAndMethod, TestMethodDisplayOptions.None, test.TestMethod, reason,
+                test.TestMethodArguments);
         }
     }
 }
