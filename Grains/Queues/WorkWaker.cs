@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Throttle.Client;
@@ -5,6 +6,7 @@ using Throttle.Client.Rules;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Queues;
 
@@ -27,9 +29,11 @@ internal sealed partial class WorkWaker(
 {
     // The pause is in real time, because it is about machines, not about rules.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestRead = TimeSpan.FromSeconds(30);
 
     private readonly BackgroundLoops _loops = new(context.RealTime, log);
     private readonly SemaphoreSlim _changed = new(0);
+    private readonly ConcurrentDictionary<string, bool> _usedParts = [];
     private HashSet<string> _draining = [];
 
     public void Participate(ISiloLifecycle observer) =>
@@ -129,10 +133,34 @@ internal sealed partial class WorkWaker(
         _loops.Stopping.ThrowIfCancellationRequested();
     }
 
+    /// <summary>Whether a partition has ever listed a queue. Any other needs no grain, whose placement Orleans would log.</summary>
+    private async Task<bool> IsUsedAsync(string part)
+    {
+        if (_usedParts.ContainsKey(part))
+        {
+            return true;
+        }
+
+        var grain = GrainId.Create("throttle-work-index", part);
+        var record = new RecordStore<WorkIndexRecord>(context.Storage, "work-index", grain, static (_, _) => false);
+        if (await record.ReadAsync().WaitAsync(LongestRead, context.RealTime, _loops.Stopping).ConfigureAwait(false) is null)
+        {
+            return false;
+        }
+
+        _usedParts[part] = true;
+        return true;
+    }
+
     private async Task<bool> WakeAsync(string part)
     {
         try
         {
+            if (!await IsUsedAsync(part).ConfigureAwait(false))
+            {
+                return true;
+            }
+
             return await context.Grains.GetGrain<IWorkIndexGrain>(part).WakeAsync().WaitAsync(_loops.Stopping).ConfigureAwait(false);
         }
         catch (Exception e) when (!_loops.Stopping.IsCancellationRequested)
