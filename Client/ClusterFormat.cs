@@ -23,7 +23,10 @@ internal sealed partial class ClusterFormat(
     public const int Oldest = 3;
 
     /// <summary>The newest format that this version reads.</summary>
-    public const int Latest = 3;
+    public const int Latest = 4;
+
+    /// <summary>From this format on, hosts find and open shards without the shards' grains.</summary>
+    public const int GrainlessShards = 4;
 
     /// <summary>The property of the rule grain in which a silo names its format.</summary>
     public const string Property = "throttle-format";
@@ -89,7 +92,9 @@ internal sealed partial class ClusterFormat(
             }
 
             _seen = new(manifest, members, format);
-            if (format < before)
+
+            // Silos of the last release can use all records of this one.
+            if (format < Math.Min(before, Oldest))
             {
                 LogOlderSilo(log, format, before);
             }

@@ -9,7 +9,7 @@ internal sealed class HostedShards
     private long _moves;
 
     /// <param name="owned">The buckets of the silo.</param>
-    /// <param name="isAlone">Whether no other silo can ever join. All shards are then open, and need no grains.</param>
+    /// <param name="isAlone">Whether no other silo can ever join. All shards are then open.</param>
     public HostedShards(OwnedBuckets owned, bool isAlone)
     {
         _shards = [.. Enumerable.Range(0, ShardNumber.Count).Select(number => new Shard(number, owned))];

@@ -18,7 +18,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
 
     // From the opening until all rows are in the parcel, whose seal then says the same.
     private volatile bool _isWhole;
-    private volatile IGrainContext? _grain;
+    private volatile object? _claim;
     private volatile ShardParcel? _parcel;
     private long _pages;
     private long _lastMove;
@@ -34,8 +34,14 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     /// <summary>Whether a key may get an owner on this silo.</summary>
     public bool AdmitsKeys => _state == ShardState.Open;
 
-    /// <summary>The activation of the shard's grain on this silo, which is also the id of its opening; null if there is none.</summary>
-    public IGrainContext? Grain => _grain;
+    /// <summary>The id of this silo's opening; null if there is none. A silo with a claim refuses every other opening.</summary>
+    public object? Claim => _claim;
+
+    /// <summary>The activation of the shard's grain on this silo, whose claim lasts as long as it does; null if there is none.</summary>
+    public IGrainContext? Grain => _claim as IGrainContext;
+
+    /// <summary>Whether this silo has no buckets of the shard, even if it has its seal.</summary>
+    public bool IsEmpty => !_hasKeys && _parcel is null or { Items.Count: 0 };
 
     /// <summary>Whether this silo may have buckets of the shard.</summary>
     public bool HasBuckets => _hasKeys || _parcel is not null;
@@ -65,7 +71,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    /// <summary>Completes when the shard has opened, its last page is acknowledged, or its grain has ended. Read it before these facts.</summary>
+    /// <summary>Completes when the shard has opened, its last page is acknowledged, or its claim has ended. Read it before these facts.</summary>
     public Task Changed
     {
         get
@@ -104,37 +110,51 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     /// <summary>Sets the state before the silo takes its first call.</summary>
     public void Start(ShardState state) => _state = state;
 
-    /// <summary>Notes the start of the shard's grain. From now on, this silo refuses every other opening.</summary>
-    public void Begin(IGrainContext grain)
+    /// <summary>Begins a claim, which replaces any other.</summary>
+    public void Begin(object claim)
     {
         lock (_gate)
         {
-            _grain = grain;
+            _claim = claim;
             _parcel?.Recall();
         }
     }
 
-    /// <summary>Notes the end of the shard's grain. An open shard keeps answering until another silo takes it.</summary>
-    public void End(IGrainContext grain)
+    /// <summary>Begins a claim, unless the shard is open or opening here.</summary>
+    public bool TryBegin(object claim)
     {
         lock (_gate)
         {
-            if (_grain == grain)
+            if (_claim is not null || _state == ShardState.Open)
             {
-                _grain = null;
+                return false;
+            }
+
+            Begin(claim);
+            return true;
+        }
+    }
+
+    /// <summary>Ends a claim. An open shard keeps answering until another silo takes it.</summary>
+    public void End(object claim)
+    {
+        lock (_gate)
+        {
+            if (_claim == claim)
+            {
+                _claim = null;
                 Signal();
             }
         }
     }
 
-    /// <summary>Agrees to an opening.</summary>
-    /// <param name="grain">The grain that opens the shard; null if it is on another silo.</param>
-    /// <returns>Whether the opener must take pages; null if this silo has another activation of the grain.</returns>
-    public bool? Consent(IGrainContext? grain)
+    /// <summary>Agrees to an opening on another silo.</summary>
+    /// <returns>Whether the opener must take pages; null if this silo has a claim.</returns>
+    public bool? Consent()
     {
         lock (_gate)
         {
-            if (_grain != grain)
+            if (_claim is not null)
             {
                 return null;
             }
@@ -152,7 +172,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         lock (_gate)
         {
             ending = null;
-            if (_grain is not null)
+            if (_claim is not null)
             {
                 return null;
             }
@@ -178,12 +198,12 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    /// <summary>Puts rows into the parcel, unless the grain that has asked for them has ended. Another silo may have opened the shard since.</summary>
-    public bool TryReceive(IGrainContext? grain, ShardPage page)
+    /// <summary>Puts rows into the parcel, unless the opening that has asked for them has ended. Another silo may have opened the shard since.</summary>
+    public bool TryReceive(object? claim, ShardPage page)
     {
         lock (_gate)
         {
-            if (_grain != grain)
+            if (_claim != claim)
             {
                 return false;
             }
@@ -200,19 +220,19 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     {
         lock (_gate)
         {
-            TryReceive(_grain, page);
+            TryReceive(_claim, page);
         }
     }
 
     /// <summary>Opens the shard, after every other host has given up its buckets.</summary>
-    /// <param name="grain">The grain that opens the shard; null on a silo that runs alone.</param>
+    /// <param name="claim">The opening; null on a silo that runs alone.</param>
     /// <param name="latestLoss">The instant of the cluster's latest loss, which counts unless the shard has arrived whole.</param>
-    /// <returns>The rows that have arrived; null if the grain has ended.</returns>
-    public IReadOnlyCollection<ShardItem>? TryOpen(IGrainContext? grain, long latestLoss)
+    /// <returns>The rows that have arrived; null if the claim has ended.</returns>
+    public IReadOnlyCollection<ShardItem>? TryOpen(object? claim, long latestLoss)
     {
         lock (_gate)
         {
-            if (_grain != grain)
+            if (_claim != claim)
             {
                 return null;
             }

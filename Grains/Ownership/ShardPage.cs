@@ -9,6 +9,6 @@ namespace Throttle.Grains.Ownership;
 [Alias("throttle.ShardPage")]
 internal sealed record ShardPage([property: Id(0)] long Id, [property: Id(1)] ShardItem[] Items, [property: Id(2)] ShardSeal? Seal = null)
 {
-    /// <summary>What an opener acknowledges before its first page. Version 0.3.0 sends 0, and acknowledges no page without rows.</summary>
+    /// <summary>The acknowledgement before the first page. Version 0.3.0 sends 0, and acknowledges no page without rows.</summary>
     public const long None = -1;
 }

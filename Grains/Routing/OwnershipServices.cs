@@ -24,6 +24,8 @@ internal static class OwnershipServices
         services.TryAddSingleton<ShardDirectory>();
         services.TryAddSingleton<ShardHost>();
         services.TryAddSingleton<ShardOpener>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ShardOpener>());
+        services.TryAddSingleton<ShardSurvey>();
         services.TryAddSingleton<HostSearch>();
         services.TryAddSingleton<Rebalancer>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<Rebalancer>());

@@ -6,10 +6,10 @@ using Throttle.Grains.Ownership;
 namespace Throttle.Grains.Shards;
 
 /// <summary>Brings shards to their homes, a few at a time: after a join or a crash, and before this silo stops.</summary>
-/// <remarks>It only ends grains and calls them. Each new activation takes its buckets by itself, so a step that fails loses nothing.</remarks>
+/// <remarks>It only asks for openings. Each one takes its buckets by itself, so a step that fails loses nothing.</remarks>
 internal sealed partial class Rebalancer(
     SiloContext silo, OwnedBuckets owned, ShardHomes homes, ShardDirectory directory, SiloAgents agents, HostMembership hosts,
-    IStorageProbe storage, ILocalSiloDetails self, ILogger<Rebalancer> log) : ILifecycleParticipant<ISiloLifecycle>
+    SiloMemory memory, IStorageProbe storage, ILocalSiloDetails self, ILogger<Rebalancer> log) : ILifecycleParticipant<ISiloLifecycle>
 {
     // Calls to a moving shard wait for it, so a step must be short.
     private const int BucketsOfStep = 20_000;
@@ -17,6 +17,7 @@ internal sealed partial class Rebalancer(
     private const int MostEnds = 3;
 
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestGroupMove = TimeSpan.FromSeconds(2);
 
     public void Participate(ISiloLifecycle lifecycle)
     {
@@ -45,13 +46,43 @@ internal sealed partial class Rebalancer(
     /// <summary>Moves shards for as long as the members stay at this version.</summary>
     private async Task RebalanceAsync(MembershipVersion version)
     {
+        if (!memory.Restored.IsCompleted || !IsSettled(version))
+        {
+            return;
+        }
+
         var silos = homes.Staying;
-        if (IsSettled(version))
+        var strays = owned.Shards.All.Where(shard => IsStray(shard, silos));
+        if (directory.UsesGrains)
         {
             // Each silo begins with its own shards. Meanwhile the openings of the others tell it where the rest are.
-            var ordered = owned.Shards.All.OrderBy(shard => shard.Grain is null && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress));
+            var ordered = owned.Shards.All.OrderBy(
+                shard => shard.Grain is null && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress));
             await BringHomeAsync(ordered.Where(shard => IsStray(shard, silos)), () => IsSettled(version)).ConfigureAwait(false);
         }
+        else if (await TryMoveEmptyAsync([.. strays]).ConfigureAwait(false))
+        {
+            await BringHomeAsync(strays.Where(shard => shard.IsHeld), () => IsSettled(version)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Brings home those of the shards that have no buckets, in a few messages for all of them.</summary>
+    /// <returns>False if a host does not answer.</returns>
+    private async Task<bool> TryMoveEmptyAsync(Shard[] shards)
+    {
+        // These are left from a rolling upgrade.
+        await Task.WhenAll(owned.Shards.All.Select(shard => shard.Grain).OfType<IGrainContext>().Select(EndAsync)).ConfigureAwait(false);
+        if (shards.Length > 0 && !await directory.TryLocateAllAsync(shards).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        var empty = Array.FindAll(shards, shard => shard is { IsHeld: true, IsEmpty: true } && !HasMoved(shard));
+        await directory.OpenAtHomeAsync(empty).ConfigureAwait(false);
+        var moving = Task.WhenAll(empty.Select(WaitForMoveAsync));
+        await moving.WaitAsync(LongestGroupMove, silo.RealTime, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return true;
     }
 
     private bool IsSettled(MembershipVersion version) =>
@@ -79,6 +110,11 @@ internal sealed partial class Rebalancer(
                 .ConfigureAwait(false);
 
             // An empty shard that stayed would take new keys, and so keep the handover from ending.
+            if (MayGoOn() && !directory.UsesGrains)
+            {
+                await TryMoveEmptyAsync([.. owned.Shards.All.Where(MustLeave)]).ConfigureAwait(false);
+            }
+
             var held = owned.Shards.All.OrderByDescending(shard => shard.HasBuckets).Where(MustLeave);
             foreach (var step in HandoverPace.Stop.Split(held, CountMostOfStep(), silo.RealTime).TakeWhile(_ => MayGoOn()))
             {
@@ -95,7 +131,7 @@ internal sealed partial class Rebalancer(
 
         bool MayGoOn() => owned.IsOpen && homes.Staying.Length > 0 && !cancellationToken.IsCancellationRequested;
 
-        static bool MustLeave(Shard shard) => shard.IsHeld || shard.Grain is not null;
+        static bool MustLeave(Shard shard) => shard.IsHeld || shard.Claim is not null;
     }
 
     private async Task BringHomeAsync(IEnumerable<Shard> strays, Func<bool> mayGoOn)
@@ -139,18 +175,37 @@ internal sealed partial class Rebalancer(
         {
             if (FindMisplacedGrain(shard) is { } grain)
             {
-                grain.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "The shard belongs on another silo."), CancellationToken.None);
-                await grain.Deactivated.ConfigureAwait(false);
+                await EndAsync(grain).ConfigureAwait(false);
             }
 
-            await directory.LocateAsync(shard).ConfigureAwait(false);
+            await (directory.UsesGrains ? directory.LocateAsync(shard) : directory.OpenAtHomeAsync([shard])).ConfigureAwait(false);
         }
         while (++attempt < MostEnds && FindMisplacedGrain(shard) is not null);
 
-        if (shard.Changed is var changed && (shard.Grain is null ? shard.IsHeld : shard.State != ShardState.Open))
+        await WaitForMoveAsync(shard).ConfigureAwait(false);
+    }
+
+    private static Task EndAsync(IGrainContext grain)
+    {
+        grain.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "The shard no longer needs it."), CancellationToken.None);
+        return grain.Deactivated;
+    }
+
+    private Task WaitForMoveAsync(Shard shard)
+    {
+        var changed = shard.Changed;
+        return HasMoved(shard) ? Task.CompletedTask : changed;
+    }
+
+    /// <summary>Whether the shard has left this silo, or has opened here to stay.</summary>
+    private bool HasMoved(Shard shard)
+    {
+        if (shard.State == ShardState.Open)
         {
-            await changed.ConfigureAwait(false);
+            return shard.Grain is not null || self.SiloAddress.Equals(homes.Find(shard.Number));
         }
+
+        return !shard.IsHeld && shard.Claim is null;
     }
 
     private IGrainContext? FindMisplacedGrain(Shard shard) =>

@@ -1,15 +1,21 @@
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Client;
 using Throttle.Client.Buckets;
+using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Shards;
 
 /// <summary>
-/// Knows the silo of each shard, from the openings that ask this silo and from the shards' grains. A wrong entry only costs a hop, because a bucket
+/// Knows the silo of each shard, from the openings that ask this silo and from the other hosts' lists. A wrong entry only costs a hop, because a bucket
 /// starts only where its shard is open. Safe for concurrent use.
 /// </summary>
 internal sealed class ShardDirectory(
     OwnedBuckets owned,
+    ShardSurvey survey,
+    ShardHomes homes,
+    SiloAgents agents,
+    ClusterFormat format,
     IGrainFactory grains,
     IClusterMembershipService membership,
     ILocalSiloDetails self,
@@ -25,6 +31,9 @@ internal sealed class ShardDirectory(
     private readonly SiloAddress?[] _hosts = new SiloAddress[ShardNumber.Count];
     private readonly Task?[] _locating = new Task[ShardNumber.Count];
 
+    /// <summary>Whether the cluster may have a silo of 0.3.0, which finds and moves a shard by its <see cref="IShardGrain"/>.</summary>
+    public bool UsesGrains => !format.Has(ClusterFormat.GrainlessShards);
+
     /// <summary>Returns the active silo on which a shard is open or opening; null if that is not known.</summary>
     public SiloAddress? Find(Shard shard)
     {
@@ -33,7 +42,7 @@ internal sealed class ShardDirectory(
             return self.SiloAddress;
         }
 
-        var host = shard.Grain is not null ? self.SiloAddress : _hosts[shard.Number] is { } known && !known.Equals(self.SiloAddress) ? known : null;
+        var host = shard.Claim is not null ? self.SiloAddress : _hosts[shard.Number] is { } known && !known.Equals(self.SiloAddress) ? known : null;
         return host is not null && membership.CurrentSnapshot.GetSiloStatus(host) == SiloStatus.Active ? host : null;
     }
 
@@ -42,7 +51,7 @@ internal sealed class ShardDirectory(
 
     public void Learn(int shard, SiloAddress host) => _hosts[shard] = host;
 
-    /// <summary>Asks the shard's grain, which opens the shard if necessary. Concurrent callers share the call, and it never throws.</summary>
+    /// <summary>Looks for the shard's silo, and opens the shard if it has none. Concurrent callers share the call, and it never throws.</summary>
     public Task LocateAsync(Shard shard)
     {
         var located = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -53,6 +62,34 @@ internal sealed class ShardDirectory(
 
         AskAsync(shard, located).Ignore();
         return located.Task;
+    }
+
+    /// <summary>Looks for the silos of many shards, and opens those of which no silo has anything.</summary>
+    /// <returns>False if a host has not answered. It would hold up all openings, so none has begun.</returns>
+    public async Task<bool> TryLocateAllAsync(Shard[] shards)
+    {
+        var before = _hosts.ToArray();
+        var answers = await Task.WhenAll(survey.Begin()).ConfigureAwait(false);
+        foreach (var answer in answers)
+        {
+            Array.ForEach(answer.Shards?.Served ?? [], shard => Correct(shard, answer.Host, before[shard]));
+        }
+
+        if (Array.Exists(answers, answer => answer.Shards is null))
+        {
+            return false;
+        }
+
+        var unused = shards.Where(shard => !shard.IsHeld && !Array.Exists(answers, answer => answer.Shards!.Has(shard.Number)));
+        await OpenAtHomeAsync(unused).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>Asks the homes of shards to open them; see <see cref="ISiloAgent.OpenShardsAsync"/>. It never throws.</summary>
+    public Task OpenAtHomeAsync(IEnumerable<Shard> shards)
+    {
+        var groups = shards.Select(shard => shard.Number).GroupBy(homes.Find).Where(group => group.Key is not null);
+        return Task.WhenAll(groups.Select(group => OpenAtAsync(group.Key!, [.. group])));
     }
 
     /// <summary>Like <see cref="Find"/>, but asks until the silo is known.</summary>
@@ -79,12 +116,12 @@ internal sealed class ShardDirectory(
     /// <summary>Waits while the shard opens on this silo. If it does not, the call that has come here shows that some silo's entry is wrong.</summary>
     public async Task WaitForOpeningAsync(Shard shard, CancellationToken cancellationToken)
     {
-        if (shard is { State: ShardState.Closed, Grain: null })
+        if (shard is { State: ShardState.Closed, Claim: null })
         {
             await LocateAsync(shard).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        for (var changed = shard.Changed; shard is { State: ShardState.Closed, Grain: not null }; changed = shard.Changed)
+        for (var changed = shard.Changed; shard is { State: ShardState.Closed, Claim: not null }; changed = shard.Changed)
         {
             await changed.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -96,21 +133,62 @@ internal sealed class ShardDirectory(
 
     private async Task AskAsync(Shard shard, TaskCompletionSource located)
     {
-        var asking = LearnFromGrainAsync(shard);
+        var asking = LookUpAsync(shard);
         asking.Ignore();
         await asking.WaitAsync(_deadlines.Next(CancellationToken.None).Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Volatile.Write(ref _locating[shard.Number], null);
         located.SetResult();
     }
 
-    private async Task LearnFromGrainAsync(Shard shard)
+    private async Task LookUpAsync(Shard shard)
     {
         // The call is for all keys of the shard, and must not take one caller's placement hint.
         RequestContext.Clear();
         var before = _hosts[shard.Number];
-        var host = await grains.GetGrain<IShardGrain>(shard.Number).LocateAsync(isByKey: false).ConfigureAwait(false);
-
-        // An opening that has asked this silo meanwhile is newer than the answer.
-        Interlocked.CompareExchange(ref _hosts[shard.Number], host, before);
+        var asking = UsesGrains ? grains.GetGrain<IShardGrain>(shard.Number).LocateAsync(isByKey: false) : AskHostsAsync(shard);
+        if (await asking.ConfigureAwait(false) is { } host)
+        {
+            Correct(shard.Number, host, before);
+        }
+        else if (!UsesGrains && shard.State == ShardState.Closed)
+        {
+            await OpenAtHomeAsync([shard]).ConfigureAwait(false);
+        }
     }
+
+    /// <summary>Returns the first host that says it serves the shard, without waiting for a silent one; null if none does.</summary>
+    private async Task<SiloAddress?> AskHostsAsync(Shard shard)
+    {
+        var calls = survey.Begin();
+        while (calls.Count > 0)
+        {
+            var answered = await Task.WhenAny(calls).ConfigureAwait(false);
+            calls.Remove(answered);
+            var (host, list) = await answered.ConfigureAwait(false);
+            if (list?.Serves(shard.Number) == true)
+            {
+                // A new silo learns all shards of that host at once.
+                Array.ForEach(list.Served, other => Correct(other, host, before: null));
+                return host;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task OpenAtAsync(SiloAddress home, int[] shards)
+    {
+        var before = Array.ConvertAll(shards, shard => _hosts[shard]);
+        var asking = agents.AskAsync(home, agent => agent.OpenShardsAsync(shards), SiloAgents.Patience, CancellationToken.None);
+        if (await asking.ConfigureAwait(false))
+        {
+            foreach (var (shard, known) in shards.Zip(before))
+            {
+                Correct(shard, home, known);
+            }
+        }
+    }
+
+    /// <summary>Enters an answer, unless an opening has asked this silo since the question. That opening is newer.</summary>
+    private void Correct(int shard, SiloAddress host, SiloAddress? before) => Interlocked.CompareExchange(ref _hosts[shard], host, before);
 }

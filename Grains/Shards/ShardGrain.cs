@@ -22,7 +22,7 @@ internal sealed class ShardGrain(IGrainContext grainContext, SiloContext silo, O
     {
         silo.Runtime.DelayDeactivation(grainContext, Lifetime);
         _shard.Begin(grainContext);
-        _opening = _shard.State == ShardState.Open ? Task.CompletedTask : opener.OpenAsync(_shard, grainContext);
+        _opening = _shard.State == ShardState.Open ? Task.CompletedTask : opener.OpenAsync([_shard], grainContext);
         return Task.CompletedTask;
     }
 
@@ -30,7 +30,7 @@ internal sealed class ShardGrain(IGrainContext grainContext, SiloContext silo, O
     {
         if (isByKey && _opening.IsCompleted)
         {
-            _opening = opener.OpenAsync(_shard, grainContext);
+            _opening = opener.OpenAsync([_shard], grainContext);
         }
 
         return Task.FromResult<SiloAddress?>(self.SiloAddress);

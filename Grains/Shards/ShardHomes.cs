@@ -33,6 +33,13 @@ internal sealed class ShardHomes(SiloAgents agents)
         return home;
     }
 
+    /// <summary>Returns the home of a shard; null if no host is active. A stopping one is chosen only if all stop.</summary>
+    public SiloAddress? Find(int shard)
+    {
+        var silos = Staying is { Length: > 0 } staying ? staying : agents.ActiveSilos;
+        return silos.Length > 0 ? HomeOf(shard, silos) : null;
+    }
+
     /// <summary>Places the grain of a shard on the shard's home, unless the call names a silo. A stopping one is chosen only if all stop.</summary>
     public SiloAddress Choose(int shard, PlacementTarget target, IPlacementContext context)
     {

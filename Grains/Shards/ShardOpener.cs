@@ -1,3 +1,4 @@
+using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
@@ -5,81 +6,123 @@ using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Shards;
 
-/// <summary>Opens a shard on this silo: asks every other host for its consent, and then takes its buckets. Safe for concurrent use.</summary>
+/// <summary>Opens shards on this silo. Safe for concurrent use.</summary>
 /// <remarks>
-/// Two silos that open a shard at once ask each other, and at least one refuses. So even a grain directory that activates a shard's grain twice gives
-/// no key a second owner.
+/// Two silos that open a shard at once ask each other, and at least one refuses. So no key gets a second owner. After a refusal, only the
+/// shard's home tries again.
 /// </remarks>
 internal sealed class ShardOpener(
-    SiloContext silo, SiloAgents agents, HostMembership hosts, ClusterLosses losses, SiloMemory memory,
-    ShardDirectory directory, ILocalSiloDetails self)
+    SiloContext silo, SiloAgents agents, HostMembership hosts, ClusterLosses losses, SiloMemory memory, OwnedBuckets owned,
+    ShardDirectory directory, ShardHomes homes, ClusterFormat format, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
 {
     private const int MostPatienceSeconds = 5;
 
     private readonly TokenBucketReferences _buckets = new(silo.Grains);
+    private readonly Lock _gate = new();
+    private bool _hasStopped;
 
-    /// <summary>Repeats the opening until it succeeds, or the grain ends. A silent host holds it up until the cluster declares that host dead.</summary>
-    public async Task OpenAsync(Shard shard, IGrainContext grain)
+    public void Participate(ISiloLifecycle lifecycle) =>
+        lifecycle.Subscribe(nameof(ShardOpener), ServiceLifecycleStage.GrainDeactivation, _ => Task.CompletedTask, StopAsync);
+
+    /// <inheritdoc cref="ISiloAgent.OpenShardsAsync"/>
+    public bool TryBegin(Shard[] shards)
     {
-        await memory.Restored.ConfigureAwait(false);
-        for (var failed = 1; shard.Grain == grain; failed++)
+        var claim = new object();
+        Shard[] claimed;
+        lock (_gate)
         {
-            // A lost message should cost little time, but a slow host must be heard in the end.
-            var patience = TimeSpan.FromSeconds(Math.Min(failed, MostPatienceSeconds));
-            var isCollected = await TryCollectAsync(shard, grain, patience).ConfigureAwait(false);
-            if (isCollected && shard.TryOpen(grain, losses.LatestLoss) is { } arrived)
-            {
-                directory.Learn(shard.Number, self.SiloAddress);
-                Wake(arrived);
-                return;
-            }
-
-            await directory.PauseAsync(failed, CancellationToken.None).ConfigureAwait(false);
-        }
-    }
-
-    private async Task<bool> TryCollectAsync(Shard shard, IGrainContext grain, TimeSpan patience)
-    {
-        var members = hosts.CurrentSnapshot;
-        SiloAddress[] others = [.. members.Members.Values.Where(MayHaveBuckets).Select(member => member.SiloAddress).Order()];
-
-        // While this silo is not active, another one may have stored the shard and ended.
-        if (members.GetSiloStatus(self.SiloAddress) != SiloStatus.Active || shard.Consent(grain) is null)
-        {
-            return false;
-        }
-
-        var holds = await Task.WhenAll(others.Select(host => agents.AskAsync(
-            host, agent => agent.ConsentAsync(shard.Number, self.SiloAddress, members.Version), patience, CancellationToken.None))).ConfigureAwait(false);
-        if (holds.Contains(null))
-        {
-            return false;
-        }
-
-        var holders = others.Where((_, i) => holds[i] == true);
-        var taken = await Task.WhenAll(holders.Select(host => TryTakeAsync(shard, grain, host, patience))).ConfigureAwait(false);
-        return !taken.Contains(false);
-    }
-
-    private bool MayHaveBuckets(ClusterMember member) => losses.MayHaveBuckets(member) && !member.SiloAddress.Equals(self.SiloAddress);
-
-    private async Task<bool> TryTakeAsync(Shard shard, IGrainContext grain, SiloAddress host, TimeSpan patience)
-    {
-        for (var received = ShardPage.None; ;)
-        {
-            var page = await agents.AskAsync(host, agent => agent.TakePageAsync(shard.Number, self.SiloAddress, received), patience, CancellationToken.None)
-                .ConfigureAwait(false);
-            if (page is null || !shard.TryReceive(grain, page))
+            if (_hasStopped)
             {
                 return false;
             }
 
-            if (page.Id == 0)
+            claimed = Array.FindAll(shards, shard => shard.TryBegin(claim));
+        }
+
+        OpenAsync(claimed, claim).Ignore();
+        return true;
+    }
+
+    /// <summary>Repeats an opening until it succeeds, or its claim ends. A silent host holds it up until it is declared dead.</summary>
+    public async Task OpenAsync(Shard[] shards, object claim)
+    {
+        await memory.Restored.ConfigureAwait(false);
+        for (var attempt = 1; ; attempt++)
+        {
+            var collected = await CollectAsync(shards, claim, attempt).ConfigureAwait(false);
+            Array.ForEach(collected, shard => Open(shard, claim));
+            if (claim is not IGrainContext)
             {
-                return true;
+                EndClaims(shards, claim);
             }
 
-            received = page.Id;
+            shards = [.. shards.Except(collected).Where(shard => shard.Claim == claim)];
+            if (shards.Length == 0)
+            {
+                return;
+            }
+
+            await directory.PauseAsync(attempt, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>No page may arrive after the silo has said goodbye, or has stored its shards.</summary>
+    private Task StopAsync(CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            _hasStopped = true;
+        }
+
+        foreach (var shard in owned.Shards.All)
+        {
+            if (shard.Claim is { } claim)
+            {
+                shard.End(claim);
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private Task<Shard[]> CollectAsync(Shard[] shards, object claim, int attempt)
+    {
+        var members = hosts.CurrentSnapshot;
+        var claimed = Array.FindAll(shards, shard => shard.Claim == claim);
+
+        // While this silo is not active, another one may have stored the shard and ended.
+        if (members.GetSiloStatus(self.SiloAddress) != SiloStatus.Active || claimed.Length == 0)
+        {
+            return Task.FromResult<Shard[]>([]);
+        }
+
+        // A lost message should cost little time, but a slow host must be heard in the end.
+        var patience = TimeSpan.FromSeconds(Math.Min(attempt, MostPatienceSeconds));
+        SiloAddress[] others = [.. members.Members.Values.Where(MayHaveBuckets).Select(member => member.SiloAddress).Order()];
+        return new OpeningRound(agents, self.SiloAddress, claim, members.Version, patience).CollectAsync(claimed, others);
+    }
+
+    private bool MayHaveBuckets(ClusterMember member) => losses.MayHaveBuckets(member) && !member.SiloAddress.Equals(self.SiloAddress);
+
+    private void Open(Shard shard, object claim)
+    {
+        if (shard.TryOpen(claim, losses.LatestLoss) is { } arrived)
+        {
+            directory.Learn(shard.Number, self.SiloAddress);
+            Wake(arrived);
+        }
+    }
+
+    /// <summary>Ends the claims that have succeeded, and those that could keep another silo's opening from ending.</summary>
+    private void EndClaims(Shard[] shards, object claim)
+    {
+        var mayRepeat = format.Has(ClusterFormat.GrainlessShards);
+        foreach (var shard in shards)
+        {
+            if (shard.State == ShardState.Open || !mayRepeat || !self.SiloAddress.Equals(homes.Find(shard.Number)))
+            {
+                shard.End(claim);
+            }
         }
     }
 

@@ -65,7 +65,7 @@ internal sealed partial class SiloRestore(
             var latestLoss = losses.LatestLoss;
             foreach (var shard in owned.Shards.All)
             {
-                shard.TryOpen(grain: null, latestLoss);
+                shard.TryOpen(claim: null, latestLoss);
             }
         }
 
@@ -183,7 +183,7 @@ internal sealed partial class SiloRestore(
         // Rows take less memory than a parcel.
         if (silo.Options.IsAlone && page.Items.Length == page.Seal?.Rows)
         {
-            shard.TryOpen(grain: null, latestLoss: 0);
+            shard.TryOpen(claim: null, latestLoss: 0);
         }
     }
 

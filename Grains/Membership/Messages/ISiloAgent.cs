@@ -42,6 +42,23 @@ internal interface ISiloAgent : IGrainService
     [Alias("TakePage")]
     Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged);
 
+    /// <summary>Like <see cref="ConsentAsync"/>, for several shards. This and the next three calls need format 4.</summary>
+    [Alias("ConsentEach")]
+    Task<bool?[]> ConsentEachAsync(int[] shards, SiloAddress opener, MembershipVersion members);
+
+    /// <summary>Like <see cref="TakePageAsync"/>, for several shards.</summary>
+    [Alias("TakePages")]
+    Task<ShardPage?[]> TakePagesAsync(int[] shards, SiloAddress opener, long[] acknowledged);
+
+    /// <summary>Returns the shards of this silo.</summary>
+    [Alias("ListShards")]
+    Task<ShardList> ListShardsAsync();
+
+    /// <summary>Begins to open shards on this silo, together. Their pages share messages, so a shard with buckets comes alone.</summary>
+    /// <returns>False if the silo has stopped.</returns>
+    [Alias("OpenShards")]
+    Task<bool> OpenShardsAsync(int[] shards);
+
     /// <summary>Returns the shards whose buckets have moved to or from this silo.</summary>
     /// <param name="since">The <see cref="ShardMoves.Latest"/> of an earlier answer; <see cref="long.MaxValue"/> in the first call.</param>
     [Alias("GetMoves")]

@@ -71,7 +71,7 @@ public sealed class GuestSiloTests
 
         var directory = silo.ServiceProvider.GetRequiredService<DirectorySetup>().GetDistributed(silo.ServiceProvider);
 
-        Assert.NotNull(await directory.Lookup(GrainsOf(silo).GetGrain<IShardGrain>(ShardNumber.Of("api", "ada")).GetGrainId()));
+        Assert.NotNull(await directory.Lookup(GrainsOf(silo).GetRules().GetGrainId()));
         Assert.Null(await directory.Lookup(bucket.GetGrainId()));
         Assert.Null(await directory.Lookup(shop.GetGrainId()));
     }

@@ -222,25 +222,11 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
     /// <summary>Moves a shard to a silo, with all buckets of its keys.</summary>
     public Task MoveShardAsync(InProcessSiloHandle silo, string owner, string key = "") => Eventually.IsTrueAsync(
-        async () =>
+        () =>
         {
             var shard = OwnedOf(silo).Shards.Of(owner, key);
-            if (shard.State == ShardState.Open)
-            {
-                return true;
-            }
-
-            foreach (var other in Silos.Where(other => other != silo).Select(other => OwnedOf(other).Shards[shard.Number].Grain).OfType<IGrainContext>())
-            {
-                other.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "A test moves the shard."));
-                await other.Deactivated;
-            }
-
-            var grain = GrainId.Create(ShardPlacement.Shards, GrainIdKeyExtensions.CreateIntegerKey(shard.Number));
-            silo.ServiceProvider.GetRequiredService<IGrainDirectoryCache>().Remove(grain);
-            RequestContext.Set(IPlacementDirector.PlacementHintKey, silo.SiloAddress);
-            await silo.ServiceProvider.GetRequiredService<IGrainFactory>().GetGrain<IShardGrain>(grain).LocateAsync(isByKey: false);
-            return false;
+            silo.ServiceProvider.GetRequiredService<ShardOpener>().TryBegin([shard]);
+            return shard is { State: ShardState.Open, Claim: null };
         },
         $"the shard of {key} is open on {silo.Name}");
 

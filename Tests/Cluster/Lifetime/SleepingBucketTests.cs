@@ -66,13 +66,10 @@ public class SleepingBucketTests
     {
         await using var cluster = await StartAsync();
         var shard = cluster.Silos[0].Owned().Shards.Of(Slow.Id, "1");
-        var grain = shard.Grain;
 
         // The shard leaves for a silo that is lost, and opens here again.
-        shard.End(grain!);
         shard.TryTakePage(acknowledged: 0, out _);
-        shard.Begin(grain!);
-        shard.TryOpen(grain, latestLoss: cluster.Time.GetUtcNow().AddHours(-2).UtcTicks);
+        shard.TryOpen(claim: null, latestLoss: cluster.Time.GetUtcNow().AddHours(-2).UtcTicks);
 
         Assert.Equal((1, 0, -1), (await cluster.TakeAsync("1"), await cluster.TakeAsync("1"), await cluster.TakeAsync("1")));
     }

@@ -165,7 +165,7 @@ public sealed class HandoverTests
             },
         });
 
-    /// <summary>Counts the calls to Orleans' grain directory, and the requests whose silo has ended before their answer.</summary>
+    /// <summary>Counts the calls to Orleans' grain directory, the openings, and the requests whose silo has ended before their answer.</summary>
     private sealed class CallCount : IOutgoingGrainCallFilter
     {
         private int _buckets;
@@ -186,7 +186,11 @@ public sealed class HandoverTests
             {
                 var grain = $"{context.Request.GetArgument(1)}";
                 Interlocked.Add(ref _buckets, grain.Contains("throttle-token-bucket", StringComparison.Ordinal) ? 1 : 0);
-                Interlocked.Add(ref _shards, grain.Contains("throttle-shard", StringComparison.Ordinal) ? 1 : 0);
+            }
+
+            if (context.MethodName == nameof(ISiloAgent.OpenShardsAsync))
+            {
+                Interlocked.Increment(ref _shards);
             }
 
             try

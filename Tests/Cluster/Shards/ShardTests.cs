@@ -16,10 +16,10 @@ public sealed class ShardTests
         var grain = NewGrain();
         shard.Begin(grain);
 
-        Assert.Equal((null, null, ShardState.Open), (shard.Consent(grain: null), shard.TryTakePage(0, out _), shard.State));
+        Assert.Equal((null, null, ShardState.Open), (shard.Consent(), shard.TryTakePage(0, out _), shard.State));
 
         shard.End(grain);
-        Assert.True(shard.Consent(grain: null));
+        Assert.True(shard.Consent());
         Assert.Single(shard.TryTakePage(0, out _)!.Items);
     });
 
@@ -46,7 +46,7 @@ public sealed class ShardTests
     public Task TakePage_OfAnEmptyShard_KeepsTheSealUntilItIsAcknowledged() => RunAsync((owned, shard) =>
     {
         var empty = owned.Shards[shard.Number ^ 1];
-        empty.TryOpen(grain: null, latestLoss: 5);
+        empty.TryOpen(claim: null, latestLoss: 5);
         empty.TryTakePage(ShardPage.None, out _);
 
         var repeated = empty.TryTakePage(ShardPage.None, out _)!;
@@ -61,7 +61,7 @@ public sealed class ShardTests
     public Task TakePage_OfAnEmptyShardForAnOlderSilo_KeepsNothing() => RunAsync((owned, shard) =>
     {
         var empty = owned.Shards[shard.Number ^ 1];
-        empty.TryOpen(grain: null, latestLoss: 5);
+        empty.TryOpen(claim: null, latestLoss: 5);
 
         Assert.Empty(empty.TryTakePage(0, out _)!.Items);
         Assert.False(empty.IsHeld);
@@ -115,12 +115,12 @@ public sealed class ShardTests
     [InlineData(true, false, 9)]
     public Task Open_AfterALossInTheCluster_CountsItUnlessTheShardHasArrivedWhole(bool hasRows, bool hasSeal, long lostAt) => RunAsync((owned, shard) =>
     {
-        shard.TryOpen(grain: null, latestLoss: 5);
+        shard.TryOpen(claim: null, latestLoss: 5);
         var page = shard.TryTakePage(0, out _)!;
         shard.TryTakePage(page.Id, out _);
 
-        shard.TryReceive(grain: null, new(page.Id, hasRows ? page.Items : [], hasSeal ? page.Seal : null));
-        shard.TryOpen(grain: null, latestLoss: 9);
+        shard.TryReceive(claim: null, new(page.Id, hasRows ? page.Items : [], hasSeal ? page.Seal : null));
+        shard.TryOpen(claim: null, latestLoss: 9);
 
         Assert.Equal(lostAt, shard.LostAt);
     });

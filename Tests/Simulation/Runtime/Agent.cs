@@ -19,7 +19,7 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// </summary>
 internal sealed class Agent(
     ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, ShardHomes homes, SiloReports reports,
-    RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost shards,
+    RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost host,
     SiloMemory memory) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -38,11 +38,21 @@ internal sealed class Agent(
         return Task.FromResult(true);
     }
 
-    public Task<bool?> ConsentAsync(int shard, SiloAddress opener, MembershipVersion members) => shards.ConsentAsync(shard, opener, members);
+    public Task<bool?> ConsentAsync(int shard, SiloAddress opener, MembershipVersion members) => host.ConsentAsync(shard, opener, members);
 
-    public Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged) => shards.TakePageAsync(shard, opener, acknowledged);
+    public Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged) => host.TakePageAsync(shard, opener, acknowledged);
 
-    public Task<ShardMoves> GetMovesAsync(long since) => Task.FromResult(shards.GetMoves(since));
+    public Task<bool?[]> ConsentEachAsync(int[] shards, SiloAddress opener, MembershipVersion members) =>
+        host.ConsentEachAsync(shards, opener, members);
+
+    public Task<ShardPage?[]> TakePagesAsync(int[] shards, SiloAddress opener, long[] acknowledged) =>
+        host.TakePagesAsync(shards, opener, acknowledged);
+
+    public Task<ShardList> ListShardsAsync() => Task.FromResult(host.List());
+
+    public Task<bool> OpenShardsAsync(int[] shards) => Task.FromResult(host.Open(shards));
+
+    public Task<ShardMoves> GetMovesAsync(long since) => Task.FromResult(host.GetMoves(since));
 
     public Task<LossReport> GetLossesAsync() => Task.FromResult(memory.Report());
 

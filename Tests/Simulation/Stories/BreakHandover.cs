@@ -17,7 +17,8 @@ internal sealed record BreakHandover(long At, string Method, bool IsAnswer, long
     private const long Second = TimeSpan.TicksPerSecond;
     private const int Keys = 3;
 
-    private static readonly string[] Methods = ["ExcludeAsync", "LocateAsync", "ConsentAsync", "TakePageAsync", "TakePageAsync"];
+    // A name without its ending also matches the call for several shards.
+    private static readonly string[] Methods = ["Exclude", "ListShards", "OpenShards", "Consent", "TakePage", "TakePage"];
 
     public enum Mishap
     {

@@ -1,0 +1,120 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.TestingHost;
+using Throttle.Client;
+using Throttle.Client.Buckets;
+using Throttle.Core.Rules;
+using Throttle.Grains;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
+using Throttle.Tests.Cluster.Lifetime;
+using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
+
+namespace Throttle.Tests.Cluster.Guest;
+
+/// <summary>Orleans logs each placement, traces each call, and places grains by the number of activations.</summary>
+public sealed class QuietGuestTests : IAsyncLifetime
+{
+    private readonly ApplicationCluster _app = new(
+        LimitBy.TokenBucket("api", 10, "10/m", "user"), LimitBy.Queue("mail", 10, "1/s", "user"));
+
+    private int _openingCalls;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _app.DisposeAsync();
+
+    [Fact]
+    public async Task StartJoinAndStop_WhileIdle_NeedFewGrainsAndCalls()
+    {
+        var first = await _app.StartAsync(AddThrottle);
+        await SpreadAsync(first);
+        var second = await _app.StartAsync(AddThrottle);
+        await SpreadAsync(first, second);
+        Assert.InRange(await CountActivationsAsync(), 1, 3);
+
+        await _app.StopAsync(first);
+        await SpreadAsync(second);
+
+        Assert.InRange(_openingCalls, 1, 30);
+    }
+
+    [Fact]
+    public async Task ApplicationGrains_BesideIdleShards_SpreadEvenly()
+    {
+        var host = await _app.StartAsync(AddThrottle);
+        await _app.StartAsync();
+        await SpreadAsync(host);
+        var management = GrainsOf(host).GetGrain<IManagementGrain>(0);
+
+        foreach (var keys in Enumerable.Range(0, 2_000).Chunk(100))
+        {
+            await management.ForceRuntimeStatisticsCollection([]);
+            await Task.WhenAll(keys.Select(key => GrainsOf(_app.Silos[key % 2]).GetGrain<IShopGrain>(key).CountAsync()));
+        }
+
+        var grains = await management.GetDetailedGrainStatistics();
+        Assert.InRange(grains.Count(grain => $"{grain.GrainId.Type}" == "shop" && grain.SiloAddress.Equals(host.SiloAddress)), 800, 1_200);
+    }
+
+    [Fact]
+    public async Task ShardGrains_BesideASiloOfTheLastRelease_KeepTheCountsAndEndWithIt()
+    {
+        var first = await _app.StartAsync(AddLazily);
+        Assert.Equal(9, await TakeAsync(first));
+
+        var old = await _app.StartAsync(silo =>
+        {
+            AddLazily(silo);
+            silo.Services.AddSingleton(new SiloFormat(ClusterFormat.Oldest));
+        });
+        Assert.Equal(8, await TakeAsync(old));
+        Assert.Contains(first.Owned().Shards.All, shard => shard.Grain is not null);
+
+        await _app.StopAsync(old);
+        await Eventually.IsTrueAsync(() => first.Owned().Shards.All.All(shard => shard.Claim is null), "no shard has a grain");
+        Assert.Equal(7, await TakeAsync(first));
+    }
+
+    private static async Task<long> TakeAsync(InProcessSiloHandle silo)
+    {
+        var calls = Enumerable.Range(0, 50).Select(user => GrainsOf(silo).GetTokenBucket("api", $"{user}").AcquireAsync().AsTask());
+        var replies = await Task.WhenAll(calls);
+        return Assert.Single(replies.Select(reply => reply.Remaining).Distinct());
+    }
+
+    private static Task SpreadAsync(params InProcessSiloHandle[] hosts) => Eventually.IsTrueAsync(
+        () =>
+        {
+            var open = Array.ConvertAll(hosts, host => host.Owned().Shards.All.Count(shard => shard.State == ShardState.Open));
+            return open.Sum() == ShardNumber.Count && open.Min() > ShardNumber.Count / 3;
+        },
+        "all shards are open and spread");
+
+    private async Task<int> CountActivationsAsync()
+    {
+        var grains = await GrainsOf(_app.Silos[0]).GetGrain<IManagementGrain>(0).GetDetailedGrainStatistics();
+        return grains.Count(grain => grain.GrainType.StartsWith("Throttle.", StringComparison.Ordinal));
+    }
+
+    private void AddLazily(ISiloBuilder silo)
+    {
+        _app.AddThrottle(silo);
+        silo.AddThrottleGrains(options => options.RebalanceInterval = TimeSpan.FromMilliseconds(100));
+    }
+
+    private void AddThrottle(ISiloBuilder silo)
+    {
+        AddLazily(silo);
+        silo.AddThrottleGrains(options => options.OpensUnusedShards = true);
+        silo.AddOutgoingGrainCallFilter(call =>
+        {
+            string[] starts = ["Locate", "OpenShards", "Consent", "TakePage"];
+            if (Array.Exists(starts, start => call.MethodName.StartsWith(start, StringComparison.Ordinal)))
+            {
+                Interlocked.Increment(ref _openingCalls);
+            }
+
+            return call.Invoke();
+        });
+    }
+}
