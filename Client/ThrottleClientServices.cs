@@ -3,9 +3,11 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Messaging;
+using Orleans.Runtime.GrainDirectory;
 using Throttle.Client.Buckets;
 using Throttle.Client.Connections;
 using Throttle.Client.Rules;
+using Throttle.Client.Shards;
 using Throttle.Client.Usage;
 using Throttle.Core;
 using Throttle.Core.Audit;
@@ -63,6 +65,7 @@ public static class ThrottleClientServices
         services.TryAddSingleton(TimeProvider.System);
         AddConnection(services);
         AddCalls(services);
+        AddRoutes(services);
         services.AddSingleton<Prefetcher>();
         services.AddHostedService(provider => provider.GetRequiredService<Prefetcher>());
         services.AddSingleton<ClusterThrottle>();
@@ -88,6 +91,14 @@ public static class ThrottleClientServices
         services.AddSingleton<BatchCalls>();
         services.AddSingleton<OpCalls>();
         services.AddSingleton<Dispatcher>();
+    }
+
+    /// <summary>Only a silo uses these services. One with Throttle's grains has better routes.</summary>
+    private static void AddRoutes(IServiceCollection services)
+    {
+        services.TryAddSingleton<IGrainDirectoryCache, ShardCache>();
+        services.TryAddSingleton<IShardRoutes, HomeRoutes>();
+        services.AddSingleton<IGrainDirectoryResolver, HomeRoutes>();
     }
 
     private static void AddConnection(IServiceCollection services)

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Runtime.GrainDirectory;
 using Orleans.Runtime.Placement;
 using Throttle.Client.Buckets;
+using Throttle.Client.Shards;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Shards;
@@ -22,6 +23,7 @@ internal static class OwnershipServices
         services.TryAddSingleton<ILocalSilo, BatchRouter>();
         services.TryAddSingleton<ShardHomes>();
         services.TryAddSingleton<ShardDirectory>();
+        services.AddSingleton<IShardRoutes>(provider => provider.GetRequiredService<ShardDirectory>());
         services.TryAddSingleton<ShardHost>();
         services.TryAddSingleton<ShardOpener>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ShardOpener>());

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Runtime.Placement;
+using Throttle.Client.Shards;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Shards;
@@ -10,7 +11,7 @@ namespace Throttle.Grains.Shards;
 /// <remarks>Only hosts use it. In the manifest, buckets keep Orleans' <see cref="HashBasedPlacement"/>, which silos without Throttle know.</remarks>
 internal sealed class BucketPlacement(IServiceProvider services) : PlacementStrategy, IPlacementStrategyResolver, IPlacementDirector
 {
-    public static readonly GrainType Buckets = GrainType.Create("throttle-token-bucket");
+    public static readonly GrainType Buckets = ShardCache.Buckets;
 
     public override bool IsUsingGrainDirectory => false;
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Throttle.Client;
+using Throttle.Client.Shards;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
@@ -57,7 +58,7 @@ internal sealed partial class Rebalancer(
         {
             // Each silo begins with its own shards. Meanwhile the openings of the others tell it where the rest are.
             var ordered = owned.Shards.All.OrderBy(
-                shard => shard.Grain is null && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress));
+                shard => shard.Grain is null && !ShardHome.Of(shard.Number, silos).Equals(self.SiloAddress));
             await BringHomeAsync(ordered.Where(shard => IsStray(shard, silos)), () => IsSettled(version)).ConfigureAwait(false);
         }
         else if (await TryMoveEmptyAsync([.. strays]).ConfigureAwait(false))
@@ -97,7 +98,7 @@ internal sealed partial class Rebalancer(
             return false;
         }
 
-        return (shard.State == ShardState.Closed && shard.IsHeld) || !ShardHomes.HomeOf(shard.Number, silos).Equals(directory.Find(shard));
+        return (shard.State == ShardState.Closed && shard.IsHeld) || !ShardHome.Of(shard.Number, silos).Equals(directory.Find(shard));
     }
 
     /// <summary>Moves all shards away, for as long as another silo stays.</summary>
@@ -209,7 +210,7 @@ internal sealed partial class Rebalancer(
     }
 
     private IGrainContext? FindMisplacedGrain(Shard shard) =>
-        shard.Grain is { } grain && homes.Staying is { Length: > 0 } silos && !ShardHomes.HomeOf(shard.Number, silos).Equals(self.SiloAddress) ? grain : null;
+        shard.Grain is { } grain && homes.Staying is { Length: > 0 } silos && !ShardHome.Of(shard.Number, silos).Equals(self.SiloAddress) ? grain : null;
 
     [LoggerMessage(1, LogLevel.Warning, "Storage cannot be read, so this silo keeps the shards that belong on other silos until storage is back")]
     private static partial void LogPostponed(ILogger log);

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
 using Throttle.Client.Buckets;
+using Throttle.Client.Shards;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 
@@ -19,7 +20,7 @@ internal sealed class ShardDirectory(
     IGrainFactory grains,
     IClusterMembershipService membership,
     ILocalSiloDetails self,
-    [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time)
+    [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time) : IShardRoutes
 {
     private const int FirstPauseMilliseconds = 2;
     private const int MostDoublings = 7;
@@ -45,6 +46,8 @@ internal sealed class ShardDirectory(
         var host = shard.Claim is not null ? self.SiloAddress : _hosts[shard.Number] is { } known && !known.Equals(self.SiloAddress) ? known : null;
         return host is not null && membership.CurrentSnapshot.GetSiloStatus(host) == SiloStatus.Active ? host : null;
     }
+
+    SiloAddress? IShardRoutes.Find(int shard) => Find(owned.Shards[shard]);
 
     /// <summary>Whether this silo has ever heard of the shard's silo.</summary>
     public bool WasFound(Shard shard) => _hosts[shard.Number] is not null;

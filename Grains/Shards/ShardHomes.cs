@@ -1,6 +1,6 @@
-using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Orleans.Runtime.Placement;
+using Throttle.Client.Shards;
 using Throttle.Grains.Membership;
 
 namespace Throttle.Grains.Shards;
@@ -16,28 +16,11 @@ internal sealed class ShardHomes(SiloAgents agents)
     /// <summary>The active hosts that have not announced their stop.</summary>
     public SiloAddress[] Staying => WithoutStopping(agents.ActiveSilos);
 
-    /// <param name="shard">The number of the shard.</param>
-    /// <param name="silos">At least one silo, in any order.</param>
-    public static SiloAddress HomeOf(int shard, SiloAddress[] silos)
-    {
-        var (home, best) = (silos[0], 0u);
-        Span<byte> pair = stackalloc byte[2 * sizeof(int)];
-        BinaryPrimitives.WriteInt32LittleEndian(pair, shard);
-        foreach (var silo in silos)
-        {
-            BinaryPrimitives.WriteInt32LittleEndian(pair[sizeof(int)..], silo.GetConsistentHashCode());
-            var weight = StableHash.ComputeHash(pair);
-            (home, best) = weight >= best ? (silo, weight) : (home, best);
-        }
-
-        return home;
-    }
-
     /// <summary>Returns the home of a shard; null if no host is active. A stopping one is chosen only if all stop.</summary>
     public SiloAddress? Find(int shard)
     {
         var silos = Staying is { Length: > 0 } staying ? staying : agents.ActiveSilos;
-        return silos.Length > 0 ? HomeOf(shard, silos) : null;
+        return silos.Length > 0 ? ShardHome.Of(shard, silos) : null;
     }
 
     /// <summary>Places the grain of a shard on the shard's home, unless the call names a silo. A stopping one is chosen only if all stop.</summary>
@@ -45,7 +28,7 @@ internal sealed class ShardHomes(SiloAgents agents)
     {
         var silos = context.GetCompatibleSilos(target);
         return IPlacementDirector.GetPlacementHint(target.RequestContextData, silos)
-            ?? HomeOf(shard, WithoutStopping(silos) is { Length: > 0 } staying ? staying : silos);
+            ?? ShardHome.Of(shard, WithoutStopping(silos) is { Length: > 0 } staying ? staying : silos);
     }
 
     /// <summary>Gives a silo no more shards, because it is about to stop.</summary>

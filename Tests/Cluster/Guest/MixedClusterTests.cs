@@ -71,6 +71,35 @@ public sealed class MixedClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task SiloWithOnlyTheClient_ForNewKeys_NeedsNoDirectoryAndNoSecondHop()
+    {
+        var activations = new ActivationWatcher();
+        var lookups = 0;
+        await _app.StartAsync(AddWatchedThrottle);
+        await _app.StartAsync(AddWatchedThrottle);
+        await _app.StartAsync(silo => silo.AddOutgoingGrainCallFilter(CountAsync).Services.AddThrottleClient());
+
+        await CheckAsync();
+
+        var buckets = activations.All.Where(grain => grain.GrainInstance is ITokenBucketGrain).Select(grain => grain.GrainId).ToList();
+        Assert.Equal(4 * Keys, buckets.Count);
+        Assert.Equal(0, lookups);
+
+        void AddWatchedThrottle(ISiloBuilder silo) =>
+            _app.AddThrottle(silo.ConfigureServices(services => services.AddSingleton<IConfigureGrainContextProvider>(activations)));
+
+        Task CountAsync(IOutgoingGrainCallContext call)
+        {
+            if (call.MethodName == "LookupAsync" && $"{call.Request.GetArgument(0)}".Contains("token-bucket", StringComparison.Ordinal))
+            {
+                Interlocked.Increment(ref lookups);
+            }
+
+            return call.Invoke();
+        }
+    }
+
+    [Fact]
     public async Task Silo_IsKilled_CountsAsALossOnlyIfItHadThrottle()
     {
         var (plain, host, other) = (await _app.StartAsync(), await _app.StartAsync(_app.AddThrottle), await _app.StartAsync(_app.AddThrottle));

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Client.Shards;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains.Ownership;
@@ -40,7 +41,7 @@ public sealed class RebalancingTests
         SiloAddress[] addresses = [.. cluster.Silos.Select(silo => silo.SiloAddress)];
         await Eventually.IsTrueAsync(
             () => silos[0].Shards.All.All(
-                shard => silos[Array.IndexOf(addresses, ShardHomes.HomeOf(shard.Number, addresses))].Shards[shard.Number].State == ShardState.Open),
+                shard => silos[Array.IndexOf(addresses, ShardHome.Of(shard.Number, addresses))].Shards[shard.Number].State == ShardState.Open),
             "each shard is open on its home");
         Assert.All(silos, silo => Assert.InRange(KeysOf(silo, Burst).Length, Keys / 4, Keys / 2));
         Assert.All(silos, silo => Assert.Equal([KeysOf(silo, Burst), KeysOf(silo, Burst)], [KeysOf(silo, Late), KeysOf(silo, Daily)]));

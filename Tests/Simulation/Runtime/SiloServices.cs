@@ -43,10 +43,6 @@ internal static class SiloServices
 
         // Only buckets are cached, and only by their shards.
         services.Configure<GrainDirectoryOptions>(options => options.CacheSize = 0);
-        if (silo.Cluster.HasPlainCache)
-        {
-            services.RemoveAll<IGrainDirectoryCache>();
-        }
 
         // The default of the server.
         services.Configure<ClusterMembershipOptions>(options => options.DetectLossesWithin(TimeSpan.FromSeconds(15)));
@@ -57,7 +53,13 @@ internal static class SiloServices
             services.Remove(part);
         }
 
-        return services.AddThrottleClient(options => Configure(options, silo)).BuildServiceProvider();
+        services.AddThrottleClient(options => Configure(options, silo));
+        if (silo.Cluster.HasPlainCache)
+        {
+            services.RemoveAll<IGrainDirectoryCache>();
+        }
+
+        return services.BuildServiceProvider();
     }
 
     /// <summary>Creates the services of a program beside the cluster.</summary>

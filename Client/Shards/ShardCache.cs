@@ -3,9 +3,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Runtime.GrainDirectory;
-using Throttle.Grains.Ownership;
+using Throttle.Client.Buckets;
 
-namespace Throttle.Grains.Shards;
+namespace Throttle.Client.Shards;
 
 /// <summary>
 /// Finds the silo of a bucket by its shard, so that a new key needs no lookup in Orleans' grain directory, and no entry in memory. All other grains
@@ -13,15 +13,16 @@ namespace Throttle.Grains.Shards;
 /// </summary>
 internal sealed class ShardCache(IServiceProvider services, IOptions<GrainDirectoryOptions> options) : IGrainDirectoryCache, IAsyncDisposable, IDisposable
 {
+    /// <summary>The type of the grains that have shards.</summary>
+    public static readonly GrainType Buckets = GrainType.Create("throttle-token-bucket");
+
     private readonly IGrainDirectoryCache _others = GrainDirectoryCacheFactory.CreateGrainDirectoryCache(
         services, new() { CacheSize = options.Value.CacheSize, MaximumCacheTTL = options.Value.MaximumCacheTTL });
 
     public IEnumerable<(GrainAddress ActivationAddress, int Version)> KeyValues => _others.KeyValues;
 
     // Orleans creates its cache before the services that call grains.
-    private ShardDirectory Directory => field ??= services.GetRequiredService<ShardDirectory>();
-
-    private HostedShards Hosted => field ??= services.GetRequiredService<OwnedBuckets>().Shards;
+    private IShardRoutes Routes => field ??= services.GetRequiredService<IShardRoutes>();
 
     public bool LookUp(GrainId key, [NotNullWhen(true)] out GrainAddress? result, out int version)
     {
@@ -30,7 +31,7 @@ internal sealed class ShardCache(IServiceProvider services, IOptions<GrainDirect
             return _others.LookUp(key, out result, out version);
         }
 
-        (result, version) = (Directory.Find(shard) is { } silo ? new() { GrainId = key, SiloAddress = silo } : null, 0);
+        (result, version) = (Routes.Find(shard) is { } silo ? new() { GrainId = key, SiloAddress = silo } : null, 0);
         return result is not null;
     }
 
@@ -52,5 +53,5 @@ internal sealed class ShardCache(IServiceProvider services, IOptions<GrainDirect
 
     public void Dispose() => DisposeAsync().AsTask().Ignore();
 
-    private Shard? ShardOf(GrainId grain) => grain.Type.Equals(BucketPlacement.Buckets) ? Hosted.Of(grain) : null;
+    private static int? ShardOf(GrainId grain) => grain.Type.Equals(Buckets) ? ShardNumber.OfGrainKey(grain.Key.AsSpan()) : null;
 }
