@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Throttle.Core.Engine;
 
 namespace Throttle.Client;
 
@@ -74,6 +75,7 @@ internal sealed partial class BackgroundLoops(TimeProvider time, ILogger log, Ca
 
     private async Task SuperviseAsync(string job, Func<Task> loop)
     {
+        using var upkeep = ThrottleTraces.StartUpkeep();
         long? loggedAt = null;
         while (!Stopping.IsCancellationRequested)
         {

@@ -70,6 +70,13 @@ internal sealed partial class SiloContext(
     public bool HasOtherSilos => membership.CurrentSnapshot.Members.Values.Any(
         member => member.Status == SiloStatus.Active && !member.SiloAddress.Equals(self.SiloAddress));
 
+    /// <inheritdoc cref="GrainStorage.IsInMemory"/>
+    public bool IsStorageInMemory { get; } = GrainStorage.IsInMemory(services);
+
+    /// <summary>Whether the storage holds only writes of hosts that still run. Each read of it is a grain call, so worth sparing.</summary>
+    public bool IsStorageAsNewAsHosts =>
+        IsStorageInMemory && !membership.CurrentSnapshot.Members.Values.Any(member => member.Status.IsTerminating());
+
     /// <summary>This silo, as a <see cref="BucketReply.Owner"/>.</summary>
     public int Owner { get; } = self.SiloAddress.GetConsistentHashCode();
 

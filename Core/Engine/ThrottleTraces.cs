@@ -16,6 +16,8 @@ public static class ThrottleTraces
     /// <summary>The name of the activity source.</summary>
     public const string SourceName = "Throttle";
 
+    private const string Upkeep = "throttle.upkeep";
+
     private static readonly ActivitySource Source = new(SourceName);
 
     /// <summary>Whether anybody listens to the traces.</summary>
@@ -30,9 +32,13 @@ public static class ThrottleTraces
     /// <param name="operation"><c>read</c>, <c>write</c> or <c>clear</c>.</param>
     /// <param name="record">The kind of the record, such as <c>bucket</c>.</param>
     /// <returns>The span, which ends when it is disposed; null if nobody records it.</returns>
-    public static Activity? StartStorage(string operation, string record) => AreOn
+    public static Activity? StartStorage(string operation, string record) => AreOn && Activity.Current?.OperationName != Upkeep
         ? Source.StartActivity("throttle.store", ActivityKind.Client)?.SetTag("throttle.operation", operation).SetTag("throttle.record", record)
         : null;
+
+    /// <summary>Begins work that serves no request. Its calls get a parent that is not sampled, so they begin no traces.</summary>
+    internal static Activity StartUpkeep() =>
+        new Activity(Upkeep).SetParentId(ActivityTraceId.CreateRandom(), ActivitySpanId.CreateRandom(), ActivityTraceFlags.None).Start();
 
     /// <summary>Marks a span as failed.</summary>
     /// <param name="span">The span; null if nobody records it.</param>

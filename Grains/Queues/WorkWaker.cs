@@ -95,10 +95,12 @@ internal sealed partial class WorkWaker(
         await WaitForRuleFileAsync().ConfigureAwait(false);
         for (var areAwake = true; ;)
         {
-            await PauseAsync(areAwake ? context.Options.WakeInterval : Pause).ConfigureAwait(false);
+            var hasNews = await PauseAsync(areAwake ? context.Options.WakeInterval : Pause).ConfigureAwait(false);
             await (memory.HasSleepers ? Task.Delay(QueueMemory.Round, context.RealTime, _loops.Stopping) : Task.CompletedTask).ConfigureAwait(false);
             var (hasSleepers, hasNewRule) = (memory.TakeSleepers(), HasNewDrainingRule());
-            var isOurs = hasSleepers || hasNewRule || !areAwake || (agents.ActiveSilos is [var first, ..] && first.Equals(self.SiloAddress));
+            var isFirst = agents.ActiveSilos is [var first, ..] && first.Equals(self.SiloAddress);
+            var mayHaveOrphans = !hasNews || !context.IsStorageAsNewAsHosts;
+            var isOurs = hasSleepers || hasNewRule || !areAwake || (isFirst && mayHaveOrphans);
             areAwake = !isOurs
                 || !rules.Current.Rules.Any(rule => rule.Limit is QueueSpec)
                 || (await Task.WhenAll(WorkIndex.Keys.Select(WakeAsync)).ConfigureAwait(false)).All(isAwake => isAwake);
@@ -125,12 +127,14 @@ internal sealed partial class WorkWaker(
     }
 
     /// <summary>Waits until something has changed, but not for longer than this.</summary>
-    private async Task PauseAsync(TimeSpan longest)
+    /// <returns>False if the time is over.</returns>
+    private async Task<bool> PauseAsync(TimeSpan longest)
     {
         using var pause = new CancellationTokenSource(longest, context.RealTime);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(_loops.Stopping, pause.Token);
         await _changed.WaitAsync(ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _loops.Stopping.ThrowIfCancellationRequested();
+        return !pause.IsCancellationRequested;
     }
 
     /// <summary>Whether a partition has ever listed a queue. Any other needs no grain, whose placement Orleans would log.</summary>

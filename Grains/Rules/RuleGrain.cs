@@ -50,6 +50,11 @@ internal sealed partial class RuleGrain(
     public Task OnActivateAsync(CancellationToken cancellationToken)
     {
         (_current, _latest) = (stored.State.Rules ?? None, stored.State.Latest);
+        if (!stored.RecordExists && context.IsStorageAsNewAsHosts)
+        {
+            _overrides.BeginEmpty();
+        }
+
         return Task.CompletedTask;
     }
 

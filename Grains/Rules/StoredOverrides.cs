@@ -1,5 +1,6 @@
 using Orleans.Storage;
 using Throttle.Client.Rules;
+using Throttle.Core.Engine;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
 
@@ -20,6 +21,13 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : ID
 
     // Null until they are read, and after a failed write.
     private OverridePageWire[]? _pages;
+
+    /// <summary>Spares the reads of a storage that is known to be empty.</summary>
+    public void BeginEmpty()
+    {
+        Array.ForEach(_stores, store => store.Learn(etag: null, hasRecord: false));
+        _pages = [.. Enumerable.Range(0, PageCount).Select(number => new OverridePageWire(number, 0, []))];
+    }
 
     /// <summary>Returns the latest version; 0 if there never were any overrides.</summary>
     public async ValueTask<long> GetVersionAsync() => (_pages ?? await InTurnAsync(OpenAsync)).Max(page => page.Version);
@@ -122,6 +130,7 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : ID
     {
         if (_pages is null)
         {
+            using var upkeep = ThrottleTraces.StartUpkeep();
             var records = await Task.WhenAll(_stores.Select(store => store.ReadAsync()));
             _pages = [.. records.Select((record, number) => record?.Page ?? new OverridePageWire(number, 0, []))];
         }

@@ -9,7 +9,7 @@ namespace Throttle.Grains.Snapshots;
 /// The record names a snapshot before its first page is written, and until its last page is deleted. So no crash leaves a page with client keys
 /// that nobody finds again.
 /// </remarks>
-internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails self, IServiceProvider services, ILogger<SnapshotStore> log)
+internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails self, ILogger<SnapshotStore> log)
 {
     public const string Kind = "snapshot";
     public const string PageKind = "rows";
@@ -25,7 +25,7 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
     public static RecordName Name { get; } = new(Kind, GrainType, Kind);
 
     /// <summary>Whether the storage outlasts the cluster.</summary>
-    public bool IsLasting { get; } = !GrainStorage.IsInMemory(services);
+    public bool IsLasting => !silo.IsStorageInMemory;
 
     private string Self => self.SiloAddress.ToParsableString();
 
