@@ -50,7 +50,9 @@ internal sealed partial class UsageGrain(
 
     private async Task WriteAsync(CancellationToken cancellationToken)
     {
-        if (!_isChanged)
+        // Orleans' memory storage consists of grains, which end with the last silo.
+        var isStorageEnding = context.IsStorageInMemory && context.Draining.IsCancellationRequested && !context.HasOtherSilos;
+        if (!_isChanged || isStorageEnding)
         {
             return;
         }

@@ -4,6 +4,7 @@ using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Core.Rules;
 using Throttle.Grains;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Tests.Cluster.Lifetime;
@@ -73,6 +74,28 @@ public sealed class QuietGuestTests : IAsyncLifetime
         await _app.StopAsync(old);
         await Eventually.IsTrueAsync(() => first.Owned().Shards.All.All(shard => shard.Claim is null), "no shard has a grain");
         Assert.Equal(7, await TakeAsync(first));
+    }
+
+    [Fact]
+    public async Task MemoryStorage_FromStartToStop_NeedsFewReadsAndLogsNoFailure()
+    {
+        var reads = 0;
+        var host = await _app.StartAsync(silo =>
+        {
+            AddThrottle(silo);
+            silo.AddMemoryGrainStorage("throttle").AddOutgoingGrainCallFilter(call =>
+            {
+                Interlocked.Add(ref reads, call.MethodName.StartsWith("ReadState", StringComparison.Ordinal) ? 1 : 0);
+                return call.Invoke();
+            });
+        });
+        await SpreadAsync(host);
+        Assert.InRange(reads, 1, 5);
+
+        await GrainsOf(host).GetGrain<IUsageGrain>(IUsageGrain.Key).ReportAsync("node", 1, []);
+        await _app.StopAsync(host);
+
+        Assert.DoesNotContain(_app.Warnings, warning => warning.Contains("usage", StringComparison.Ordinal));
     }
 
     private static async Task<long> TakeAsync(InProcessSiloHandle silo)
