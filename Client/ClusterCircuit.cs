@@ -15,7 +15,8 @@ internal sealed partial class ClusterCircuit(
     IServiceProvider services,
     IOptions<ThrottleClientOptions> options,
     [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time,
-    ILogger<ClusterCircuit> log) : IClusterConnectionStatusObserver, IDisposable
+    ILogger<ClusterCircuit> log,
+    CallRejections? rejections = null) : IClusterConnectionStatusObserver, IDisposable
 {
     // A client reaches each grain through one gateway, so probes take turns among several grains.
     private const int ProbedGrains = 16;
@@ -134,9 +135,10 @@ internal sealed partial class ClusterCircuit(
             await services.GetRequiredService<IGrainFactory>().GetGrain<IBatchGrain>(grain).IsSilentAsync(0, CancellationToken.None).ConfigureAwait(false);
             answered.TrySetResult();
         }
-        catch (Exception)
+        catch (Exception e)
         {
             // The next probe may take another gateway.
+            rejections?.Note("the cluster", e);
         }
     }
 

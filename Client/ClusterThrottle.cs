@@ -21,6 +21,7 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
     private readonly ThrottleEngine _engine;
     private readonly ClusterCircuit _circuit;
     private readonly IStorageProbe? _storage;
+    private readonly ICallProbe? _calls;
     private readonly Task _ready;
 
     public ClusterThrottle(
@@ -36,6 +37,7 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         ILogger<ClusterThrottle> log)
     {
         (Time, _storage) = (time, services.GetService<IStorageProbe>());
+        _calls = services.GetService<ICallProbe>();
         var clock = new MonotonicClock(time);
         var buckets = Buckets = new ClusterBuckets(dispatcher, calls, prefetcher, services.GetService<IOwnedBuckets>(), clock);
         prefetcher.Use(buckets);
@@ -76,10 +78,20 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         return _ready.IsCompleted && _engine.TryReserve(request, out decision);
     }
 
-    public override async ValueTask<Failure?> CheckHealthAsync(CancellationToken cancellationToken = default) =>
-        !_ready.IsCompleted || !await _circuit.IsAnsweringAsync(cancellationToken).ConfigureAwait(false) ? StartingThrottle.NotConnected
-        : _storage is null ? null
-        : await _storage.CheckAsync(cancellationToken).ConfigureAwait(false);
+    public override async ValueTask<Failure?> CheckHealthAsync(CancellationToken cancellationToken = default)
+    {
+        if (_calls is not null && await _calls.CheckAsync(cancellationToken).ConfigureAwait(false) is { } rejection)
+        {
+            return rejection;
+        }
+
+        if (!_ready.IsCompleted || !await _circuit.IsAnsweringAsync(cancellationToken).ConfigureAwait(false))
+        {
+            return StartingThrottle.NotConnected;
+        }
+
+        return _storage is null ? null : await _storage.CheckAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     public void Dispose() => _instruments.Dispose();
 

@@ -93,6 +93,8 @@ public static class ThrottleSiloBuilderExtensions
         DirectorySetup.AddTo(silo);
         AddToLifecycle<ThrottleDirectory>(services);
         services.AddSingleton<IGrainDirectoryResolver>(provider => provider.GetRequiredService<ThrottleDirectory>());
+        AddToLifecycle<CallProbe>(services);
+        services.AddSingleton<ICallProbe>(provider => provider.GetRequiredService<CallProbe>());
         AddToLifecycle<RuleSourceWatch>(services);
         AddToLifecycle<FirstRulesCheck>(services);
         StartChecks.AddAttributes(services);

@@ -18,6 +18,7 @@ public static class ClusterRulesServices
         ArgumentNullException.ThrowIfNull(services);
         services.AddOptions<ClusterRulesOptions>();
         services.TryAddSingleton<ClusterFormat>();
+        services.TryAddSingleton<CallRejections>();
 
         // Polls use real time, whatever clock the buckets have, because they wait for other machines.
         services.TryAddSingleton(provider => new ClusterRules(

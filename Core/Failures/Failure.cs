@@ -76,6 +76,7 @@ public sealed record Failure
         FailureReason.RulesDiffer => "The rules are changing",
         FailureReason.NoRoom => "There is no room for a new bucket",
         FailureReason.Upgrading => "This call works once every server of the cluster is upgraded",
+        FailureReason.CallsRejected => "A grain call filter rejects the calls between silos",
         _ => "The limit could not be checked",
     };
 }

@@ -31,4 +31,7 @@ public enum FailureReason
 
     /// <summary>The call needs a newer version of Throttle than some silo of the cluster has.</summary>
     Upgrading,
+
+    /// <summary>A grain call filter of the application rejects Throttle's own calls. Only a health check reports this.</summary>
+    CallsRejected,
 }

@@ -12,6 +12,7 @@ namespace Throttle.Grains.Shards;
 /// starts only where its shard is open. Safe for concurrent use.
 /// </summary>
 internal sealed class ShardDirectory(
+    IServiceProvider services,
     OwnedBuckets owned,
     ShardSurvey survey,
     ShardHomes homes,
@@ -34,6 +35,9 @@ internal sealed class ShardDirectory(
 
     /// <summary>Whether the cluster may have a silo of 0.3.0, which finds and moves a shard by its <see cref="IShardGrain"/>.</summary>
     public bool UsesGrains => !format.Has(ClusterFormat.GrainlessShards);
+
+    // It needs this class, so it is no constructor parameter.
+    private ShardHost Host => field ??= services.GetRequiredService<ShardHost>();
 
     /// <summary>Returns the active silo on which a shard is open or opening; null if that is not known.</summary>
     public SiloAddress? Find(Shard shard)
@@ -181,6 +185,12 @@ internal sealed class ShardDirectory(
 
     private async Task OpenAtAsync(SiloAddress home, int[] shards)
     {
+        if (home.Equals(self.SiloAddress))
+        {
+            Host.Open(shards);
+            return;
+        }
+
         var before = Array.ConvertAll(shards, shard => _hosts[shard]);
         var asking = agents.AskAsync(home, agent => agent.OpenShardsAsync(shards), SiloAgents.Patience, CancellationToken.None);
         if (await asking.ConfigureAwait(false))

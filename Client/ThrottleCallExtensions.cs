@@ -1,0 +1,23 @@
+using System.Collections.Concurrent;
+
+namespace Orleans;
+
+/// <summary>Helps an application's grain call filters.</summary>
+public static class ThrottleCallExtensions
+{
+    private static readonly ConcurrentDictionary<Type, bool> AreOurs = [];
+
+    /// <summary>Whether a call goes to a grain or a grain service of Throttle, whoever makes it.</summary>
+    /// <remarks>
+    /// Throttle makes many such calls by itself, without a <see cref="RequestContext"/>. A filter that denies by default must let them
+    /// pass. A call to your own grain is never one of them, even if its method has <c>[Throttle]</c>.
+    /// </remarks>
+    /// <param name="context">The context of an incoming or an outgoing filter.</param>
+    public static bool IsThrottleCall(this IGrainCallContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return AreOurs.GetOrAdd(
+            context.Request.GetInterfaceType(),
+            static type => type.Assembly.GetName().Name is "Throttle.Grains" or "Throttle.Grains.Interfaces");
+    }
+}
