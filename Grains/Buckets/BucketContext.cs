@@ -40,6 +40,8 @@ internal sealed class BucketContext(
 
     public LeftQueues LeftQueues => field ??= services.GetRequiredService<LeftQueues>();
 
+    public ParkedQueues ParkedQueues => field ??= services.GetRequiredService<ParkedQueues>();
+
     public ShardDirectory Shards => field ??= services.GetRequiredService<ShardDirectory>();
 
     public HandOver HandOver { get; } = handOver;

@@ -108,6 +108,9 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     public WorkRecord? Pack() =>
         !HasMore && !HasIdsInMemory ? null : _storage is null && Queue is not null ? WorkRecord.From(Queue.Save()) : _arrived ?? new();
 
+    /// <summary>Like <see cref="Pack"/>, but null if storage has the work.</summary>
+    public WorkRecord? PackFromMemory() => HasIdsInMemory || HasArrivedWithWork ? Pack() : null;
+
     /// <summary>Returns a copy of the work that storage lacks; null if there is none.</summary>
     public WorkQueue? CopyFromMemory()
     {

@@ -21,7 +21,8 @@ internal sealed class QueueMigration(BucketOwner owner)
 
         // Work in memory also moves while its rule is gone, and so is its bucket.
         var isStop = reason == DeactivationReasonCode.ShuttingDown;
-        var isEmpty = !owner.HasWork && !(isStop && owner.Work!.HasIdsInMemory) && durable.Bucket?.IsFresh(owner.Now) != false;
+        var keepsIds = reason != DeactivationReasonCode.ActivationIdle && owner.Work!.HasIdsInMemory;
+        var isEmpty = !owner.HasWork && !keepsIds && durable.Bucket?.IsFresh(owner.Now) != false;
         var staysInStorage = durable.Storage is not null && reason == DeactivationReasonCode.ActivationIdle;
         if (isEmpty || staysInStorage)
         {
@@ -40,6 +41,11 @@ internal sealed class QueueMigration(BucketOwner owner)
             owner.Context.HandOver.CountLeaving();
         }
 
+        if (!isStop)
+        {
+            Park();
+        }
+
         if (owner.Context.Silo.HasOtherSilos)
         {
             grain.MigrateOnIdle();
@@ -48,7 +54,8 @@ internal sealed class QueueMigration(BucketOwner owner)
 
     public void Pack(IDehydrationContext context)
     {
-        if (Capture() is { } bucket)
+        var parked = owner.Context.ParkedQueues.Take(owner.Activation.Id);
+        if ((parked?.Bucket ?? Capture()) is { } bucket)
         {
             context.TryAddValue(BucketKey, bucket);
             if (_countedBy is not null)
@@ -83,6 +90,7 @@ internal sealed class QueueMigration(BucketOwner owner)
     /// </summary>
     public void Begin()
     {
+        Unpark();
         if (_arrived is not null && owner.Context.Owned.Reader.TryRead(owner.Key.Name.RuleId, _arrived) is { } snapshot)
         {
             owner.Durable.Restore(snapshot);
@@ -99,6 +107,30 @@ internal sealed class QueueMigration(BucketOwner owner)
         {
             _countedBy = null;
             owner.Context.HandOver.CountArrival(stopping);
+        }
+    }
+
+    private void Park()
+    {
+        var work = owner.Work!.PackFromMemory();
+        var bucket = owner.Durable.Storage is null ? Capture() : null;
+        if (work is not null || bucket is not null)
+        {
+            owner.Context.ParkedQueues.Add(owner.Activation.Id, new(bucket, work), owner.Activation.Ended);
+        }
+    }
+
+    private void Unpark()
+    {
+        if (owner.HasWork || owner.Context.ParkedQueues.Take(owner.Activation.Id) is not { } parked)
+        {
+            return;
+        }
+
+        _arrived ??= parked.Bucket;
+        if (parked.Work is { } work)
+        {
+            owner.Work!.Arrive(work);
         }
     }
 
