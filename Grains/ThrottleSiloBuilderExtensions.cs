@@ -93,6 +93,8 @@ public static class ThrottleSiloBuilderExtensions
         DirectorySetup.AddTo(silo);
         AddToLifecycle<ThrottleDirectory>(services);
         services.AddSingleton<IGrainDirectoryResolver>(provider => provider.GetRequiredService<ThrottleDirectory>());
+        AddToLifecycle<TwinGuard>(services);
+        services.AddSingleton<IConfigureGrainContextProvider>(provider => provider.GetRequiredService<TwinGuard>());
         AddToLifecycle<CallProbe>(services);
         services.AddSingleton<ICallProbe>(provider => provider.GetRequiredService<CallProbe>());
         AddToLifecycle<RuleSourceWatch>(services);

@@ -29,17 +29,33 @@ internal sealed class DirectorySetup : IGrainPropertiesProvider
     /// <summary>The application has added a directory named <see cref="ThrottleProviders.GrainDirectory"/>.</summary>
     public const string Named = "named";
 
+    /// <summary>The property by which a silo says that it lacks <see cref="KnowsInternals"/>.</summary>
+    public const string FallbackProperty = "throttle-directory-fallback";
+
     private readonly IServiceCollection _services;
+    private readonly ServiceDescriptor[] _copies;
     private readonly ServiceDescriptor _directory;
-    private readonly ServiceDescriptor _ring;
+    private readonly ServiceDescriptor? _ring;
 
     private DirectorySetup(ISiloBuilder silo)
     {
         var added = new Draft(new ServiceCollection(), silo.Configuration).AddDistributedGrainDirectory().Services;
-        (_services, _directory, _ring) = (silo.Services, Find("DistributedGrainDirectory"), Find("DirectoryMembershipService"));
-
-        ServiceDescriptor Find(string name) => added.FirstOrDefault(service => service.ServiceType.Name == name) ?? throw Unsupported($"has no {name}");
+        _services = silo.Services;
+        var parts = added.Where(service => service is { IsKeyedService: false, ServiceType.IsGenericType: false }).ToArray();
+        _copies = Array.ConvertAll(parts, part => ServiceDescriptor.Singleton(part.ServiceType, provider => Create(provider, part)));
+        _directory = Array.Find(parts, part => part.ServiceType.IsAssignableTo(typeof(IGrainDirectory)))
+            ?? throw new OrleansConfigurationException("This version of Orleans has no distributed grain directory; upgrade Throttle.");
+        _ring = Array.Find(parts, part => Takes(part.ServiceType, typeof(DirectoryMembers), typeof(int), BoundariesType));
+        KnowsInternals = _ring is not null && Takes(_directory.ServiceType, typeof(IOptions<GrainDirectoryOptions>), typeof(TimeProvider));
     }
+
+    /// <summary>Whether Orleans' classes have the constructors of 10.4. Otherwise Orleans creates them, with a ring of all silos.</summary>
+    public bool KnowsInternals { get; set; }
+
+    /// <summary>Whether the directory can lose entries on silos without Throttle, so that the <see cref="TwinGuard"/> must watch.</summary>
+    public bool IsFallback => !KnowsInternals && Kind == Private;
+
+    private static Type BoundariesType => new GrainDirectoryOptions().GetPartitionBoundaries.GetType();
 
     /// <summary>The directory of Throttle's grains. It is known once all services are registered.</summary>
     public string Kind =>
@@ -48,15 +64,15 @@ internal sealed class DirectorySetup : IGrainPropertiesProvider
         : Private;
 
     /// <summary>Whether the application has added the distributed directory, so that Orleans creates and starts it.</summary>
-    public bool IsAddedByApplication => _services.Contains(_directory);
+    public bool IsAddedByApplication =>
+        _services.Any(service => service.ServiceType == _directory.ServiceType && !_copies.Contains(service));
 
     /// <summary>Adds the directory. An application's own call of <c>AddDistributedGrainDirectory</c> wins, whether it comes before or after.</summary>
     public static void AddTo(ISiloBuilder silo)
     {
         var setup = new DirectorySetup(silo);
         silo.Services.AddSingleton(setup).AddSingleton<IGrainPropertiesProvider>(setup).AddSingleton<DirectoryMembers>();
-        silo.Services.TryAddSingleton(setup._directory.ServiceType, setup.CreateDirectory);
-        silo.Services.TryAddSingleton(setup._ring.ServiceType, setup.CreateRing);
+        silo.Services.TryAdd(setup._copies);
     }
 
     /// <summary>Returns the silo's only instance of the distributed directory.</summary>
@@ -67,14 +83,19 @@ internal sealed class DirectorySetup : IGrainPropertiesProvider
         if (grainClass == typeof(RuleGrain))
         {
             properties[Property] = Kind;
+            if (IsFallback)
+            {
+                properties[FallbackProperty] = "true";
+            }
         }
     }
 
     /// <summary>Checks that another host uses the same directory.</summary>
     /// <param name="silo">The other host.</param>
     /// <param name="properties">The properties of its rule grain.</param>
+    /// <param name="hasOutsiders">Whether a silo without Throttle is active. Otherwise a ring of all silos is that of the hosts.</param>
     /// <exception cref="OrleansConfigurationException">The directories differ.</exception>
-    public void CheckBeside(SiloAddress silo, IReadOnlyDictionary<string, string> properties)
+    public void CheckBeside(SiloAddress silo, IReadOnlyDictionary<string, string> properties, bool hasOutsiders)
     {
         if (properties.GetValueOrDefault(Property) is var theirs && theirs != Kind)
         {
@@ -83,35 +104,46 @@ internal sealed class DirectorySetup : IGrainPropertiesProvider
                 + $"UseThrottleServerDefaults(), AddDistributedGrainDirectory() or a directory named '{ThrottleProviders.GrainDirectory}' "
                 + "on both or on neither, or stop all silos before the change.");
         }
-    }
 
-    /// <summary>Creates one of Orleans' internal classes, whose constructors change between its versions.</summary>
-    /// <exception cref="OrleansConfigurationException">No constructor takes these arguments.</exception>
-    public static object Create(IServiceProvider provider, Type type, params object[] arguments)
-    {
-        try
+        if (hasOutsiders && properties.ContainsKey(FallbackProperty) != IsFallback)
         {
-            return ActivatorUtilities.CreateInstance(provider, type, arguments);
-        }
-        catch (InvalidOperationException e)
-        {
-            throw Unsupported($"creates its {type.Name} in another way ({e.Message.TrimEnd('.')})");
+            throw new OrleansConfigurationException(
+                $"The silo {silo} has another version of Orleans, under which Throttle's grain directory spans other silos than here. "
+                + "Call AddThrottleGrains on all silos before you change the version, or stop all silos with Throttle for the change.");
         }
     }
 
-    private static OrleansConfigurationException Unsupported(string difference) => new(
-        $"This version of Orleans {difference}. Throttle needs that class, and is tested with Orleans 10.4; use that version, or a later release of Throttle.");
-
-    // Buckets close by themselves on a silo that has lost its cluster. A lease would only keep them unreachable after the loss was found.
-    private object CreateDirectory(IServiceProvider provider) => Create(
-        provider, _directory.ServiceType, Options.Create(new GrainDirectoryOptions { RangeLeaseDuration = TimeSpan.Zero }), TimeProvider.System);
-
-    private object CreateRing(IServiceProvider provider)
+    /// <summary>Whether a constructor takes these arguments, and otherwise only services.</summary>
+    public static bool Takes(Type type, params Type[] arguments) => Array.Exists(type.GetConstructors(), constructor =>
     {
-        var options = provider.GetRequiredService<IOptions<GrainDirectoryOptions>>().Value;
-        return IsAddedByApplication
-            ? _ring.ImplementationFactory!(provider)
-            : Create(provider, _ring.ServiceType, provider.GetRequiredService<DirectoryMembers>(), options.PartitionsPerSilo, options.GetPartitionBoundaries);
+        var rest = constructor.GetParameters().ToList();
+        var takesEachOnce = Array.TrueForAll(arguments, given => rest.RemoveAll(one => given.IsAssignableTo(one.ParameterType)) == 1);
+        return takesEachOnce && rest.TrueForAll(one => one.HasDefaultValue || MayBeService(one.ParameterType));
+    });
+
+    private static bool MayBeService(Type type) => !type.IsValueType && type != typeof(string) && !type.IsAssignableTo(typeof(Delegate));
+
+    private object Create(IServiceProvider provider, ServiceDescriptor part)
+    {
+        var isAdjusted = KnowsInternals && !IsAddedByApplication;
+        if (isAdjusted && part == _directory)
+        {
+            // Buckets close by themselves on a silo that has lost its cluster. A lease would only keep them unreachable for longer.
+            var withoutLease = Options.Create(new GrainDirectoryOptions { RangeLeaseDuration = TimeSpan.Zero });
+            return ActivatorUtilities.CreateInstance(provider, part.ServiceType, withoutLease, TimeProvider.System);
+        }
+
+        if (isAdjusted && part == _ring)
+        {
+            var options = provider.GetRequiredService<IOptions<GrainDirectoryOptions>>().Value;
+            var hosts = provider.GetRequiredService<DirectoryMembers>();
+            return ActivatorUtilities.CreateInstance(
+                provider, part.ServiceType, hosts, options.PartitionsPerSilo, options.GetPartitionBoundaries);
+        }
+
+        return part.ImplementationInstance
+            ?? part.ImplementationFactory?.Invoke(provider)
+            ?? ActivatorUtilities.CreateInstance(provider, part.ImplementationType!);
     }
 
     private sealed record Draft(IServiceCollection Services, IConfiguration Configuration) : ISiloBuilder;

@@ -24,7 +24,7 @@ internal sealed class JoinCheck(HostMembership hosts, SiloAgents agents, SiloRel
         foreach (var (silo, properties) in hosts.ActiveHosts)
         {
             release.CheckBeside(silo, properties);
-            directory.CheckBeside(silo, properties);
+            directory.CheckBeside(silo, properties, hosts.HasActiveOutsiders);
         }
 
         await storage.RunAsync(cancellationToken).ConfigureAwait(false);

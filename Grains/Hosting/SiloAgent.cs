@@ -17,7 +17,7 @@ namespace Throttle.Grains.Hosting;
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets,
     BatchAnswers answers, ShardHomes homes, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost host,
-    SiloMemory memory)
+    SiloMemory memory, TwinGuard twins)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -51,6 +51,8 @@ internal sealed class SiloAgent(
     public Task<bool> OpenShardsAsync(int[] shards) => Task.FromResult(host.Open(shards));
 
     public Task<ShardMoves> GetMovesAsync(long since) => Task.FromResult(host.GetMoves(since));
+
+    public Task<GrainAddress[]> FindActivationsAsync(GrainId grain) => Task.FromResult(twins.Find(grain));
 
     public Task<LossReport> GetLossesAsync() => Task.FromResult(memory.Report());
 

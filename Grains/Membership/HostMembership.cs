@@ -55,6 +55,9 @@ internal sealed class HostMembership(IClusterMembershipService members, ILocalSi
     /// <summary>The silos that are known to lack Throttle's grains, including dead ones.</summary>
     public IEnumerable<SiloAddress> Outsiders => OutsidersOf(_isHost);
 
+    /// <summary>Whether one of the <see cref="Outsiders"/> is active.</summary>
+    public bool HasActiveOutsiders => Outsiders.Any(silo => members.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Active);
+
     /// <summary>The hosts in the newest manifest that this class has seen, with the properties by which they describe themselves.</summary>
     public IEnumerable<(SiloAddress Silo, IReadOnlyDictionary<string, string> Properties)> ActiveHosts =>
         from silo in _newest?.Silos ?? ImmutableDictionary<SiloAddress, GrainManifest>.Empty

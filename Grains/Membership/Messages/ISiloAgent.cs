@@ -64,6 +64,10 @@ internal interface ISiloAgent : IGrainService
     [Alias("GetMoves")]
     Task<ShardMoves> GetMovesAsync(long since);
 
+    /// <summary>Returns the activation of a grain on this silo, or none; see <see cref="Hosting.TwinGuard"/>.</summary>
+    [Alias("FindActivations")]
+    Task<GrainAddress[]> FindActivationsAsync(GrainId grain);
+
     /// <summary>Returns what this silo knows about silos that left.</summary>
     [Alias("GetLosses")]
     Task<LossReport> GetLossesAsync();

@@ -41,17 +41,6 @@ public sealed class GuestSiloTests
     }
 
     [Fact]
-    public void Directory_WithAnotherConstructor_NamesTheTestedVersionOfOrleans()
-    {
-        using var services = new ServiceCollection().BuildServiceProvider();
-        var tested = FileVersionInfo.GetVersionInfo(typeof(ISiloBuilder).Assembly.Location).ProductVersion!.Split('.');
-
-        var fault = Assert.Throws<OrleansConfigurationException>(() => DirectorySetup.Create(services, typeof(SkippingClock), TimeProvider.System));
-
-        Assert.Contains($"is tested with Orleans {tested[0]}.{tested[1]};", fault.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Silo_WithALongCollectionQuantum_StartsAndCounts()
     {
         await using var app = new ApplicationCluster(Api);

@@ -20,7 +20,7 @@ namespace Throttle.Tests.Simulation.Runtime;
 internal sealed class Agent(
     ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, ShardHomes homes, SiloReports reports,
     RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost host,
-    SiloMemory memory) : ISiloAgent
+    SiloMemory memory, TwinGuard twins) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
@@ -53,6 +53,8 @@ internal sealed class Agent(
     public Task<bool> OpenShardsAsync(int[] shards) => Task.FromResult(host.Open(shards));
 
     public Task<ShardMoves> GetMovesAsync(long since) => Task.FromResult(host.GetMoves(since));
+
+    public Task<GrainAddress[]> FindActivationsAsync(GrainId grain) => Task.FromResult(twins.Find(grain));
 
     public Task<LossReport> GetLossesAsync() => Task.FromResult(memory.Report());
 
