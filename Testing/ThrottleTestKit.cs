@@ -27,7 +27,7 @@ public sealed class ThrottleTestKit
     /// <summary>
     /// The clock of all buckets, leases and grain timers, and the injected <see cref="TimeProvider"/>. It stands still until the test advances it,
     /// and starts on 1 January 2100, 00:00 UTC: Orleans compares a grain's keep-alive time with the real clock, and would collect used buckets
-    /// under an earlier date.
+    /// under an earlier date. Streams and reminders keep real time.
     /// </summary>
     public VirtualTimeProvider Clock { get; } = new(new(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
@@ -54,6 +54,7 @@ public sealed class ThrottleTestKit
         services.PostConfigure<BucketGrainOptions>(options => options.FirstRules = _rules.Rules.IsEmpty ? options.FirstRules : _rules);
         services.TryAddKeyedSingleton<IGrainStorage>(ThrottleProviders.Storage, (provider, _) => new SharedStorage(_records, provider.GetRequiredService<Serializer>()));
         services.AddScoped<IWorkProcessor>(provider => new WorkRecorder(_deliveries, provider));
+        KitTimers.AddTo(services);
         AddTo(services);
     }
 
