@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -23,14 +22,23 @@ internal sealed partial class CallFilterCheck(IServiceProvider services) : IHost
         var grains = isSilo ? services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes : [];
         var own = grains.Where(grain => grain.Assembly.GetName().Name?.Split('.') is not (["Orleans", ..] or ["Throttle", "Grains"])).ToArray();
         var application = services.GetService<IHostEnvironment>()?.ApplicationName;
+        var reach = new AttributeReach(own);
         var uses = AttributeUses.Find(typeof(ThrottleAttribute), application, own.Concat(own.SelectMany(grain => grain.GetInterfaces())))
-            .ToLookup(member => FixOf(member, own));
+            .ToLookup(reach.FixOf);
         foreach (var (member, fix) in uses.Where(faulty => faulty.Key is not null).SelectMany(faulty => faulty, (faulty, member) => (member, faulty.Key!)))
         {
             LogIgnored(log, AttributeUses.NameOf(member), fix);
         }
 
-        if (uses[null].FirstOrDefault(member => own.Any(TypeOf(member).IsAssignableFrom)) is { } limited
+        foreach (var member in uses[null])
+        {
+            foreach (var (handlers, fix) in reach.GapsOf(member))
+            {
+                LogGap(log, AttributeUses.NameOf(member), handlers, fix);
+            }
+        }
+
+        if (uses[null].FirstOrDefault(member => own.Any(AttributeReach.TypeOf(member).IsAssignableFrom)) is { } limited
             && !services.GetServices<IIncomingGrainCallFilter>().OfType<ThrottleCallFilter>().Any())
         {
             LogIgnored(log, AttributeUses.NameOf(limited), "Call AddThrottleCallFilter() on the silo");
@@ -41,25 +49,9 @@ internal sealed partial class CallFilterCheck(IServiceProvider services) : IHost
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private static Type TypeOf(MemberInfo member) => member as Type ?? member.DeclaringType!;
-
-    /// <summary>Tells what to do about an attribute in a place that no grain call reaches; null if calls reach it.</summary>
-    private static string? FixOf(MemberInfo member, Type[] grains)
-    {
-        // Grains may inherit from a type that is no grain itself. A host without grains cannot tell that of an interface.
-        var type = TypeOf(member);
-        if (!typeof(IAddressable).IsAssignableFrom(type) && !grains.Any(type.IsAssignableFrom) && !(type.IsInterface && grains.Length == 0))
-        {
-            return "It is the attribute for grains; endpoints and hubs need Throttle.AspNetCore.Requests.ThrottleAttribute, and other code must ask IThrottle";
-        }
-
-        var contracts = grains.Where(type.IsAssignableFrom).Append(type).SelectMany(grain => grain.GetInterfaces());
-        return member is MethodInfo && !type.IsAbstract
-            && !contracts.SelectMany(contract => contract.GetMethods()).Any(method => method.Name == member.Name.Split('.')[^1])
-            ? "Only calls of a grain interface are limited; move it to one of their methods"
-            : null;
-    }
-
     [LoggerMessage(1, LogLevel.Warning, "[Throttle] on {Method} limits nothing. {Fix}")]
     private static partial void LogIgnored(ILogger log, string method, string fix);
+
+    [LoggerMessage(2, LogLevel.Warning, "[Throttle] on {Grain} limits nothing in {Handlers}. {Fix}")]
+    private static partial void LogGap(ILogger log, string grain, string handlers, string fix);
 }

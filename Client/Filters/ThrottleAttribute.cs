@@ -7,6 +7,7 @@ namespace Throttle.Client.Filters;
 /// <remarks>
 /// The first attribute found applies: on the method of the class, on the method of the interface, on the class, on the interface. By default the
 /// key of the bucket is the key of the grain. A call under a <c>concurrency</c> rule holds its place until it ends.
+/// On <c>ReceiveReminder</c>, it skips the refused ticks. It does not limit stream handlers or timers, and the start warns of that.
 /// </remarks>
 /// <param name="rule">The id of the rule.</param>
 [AttributeUsage(AttributeTargets.Method | AttributeTargets.Class | AttributeTargets.Interface)]

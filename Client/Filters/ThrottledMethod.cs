@@ -10,6 +10,9 @@ namespace Throttle.Client.Filters;
 /// <summary>A grain method with its checked <see cref="ThrottleAttribute"/>.</summary>
 internal sealed class ThrottledMethod
 {
+    /// <summary>The interface of grains with reminders, whose package this one does not need.</summary>
+    public const string Remindable = "Orleans.IRemindable";
+
     private readonly ThrottleAttribute _attribute;
     private readonly int _keyParameter;
     private readonly TimeSpan _maxWait;
@@ -65,7 +68,13 @@ internal sealed class ThrottledMethod
         var index = Array.FindIndex(map.InterfaceMethods, declared.HasSameMetadataDefinitionAs);
         var implementation = map.TargetMethods.ElementAtOrDefault(index) ?? declared;
         var found = On(implementation, implementation) ?? On(declared, declared);
-        if (found is not null || contract.Namespace is "Orleans" or "Orleans.Runtime" or "Orleans.Streams")
+        if (contract.FullName == Remindable)
+        {
+            // Orleans calls the overload with a token, whose default body calls the other one past all filters.
+            found ??= map.TargetMethods.Select(overload => On(overload, overload)).FirstOrDefault(method => method is not null);
+        }
+
+        if (found is not null || IsOfOrleans(contract))
         {
             return found;
         }
@@ -75,6 +84,9 @@ internal sealed class ThrottledMethod
 
         ThrottledMethod? On(MemberInfo member, MethodInfo method) => member.GetCustomAttribute<ThrottleAttribute>() is { } attribute ? new(grain, method, attribute) : null;
     }
+
+    /// <summary>Whether the attribute of a class leaves the methods of this interface out.</summary>
+    public static bool IsOfOrleans(Type contract) => contract.Namespace is "Orleans" or "Orleans.Runtime" or "Orleans.Streams";
 
     /// <summary>Returns the limited methods of a grain class.</summary>
     /// <exception cref="OrleansConfigurationException">An attribute is invalid.</exception>

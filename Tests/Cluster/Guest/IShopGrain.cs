@@ -38,4 +38,7 @@ public interface IShopGrain : IGrainWithIntegerKey
     [Alias("Export")]
     [Throttle("exports", MaxWait = "1s")]
     Task<long> ExportAsync(bool fails);
+
+    [Alias("Reorder")]
+    Task ReorderAsync(TimeSpan period);
 }

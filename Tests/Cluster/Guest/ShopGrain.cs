@@ -6,7 +6,7 @@ using Throttle.Core;
 namespace Throttle.Tests.Cluster.Guest;
 
 /// <inheritdoc cref="IShopGrain"/>
-public sealed class ShopGrain : Grain, IShopGrain
+public sealed class ShopGrain : Grain, IShopGrain, IRemindable
 {
     private int _orders;
 
@@ -44,4 +44,9 @@ public sealed class ShopGrain : Grain, IShopGrain
     /// <summary>Returns the places that are free while this call runs.</summary>
     public async Task<long> ExportAsync(bool fails) =>
         fails ? throw new InvalidOperationException("The export failed.") : (await GrainFactory.GetTokenBucket("exports").GetStateAsync()).Remaining;
+
+    public Task ReorderAsync(TimeSpan period) => this.RegisterOrUpdateReminder("reorder", period, period);
+
+    [Throttle("orders")]
+    public Task ReceiveReminder(string reminderName, TickStatus status) => OrderAsync();
 }
