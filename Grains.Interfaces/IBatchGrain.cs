@@ -24,5 +24,6 @@ public interface IBatchGrain : IGrainWithIntegerKey
     /// <param name="owner">The silo, as a <see cref="BucketReply.Owner"/>.</param>
     /// <param name="cancellationToken">Not used, because the question takes a second at most.</param>
     [Alias("IsSilent")]
+    [ResponseTimeout(LongCalls.Timeout)]
     ValueTask<bool> IsSilentAsync(int owner, CancellationToken cancellationToken = default);
 }

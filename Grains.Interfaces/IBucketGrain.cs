@@ -63,12 +63,14 @@ public interface IBucketGrain : IGrainWithStringKey
     /// <param name="caller">The value that chooses the caller's limit; null if the caller does not know it.</param>
     /// <param name="cancellationToken">Cancels the call. It may have taken its permits already, so end a wait with <see cref="LeaveAsync"/>.</param>
     [Alias("Wait")]
+    [ResponseTimeout(LongCalls.Timeout)]
     [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WaitReply> WaitAsync(
         Guid ticket, long permits, TimeSpan maxWait, long rulesVersion = 0, string? caller = null, CancellationToken cancellationToken = default);
 
     /// <summary>Continues a wait. If a caller has not asked for half a minute, it may lose its place.</summary>
     [Alias("Await")]
+    [ResponseTimeout(LongCalls.Timeout)]
     [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WaitReply> AwaitAsync(Guid ticket, CancellationToken cancellationToken = default);
 

@@ -29,6 +29,7 @@ public interface IRuleGrain : IGrainWithStringKey
     /// <param name="cancellationToken">Cancels the call before anything has changed.</param>
     /// <exception cref="ArgumentException">The rules are invalid; the message lists every fault.</exception>
     [Alias("Replace")]
+    [ResponseTimeout(LongCalls.Timeout)]
     [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<RuleEditReply> ReplaceAsync(
         RuleWire[] rules, long? expectedVersion, string author, string? comment, CancellationToken cancellationToken = default);
@@ -60,6 +61,7 @@ public interface IRuleGrain : IGrainWithStringKey
     /// <param name="cancellationToken">Cancels the call before anything has changed.</param>
     /// <returns>The override before, or null.</returns>
     [Alias("SetOverride")]
+    [ResponseTimeout(LongCalls.Timeout)]
     [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<OverrideWire?> SetOverrideAsync(string rule, string key, OverrideWire? value, CancellationToken cancellationToken = default);
 
@@ -76,7 +78,7 @@ public interface IRuleGrain : IGrainWithStringKey
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The rules, or null if they have not changed. Call again in that case.</returns>
     [Alias("Watch")]
-    [ResponseTimeout("00:00:30")]
+    [ResponseTimeout(LongCalls.Timeout)]
     [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<RuleSetWire?> WatchAsync(long version, long overridesVersion, CancellationToken cancellationToken = default);
 }
