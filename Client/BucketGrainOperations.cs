@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
@@ -9,6 +10,7 @@ using Throttle.Grains.Interfaces.Operations;
 namespace Throttle.Client;
 
 /// <summary>Runs operations on a bucket by calling its grain directly.</summary>
+/// <remarks>Completion shows these methods through <see cref="ThrottleGrainExtensions"/>.</remarks>
 public static class BucketGrainOperations
 {
     /// <summary>Runs an operation, for example <c>grain.RunAsync(new PeekOp(1))</c>.</summary>
@@ -18,6 +20,7 @@ public static class BucketGrainOperations
     /// <param name="rulesVersion">The version of the caller's rules; 0 when the caller knows none.</param>
     /// <param name="cancellationToken">Stops waiting for the answer. The operation may still run.</param>
     /// <exception cref="ArgumentException">The same as for <see cref="IBucketGrain.RunAsync"/>.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<Answer<TResult>> RunAsync<TResult>(
         this IBucketGrain grain, IBucketOp<TResult> op, long rulesVersion = 0, CancellationToken cancellationToken = default)
     {
@@ -41,6 +44,7 @@ public static class BucketGrainOperations
     /// Ends the wait. The permits are returned, and the callers behind move up. A caller whose turn has already come gets its permits instead.
     /// </param>
     /// <exception cref="ArgumentException">There is no such rule, or an argument is out of range.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<BucketReply> WaitForPermitsAsync(
         this IBucketGrain grain, long permits, TimeSpan maxWait, string? caller = null, CancellationToken cancellationToken = default)
     {
@@ -50,6 +54,7 @@ public static class BucketGrainOperations
 
     /// <summary>Returns the bucket's <see cref="BucketReply.Limit"/>, <see cref="BucketReply.Remaining"/> and <see cref="BucketReply.ResetAfter"/>, and takes nothing.</summary>
     /// <exception cref="FailureException">The bucket could not be read.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<BucketReply> GetStateAsync(this IBucketGrain grain, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(grain);
@@ -60,6 +65,7 @@ public static class BucketGrainOperations
 
     /// <summary>Makes the bucket as it was before its first call.</summary>
     /// <exception cref="FailureException">The reset could not be stored.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask ResetAsync(this IBucketGrain grain, CancellationToken cancellationToken = default) =>
         ValueOf(await grain.RunAsync(new ResetOp(), cancellationToken: cancellationToken).ConfigureAwait(false));
 
@@ -70,10 +76,12 @@ public static class BucketGrainOperations
     /// <param name="cancellationToken">Stops waiting for the answer. The work may still be added.</param>
     /// <exception cref="ArgumentException">The work is out of range, or there is no such rule of the algorithm <c>queue</c>.</exception>
     /// <exception cref="WorkQueueException">The silo has no processor for the rule.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<WorkReply> EnqueueAsync(this ILeakyBucketGrain grain, string id, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken = default) =>
         EnqueueWorkAsync(grain, new(id, payload), cancellationToken);
 
     /// <inheritdoc cref="EnqueueAsync(ILeakyBucketGrain, string, ReadOnlyMemory{byte}, CancellationToken)"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<WorkReply> EnqueueAsync(this ILeakyBucketGrain grain, string id, string payload, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(payload);
@@ -90,6 +98,6 @@ public static class BucketGrainOperations
             : reply;
     }
 
-    private static TResult ValueOf<TResult>(Answer<TResult> answer) =>
+    internal static TResult ValueOf<TResult>(Answer<TResult> answer) =>
         answer.IsAnswered ? answer.Value! : throw new FailureException(answer.Error ?? Failure.Of(FailureReason.RulesDiffer));
 }

@@ -27,6 +27,21 @@ public sealed class InlineBucket
     public ValueTask<BucketReply> AcquireAsync(long permits = 1, CancellationToken cancellationToken = default) =>
         AskAsync(InlineAction.Take, permits, cancellationToken);
 
+    /// <summary>Takes permits without waiting, and keeps those of a <c>concurrency</c> limit until the result is disposed.</summary>
+    /// <inheritdoc cref="AcquireAsync" path="/param"/>
+    public async ValueTask<BucketLease> LeaseAsync(long permits = 1, CancellationToken cancellationToken = default)
+    {
+        var reply = await AcquireAsync(permits, cancellationToken).ConfigureAwait(false);
+        return new(new GrainGrant(_grain, reply, this));
+    }
+
+    /// <inheritdoc cref="ThrottleGrainExtensions.ReturnAsync"/>
+    public ValueTask<bool> ReturnAsync(BucketReply reply, CancellationToken cancellationToken = default)
+    {
+        var grant = new GrainGrant(_grain, reply, this);
+        return new(grant.ReturnAsync(cancellationToken));
+    }
+
     /// <inheritdoc cref="BucketGrainOperations.GetStateAsync"/>
     public async ValueTask<BucketReply> GetStateAsync(CancellationToken cancellationToken = default) =>
         Answered(await AskAsync(InlineAction.Look, 0, cancellationToken).ConfigureAwait(false));

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Client.Rules;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
@@ -5,9 +6,11 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>Reads and edits single rules. An edit is in force for the caller's next call, and never undoes a concurrent edit of another rule.</summary>
+/// <remarks>Completion shows these methods through <see cref="ThrottleGrainExtensions"/>.</remarks>
 public static class RuleGrainOperations
 {
     /// <summary>Returns all rules, in order.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<IReadOnlyList<Rule>> ListAsync(this IRuleGrain grain, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(grain);
@@ -15,6 +18,7 @@ public static class RuleGrainOperations
     }
 
     /// <summary>Returns the rule with this id; null if there is none.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<Rule?> GetAsync(this IRuleGrain grain, string id, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(id);
@@ -23,6 +27,7 @@ public static class RuleGrainOperations
 
     /// <summary>Replaces the rule with the same id in its place, or adds the rule at the end. An equal rule makes no new version.</summary>
     /// <exception cref="InvalidRulesException">The rule is invalid; nothing has changed.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask SetAsync(this IRuleGrain grain, Rule rule, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(rule);
@@ -35,6 +40,7 @@ public static class RuleGrainOperations
     /// <summary>Removes the rule with this id.</summary>
     /// <returns>Whether there was such a rule.</returns>
     /// <exception cref="InvalidRulesException">Another rule refers to this one; nothing has changed.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<bool> RemoveAsync(this IRuleGrain grain, string id, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(id);

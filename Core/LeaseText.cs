@@ -62,6 +62,12 @@ internal static class LeaseText
             }
         }
 
+        if (Guid.TryParse(text, out _))
+        {
+            throw new FormatException($"'{text}' is only an id, and names no bucket; use the text that an allowed answer carried. "
+                + "After a grain call, pass its reply to the bucket's ReturnAsync.");
+        }
+
         throw new FormatException($"'{text}' is not a lease or a hold; use the text that an allowed answer carried.");
     }
 }

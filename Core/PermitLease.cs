@@ -1,5 +1,4 @@
 using Throttle.Core.Limiters;
-using Throttle.Core.Time;
 
 namespace Throttle.Core;
 
@@ -9,8 +8,6 @@ namespace Throttle.Core;
 /// </summary>
 public sealed class PermitLease : IAsyncDisposable
 {
-    private static readonly TimeSpan LongestRenewal = TimeSpan.FromSeconds(10);
-
     private readonly IThrottle _throttle;
     private readonly string? _lease;
     private ITimer? _timer;
@@ -26,12 +23,10 @@ public sealed class PermitLease : IAsyncDisposable
         (_throttle, Decision, _lease) = (throttle, decision, decision.Lease);
         if (_lease is not null)
         {
-            // Three renewals within the length of a lease, so that one of them may fail.
             var ticks = decision.Rules.Min(rule => rule.Lease is not null && rule.Rule.Limit is ConcurrencySpec spec ? spec.LeaseTicks : long.MaxValue);
-            var interval = TimeSpan.FromTicks(Math.Clamp(ticks / 3, TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerDay));
             var own = (throttle as IClockedThrottle)?.Time;
             var time = timeProvider ?? own ?? TimeProvider.System;
-            _timer = time.CreateTimer(_ => Renew(holdsClock: time is VirtualTimeProvider && time == own), null, interval, interval);
+            _timer = LeaseTimer.Start(ticks, time, isClockOfBucket: time == own, () => TryAsync(throttle.RenewLeaseAsync));
         }
     }
 
@@ -52,18 +47,6 @@ public sealed class PermitLease : IAsyncDisposable
         {
             timer.Dispose();
             await TryAsync(_throttle.EndLeaseAsync).ConfigureAwait(false);
-        }
-    }
-
-    /// <param name="holdsClock">
-    /// Whether to keep a virtual clock from moving on until the bucket has the renewal. Otherwise one step of a test could outrun the lease.
-    /// </param>
-    private void Renew(bool holdsClock)
-    {
-        var renewing = TryAsync(_throttle.RenewLeaseAsync);
-        if (holdsClock)
-        {
-            renewing.Wait(LongestRenewal, CancellationToken.None);
         }
     }
 

@@ -77,7 +77,7 @@ public readonly record struct BucketReply
     [EditorBrowsable(EditorBrowsableState.Never)]
     public long ExpiresAt { get; init; }
 
-    /// <summary>The lease that holds the permits, or <see cref="Guid.Empty"/>.</summary>
+    /// <summary>The lease that holds the permits, or <see cref="Guid.Empty"/>. The bucket's <c>ReturnAsync</c> ends it.</summary>
     [Id(10)]
     public Guid LeaseId { get; init; }
 
@@ -103,6 +103,11 @@ public readonly record struct BucketReply
     /// <summary>The seconds until <see cref="Remaining"/> grows, rounded up; 0 if the reply does not tell.</summary>
     [Id(14)]
     public int NextPermitSeconds { get; init; }
+
+    /// <summary>Tells equal grants of one instant apart, so that each can be returned once; 0 if the reply does not tell.</summary>
+    [Id(15)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public ushort GrantNumber { get; init; }
 
     /// <summary>The grant, which is needed to return the permits; the default value when refused.</summary>
     public Grant Grant => new(Permits, ValidAt, ExpiresAt, LeaseId);

@@ -32,11 +32,13 @@ public interface IBucketGrain : IGrainWithStringKey
     /// <param name="caller">The value that chooses the caller's limit; null if the caller does not know it.</param>
     /// <param name="cancellationToken">Cancels the call. It may have taken its permits already.</param>
     [Alias("Acquire")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<BucketReply> AcquireAsync(
         long permits = 1, TimeSpan maxWait = default, long rulesVersion = 0, string? caller = null, CancellationToken cancellationToken = default);
 
     /// <summary>Makes several calls to this bucket at once. They are answered in order, and are independent of each other.</summary>
     [Alias("AcquireEach")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<BucketReply[]> AcquireEachAsync(
         long[] permits, long rulesVersion = 0, string? caller = null, CancellationToken cancellationToken = default);
 

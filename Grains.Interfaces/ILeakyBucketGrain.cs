@@ -20,26 +20,32 @@ public interface ILeakyBucketGrain : IBucketGrain
     /// <param name="cancellationToken">Stops waiting for the answer. The work may still be added.</param>
     /// <exception cref="ArgumentException">The work is out of range.</exception>
     [Alias("Enqueue")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WorkReply> EnqueueAsync(WorkWire work, long rulesVersion = 0, CancellationToken cancellationToken = default);
 
     /// <summary>Removes an item from the queue. The items behind it move up.</summary>
     [Alias("Cancel")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WorkReply> CancelAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default);
 
     /// <summary>Returns the state of the queue.</summary>
     [Alias("InspectQueue")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<QueueReply> InspectQueueAsync(long rulesVersion = 0, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the permanently failed items, the oldest first.</summary>
     [Alias("ListFailed")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<QueueReply> ListFailedAsync(long rulesVersion = 0, CancellationToken cancellationToken = default);
 
     /// <summary>Moves a permanently failed item to the end of the queue.</summary>
     [Alias("PutBack")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WorkReply> PutBackAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default);
 
     /// <summary>Deletes a permanently failed item.</summary>
     [Alias("RemoveFailed")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<WorkReply> RemoveFailedAsync(string id, long rulesVersion = 0, CancellationToken cancellationToken = default);
 
     /// <summary>Restarts a queue after its silo was lost. Only silos call this.</summary>

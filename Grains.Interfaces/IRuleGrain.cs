@@ -11,6 +11,7 @@ public interface IRuleGrain : IGrainWithStringKey
 
     /// <summary>Returns the current rules. Their version is 0 when nobody has set any yet.</summary>
     [Alias("Get")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<RuleSetWire> GetAsync(CancellationToken cancellationToken = default);
 
     /// <summary>

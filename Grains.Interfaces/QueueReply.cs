@@ -54,6 +54,7 @@ public sealed record QueueReply
 
     /// <summary>The permanently failed items, if the caller asked for them.</summary>
     [Id(10)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public WorkItemWire[] FailedItems { get; init; } = [];
 
     /// <summary>The reason why there is no answer, or null.</summary>
@@ -80,6 +81,9 @@ public sealed record QueueReply
         Failed = status.Failed,
         RulesVersion = rulesVersion,
     };
+
+    /// <summary>The permanently failed items, the oldest first. Only the reply of <c>ListFailedAsync</c> has them.</summary>
+    public IReadOnlyList<WorkItem> DeadLetters => Array.ConvertAll(FailedItems, item => item.ToItem());
 
     /// <summary>How long the first item has been in the queue.</summary>
     public TimeSpan HeadAge => Ticks.ToTimeSpan(HeadAgeTicks);

@@ -19,18 +19,20 @@ public ref partial struct BucketRef<TState>
             return new(known.Amount != op.Grant.Permits ? OnceOutcome.OtherRequest : known.IsOf(op.Call) ? OnceOutcome.New : OnceOutcome.Repeated, false);
         }
 
-        if (op.NeedsRequest && request?.State != RequestState.Open)
+        var deadline = DeadlineOf(op);
+        var lacksRequest = op.NeedsRequest && request?.State != RequestState.Open;
+        if (lacksRequest || Now >= deadline)
         {
             return new(OnceOutcome.New, false);
         }
 
-        var isToBalance = request?.IsOfBalance ?? IsBalance;
+        var isToBalance = request?.IsOfBalance ?? op.IsOfBalance ?? IsBalance;
         var before = LevelOf(isToBalance);
         var result = isToBalance ? RefundBalance(op, request, out var undo) : RefundQuotas(op, request, out undo);
         Undo = new UndoOp.WithEntries(undo, [known, request]);
         if (op.Id != default)
         {
-            KeepReceipt(op.Id, ReceiptKind.Refund, op.Grant.Permits, op.Call, before, isToBalance);
+            KeepReceipt(op.Id, ReceiptKind.Refund, op.Grant.Permits, op.Call, before, isToBalance, deadline);
             if (FindRequest(op.Request) is { } refunded)
             {
                 Remember(refunded with { IsRefunded = true });
@@ -107,6 +109,17 @@ public ref partial struct BucketRef<TState>
         request is { IsRefunded: false, Grant.Permits: > 0 } && (request.State != RequestState.Cancelled || refund.Amount != op.Grant.Permits)
         && refund.Effect.At <= request.Grant.ValidAt && !RequestNote.IsSameOrAfter(refund.Call, op.Call);
 
+    /// <summary>
+    /// Returns the instant from which the grant of a known answer stays spent; null for any other refund. Its receipt lasts just as long,
+    /// so a fast limit keeps few receipts, and a late repeat gives nothing back.
+    /// </summary>
+    private static long? DeadlineOf(RefundOp op) => op.ResetAfterTicks switch
+    {
+        null => null,
+        Ticks.Never => Ticks.Add(op.Grant.ValidAt, BalanceReceiptTicks),
+        { } ticks => Ticks.Add(op.Grant.ValidAt, Math.Max(ticks, TimeSpan.TicksPerMinute)),
+    };
+
     private RefundResult RefundBalance(RefundOp op, RequestEntry? request, out UndoOp undo)
     {
         var before = ReadBalance()?.State ?? default;
@@ -138,7 +151,8 @@ public ref partial struct BucketRef<TState>
     {
         if (request is null)
         {
-            return new(OnceOutcome.New, Return(op.Grant));
+            var isReturned = op.IsOfBalance is { } isOfBalance ? Return(op.Grant, isOfBalance) : Return(op.Grant);
+            return new(OnceOutcome.New, isReturned);
         }
 
         var returned = request.Cost - Apply(request, RequestEvent.Refund, op.Grant.Permits, op.Call).Cost;
@@ -148,9 +162,9 @@ public ref partial struct BucketRef<TState>
     /// <summary>Returns the balance, or the permits that the present limit has left.</summary>
     private readonly long LevelOf(bool isBalance) => isBalance ? Balance ?? 0 : Peek(0).Remaining;
 
-    private ReceiptEntry KeepReceipt(Guid id, ReceiptKind kind, long amount, long call, long before, bool isOfBalance)
+    private ReceiptEntry KeepReceipt(Guid id, ReceiptKind kind, long amount, long call, long before, bool isOfBalance, long? until = null)
     {
-        var endsAt = Ticks.Add(Now, isOfBalance ? BalanceReceiptTicks : Ticks.PerDay);
+        var endsAt = until ?? Ticks.Add(Now, isOfBalance ? BalanceReceiptTicks : Ticks.PerDay);
         var receipt = new ReceiptEntry(id, endsAt, kind, amount, call, new(Now, before, LevelOf(isOfBalance)));
         Remember(receipt);
         return receipt;

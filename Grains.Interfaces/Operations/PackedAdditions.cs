@@ -6,7 +6,7 @@ using Throttle.Core.Limiters;
 namespace Throttle.Grains.Interfaces.Operations;
 
 /// <summary>
-/// Packs the parts of operations and results that formats 2 and 3 added. They stand at the end, and are left out while they have their
+/// Packs the parts of operations and results that later formats added. They stand at the end, and are left out while they have their
 /// defaults. The rest is then exactly the older format.
 /// </summary>
 internal static class PackedAdditions
@@ -84,13 +84,27 @@ internal static class PackedAdditions
 
     public static void AddMore(this PackWriter pack, RefundOp op)
     {
-        if (op.Request != default)
+        if (op.Request != default || op.ResetAfterTicks is not null)
         {
             pack.Add(true).Add(op.Request);
         }
+
+        if (op.ResetAfterTicks is { } ticks)
+        {
+            pack.Add(ticks);
+        }
     }
 
-    public static RefundOp More(this PackReader pack, RefundOp op) => pack.TryNumber(out _) ? op with { Request = pack.Guid() } : op;
+    public static RefundOp More(this PackReader pack, RefundOp op)
+    {
+        if (!pack.TryNumber(out _))
+        {
+            return op;
+        }
+
+        op = op with { Request = pack.Guid() };
+        return pack.TryNumber(out var ticks) ? op with { ResetAfterTicks = ticks } : op;
+    }
 
     public static void AddMore(this PackWriter pack, in RefundResult result)
     {

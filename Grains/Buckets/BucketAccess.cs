@@ -1,5 +1,6 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
 namespace Throttle.Grains.Buckets;
@@ -24,10 +25,12 @@ internal readonly record struct BucketAccess(long RulesVersion, string? Caller =
     public bool NeedsRecord(Bucket bucket, Rule? rule, long now) => Op switch
     {
         SettleOp { Id: var id } => (bucket.Ids?.Find(id) ?? bucket.Ids?.FindBySecret(id)) is null,
-
-        // A grant of this age has stopped counting in memory, so it can only matter to a quota that rests.
-        ReturnOp { IsOfBalance: { } isOfBalance, Grant: var grant } => isOfBalance || !bucket.Spec.HasBuckets
-            || (grant.LeaseId == default && rule?.Durability == Durability.Auto && now - grant.ValidAt > TimeSpan.TicksPerMinute),
+        ReturnOp { IsOfBalance: { } isOfBalance } op => isOfBalance || MayBeOfRestingQuota(op.Grant, bucket, rule, now),
+        RefundOp { IsOfBalance: { } isOfBalance } op => isOfBalance || MayBeOfRestingQuota(op.Grant, bucket, rule, now),
         _ => false,
     };
+
+    // A grant of this age has stopped counting in memory, so it can only matter to a quota that rests.
+    private static bool MayBeOfRestingQuota(Grant grant, Bucket bucket, Rule? rule, long now) => !bucket.Spec.HasBuckets
+        || (grant.LeaseId == default && rule?.Durability == Durability.Auto && now - grant.ValidAt > TimeSpan.TicksPerMinute);
 }

@@ -8,6 +8,7 @@ using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Regions;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
@@ -22,6 +23,7 @@ internal sealed class BucketContext(
     IServiceProvider services, SiloContext silo, ClusterLosses losses, HandOver handOver, ThrottleInstruments instruments, OwnedBuckets owned)
 {
     private readonly ConcurrentDictionary<BucketOwner, bool> _followers = new();
+    private int _grants;
 
     /// <summary>The services that all grains of the silo share.</summary>
     public SiloContext Silo { get; } = silo;
@@ -73,6 +75,10 @@ internal sealed class BucketContext(
 
     /// <summary>The buckets in the store; null if it cannot be read without their grains.</summary>
     public IStoredBuckets? Stored { get; } = services.GetService<IStoredBuckets>();
+
+    /// <summary>Gives a reply with permits its <see cref="BucketReply.GrantNumber"/>.</summary>
+    public BucketReply Number(in BucketReply reply) =>
+        reply.Permits == 0 ? reply : reply with { GrantNumber = unchecked((ushort)Interlocked.Increment(ref _grants)) };
 
     /// <summary>Registers a bucket that receives new rules at once, not only with its next call, or removes it.</summary>
     public void SetFollowing(BucketOwner owner, bool isFollowing)

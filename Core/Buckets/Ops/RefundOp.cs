@@ -1,4 +1,5 @@
 using Throttle.Core.Limiters;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets.Ops;
 
@@ -13,6 +14,12 @@ internal sealed record RefundOp(Grant Grant, Guid Id, long Call) : IBucketOp<Ref
 {
     /// <summary>The <see cref="RequestNote.Id"/> of the request with the same id, if there is one; empty if the refund has no id.</summary>
     public Guid Request { get; init; }
+
+    /// <summary>The <see cref="LimiterDecision.ResetAfterTicks"/> of the answer with the grant; null if the caller lacks it.</summary>
+    public long? ResetAfterTicks { get; init; }
+
+    /// <summary>Whether the permits came from a balance, which alone never refills; null if that is not known.</summary>
+    public bool? IsOfBalance => ResetAfterTicks is null or 0 ? null : ResetAfterTicks == Ticks.Never;
 
     /// <summary>Whether only the request keeps the refund from counting twice. It then does nothing unless that request is open.</summary>
     public bool NeedsRequest => Id == default && Request != default;

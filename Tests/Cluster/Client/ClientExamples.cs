@@ -79,6 +79,24 @@ internal static class ClientExamples
         return (waited, blocked);
     }
 
+    public static async Task<bool> ReturnAndLeaseAsync(IClusterClient client, Func<Task> export, CancellationToken cancellationToken)
+    {
+        // snippet: return and lease
+        // using Throttle.Client;
+        var bucket = client.GetTokenBucket("per-client", "42");
+        var reply = await bucket.AcquireAsync(5, plan: "pro", cancellationToken);
+        var isReturned = await bucket.ReturnAsync(reply); // The work did not take place.
+
+        await using var lease = await client.GetTokenBucket("exports", "42").LeaseAsync(maxWait: TimeSpan.FromSeconds(5));
+        if (lease.IsAllowed)
+        {
+            await export();
+        }
+
+        // end snippet
+        return isReturned && lease.IsAllowed;
+    }
+
     public static async Task RetryDeadLettersAsync(IClusterClient client)
     {
         // snippet: dead letters

@@ -41,4 +41,7 @@ public interface IShopGrain : IGrainWithIntegerKey
 
     [Alias("Reorder")]
     Task ReorderAsync(TimeSpan period);
+
+    [Alias("Lease")]
+    Task<long> LeaseAsync(string rule, string key, TimeSpan work);
 }

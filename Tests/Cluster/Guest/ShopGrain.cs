@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
 using Throttle.Client.Filters;
 using Throttle.Core;
+using Throttle.Core.Time;
 
 namespace Throttle.Tests.Cluster.Guest;
 
@@ -49,4 +50,15 @@ public sealed class ShopGrain : Grain, IShopGrain, IRemindable
 
     [Throttle("orders")]
     public Task ReceiveReminder(string reminderName, TickStatus status) => OrderAsync();
+
+    /// <summary>Holds a lease while the clock moves, and returns the places that are free at the end of that time.</summary>
+    public async Task<long> LeaseAsync(string rule, string key, TimeSpan work)
+    {
+        var bucket = GrainFactory.GetTokenBucket(rule, key);
+        await using var lease = await bucket.LeaseAsync(maxWait: work);
+        var clock = (VirtualTimeProvider)ServiceProvider.GetRequiredService<TimeProvider>();
+        await Task.Run(() => clock.Advance(work));
+        var state = await bucket.GetStateAsync();
+        return state.Remaining;
+    }
 }

@@ -103,6 +103,10 @@ public sealed class PackedOperationTests
             $"once {PackedId} 11 5 1 60 12 7 8 0 0 0 0 1",
             (new(OnceOutcome.New, Allowed), $"0 {PackedAllowed}")),
         Of(new RefundOp(Granted, default, 6) { Request = Id }, $"refund {PackedGrant} 0 0 6 1 {PackedId}", (new(OnceOutcome.New, true, 2), "0 1 2")),
+        Of(
+            new RefundOp(Granted, Guid.AllBitsSet, 6) { ResetAfterTicks = 70 },
+            $"refund {PackedGrant} -1 -1 6 1 0 0 70",
+            (new(OnceOutcome.New, true), "0 1")),
         Of(new PauseOp(50, 6), "pause 50 6", (Allowed, PackedAllowed)),
     ];
 

@@ -22,6 +22,7 @@ public sealed class VisibleTypeTests
 
     private const string OfGrains = """
         BucketReply BucketStatus GrainFactoryExtensions IBucketGrain ILeakyBucketGrain IRuleGrain ITokenBucketGrain QueueReply WorkOutcome WorkReply
+        ThrottleBucketExtensions
         """;
 
     [Fact]

@@ -1,0 +1,57 @@
+using Throttle.Client;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces.Operations;
+
+namespace Throttle.Tests.Cluster.Guest;
+
+/// <summary>Returns by grain call to a silo that did not grant the permits, or that runs the last release.</summary>
+public sealed class GrainReturnAfterChangeTests
+{
+    private static readonly Rule Balance = LimitBy.Credits("paid", 10, 10, "user");
+
+    [Fact]
+    public async Task Return_AfterARestart_StillCountsOnce()
+    {
+        await using var application = new ApplicationCluster(Balance);
+        var first = await application.StartAsync(application.AddThrottle);
+        var bucket = ApplicationCluster.GrainsOf(first).GetTokenBucket(Balance, "ada");
+        var returned = await bucket.AcquireAsync(2);
+        var kept = await bucket.AcquireAsync(3);
+        await bucket.AcquireAsync(4);
+        await bucket.ReturnAsync(returned);
+
+        await application.StopAsync(first);
+        var second = await application.StartAsync(application.AddThrottle);
+        bucket = ApplicationCluster.GrainsOf(second).GetTokenBucket(Balance, "ada");
+
+        Assert.True(await bucket.ReturnAsync(kept));
+        Assert.False(await bucket.ReturnAsync(returned));
+        Assert.Equal(6, (await bucket.GetStateAsync()).Remaining);
+    }
+
+    [Fact]
+    public async Task Return_ToASiloThatReadsOnlyTheShorterForm_CountsOnce()
+    {
+        await using var application = new ApplicationCluster(Balance);
+        var silo = await application.StartAsync(silo => application.AddThrottle(silo.AddIncomingGrainCallFilter(RejectLongerFormAsync)));
+        var bucket = ApplicationCluster.GrainsOf(silo).GetTokenBucket("paid", "ada");
+        await bucket.AcquireAsync(4);
+        var reply = await bucket.AcquireAsync(2) with { GrantNumber = 0 };
+
+        Assert.True(await bucket.ReturnAsync(reply));
+        Assert.False(await bucket.ReturnAsync(reply));
+        Assert.Equal(6, (await bucket.GetStateAsync()).Remaining);
+    }
+
+    private static Task RejectLongerFormAsync(IIncomingGrainCallContext call)
+    {
+        var wire = call.MethodName == "RunAsync" ? call.Request.GetArgument(0) as OpWire : null;
+        if (wire?.ToOp().Op is RefundOp { ResetAfterTicks: not null })
+        {
+            call.Request.SetArgument(0, wire with { Numbers = [.. wire.Numbers, 0] });
+        }
+
+        return call.Invoke();
+    }
+}
