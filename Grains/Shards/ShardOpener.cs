@@ -90,8 +90,9 @@ internal sealed class ShardOpener(
         var members = hosts.CurrentSnapshot;
         var claimed = Array.FindAll(shards, shard => shard.Claim == claim);
 
-        // While this silo is not active, another one may have stored the shard and ended.
-        if (members.GetSiloStatus(self.SiloAddress) != SiloStatus.Active || claimed.Length == 0)
+        // While this silo is not active, another one may have stored the shard and ended. Without contact, as after a long
+        // pause, it may have been declared dead, and would take the shard with it.
+        if (members.GetSiloStatus(self.SiloAddress) != SiloStatus.Active || !owned.IsOpen || claimed.Length == 0)
         {
             return Task.FromResult<Shard[]>([]);
         }

@@ -123,6 +123,21 @@ public sealed class HandoverTests
         Assert.Equal(Limit - 31, (await cluster.Throttle.InspectAsync(Daily.Id, "1"))!.Value.Limiter.Remaining);
     }
 
+    [Fact]
+    public async Task Opening_OnASiloThatMayCountAsDead_LeavesTheShardWhereItIs()
+    {
+        await using var cluster = await StartAsync(2, options => options.RebalanceInterval = Timeout.InfiniteTimeSpan);
+        await cluster.TakeAsync("1");
+        var other = cluster.Silos.Single(silo => silo.Owned().Shards.Of(Memory.Id, "1").State == ShardState.Closed);
+        var shard = other.Owned().Shards.Of(Memory.Id, "1");
+
+        other.Owned().Close();
+        other.ServiceProvider.GetRequiredService<Grains.Shards.ShardOpener>().TryBegin([shard]);
+
+        await Eventually.IsTrueAsync(() => shard.Claim is null, "the opening has ended");
+        Assert.False(shard.IsHeld);
+    }
+
     private static int OpenOn(InProcessSiloHandle silo) =>
         Enumerable.Range(0, Keys).Count(key => silo.Owned().Shards.Of(Memory.Id, $"{key}").State == ShardState.Open);
 
