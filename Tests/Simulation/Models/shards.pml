@@ -10,7 +10,7 @@
  */
 
 #ifndef MOVES
-#define MOVES 0      /* the shard's grain ends for any reason, and may start on any silo */
+#define MOVES 0      /* a claim ends for any reason, or a silo opens a shard that another one serves */
 #endif
 #ifndef MISHAPS
 #define MISHAPS 0    /* lost answers, late requests and late answers */
@@ -25,10 +25,13 @@
 #define CUTS 0       /* a silo is declared dead, and goes on */
 #endif
 #ifndef TWINS
-#define TWINS 0      /* a weak grain directory activates the shard's grain twice */
+#define TWINS 0      /* two silos claim the shard at once */
 #endif
 #ifndef JOINS
 #define JOINS 0      /* 1: the third silo joins later */
+#endif
+#ifndef GRAINS
+#define GRAINS 0     /* 1: as beside a silo of 0.3.0, a claim lasts as long as the shard's grain, and not only for the opening */
 #endif
 
 #define LiveRefusal 1
@@ -65,7 +68,7 @@
 #define Closed 0
 #define Open 1
 
-#define NoGrain 0
+#define NoClaim 0
 #define Asking 1
 #define Taking 2
 #define Serving 3
@@ -90,7 +93,7 @@ typedef Silo {
     bit isWhole;                /* the shard has opened here, and nothing has left since */
     bit isLost;
     unsigned seal : 3;
-    unsigned grain : 2;
+    unsigned claim : 2;
     unsigned toAsk : 3;
     unsigned holders : 3;
     unsigned toAcknowledge : 3; /* the id of the page that it has received from its first holder */
@@ -134,23 +137,25 @@ byte answerTo = Nobody, answerValue;
 #define MayStore(h, x) (HostBit(h, x) && (!s[x].runs || s[x].isStoring || Sees(x, h) == Absent))
 #define HasRestored(h, x) (x != h && Sees(h, x) == Active && s[x].isRestored && !s[x].isStoring)
 #define IsComplete(h) (s[h].seal != 0 && (s[h].parcel != Nothing || !(s[h].seal & CountsRow) || !Has(RowCount)))
-#define HasGrain(h) (s[h].grain != NoGrain && s[h].status != Dead)
-#define Grains (HasGrain(0) + HasGrain(1) + HasGrain(2))
+#define HasClaim(h) (s[h].claim != NoClaim && s[h].status != Dead)
+#define Claims (HasClaim(0) + HasClaim(1) + HasClaim(2))
+#define Serves(h) (IsMember(h) && s[h].status == Active && s[h].shard == Open && (s[h].claim == Serving || !GRAINS))
+#define IsServed (Serves(0) || Serves(1) || Serves(2))
 #define Answers(h) (s[h].runs && (s[h].shard == Open || s[h].entry == Awake))
 
-#define Listens(h, from) (s[h].runs && s[h].isRestored && !s[h].isStoring && Sees(h, from) != Dead && (s[h].grain == NoGrain || !Has(LiveRefusal)))
-#define Takes(h, x) (s[h].holders != 0 && x == First(s[h].holders) && s[h].grain == Taking && Listens(x, h))
+#define Listens(h, from) (s[h].runs && s[h].isRestored && !s[h].isStoring && Sees(h, from) != Dead && (s[h].claim == NoClaim || !Has(LiveRefusal)))
+#define Takes(h, x) (s[h].holders != 0 && x == First(s[h].holders) && s[h].claim == Taking && Listens(x, h))
 #define KnowsAsker(h, from) (Sees(h, 0) >= Sees(from, 0) && Sees(h, 1) >= Sees(from, 1) && Sees(h, 2) >= Sees(from, 2) || !Has(CatchUp))
 
 inline beginRound(h) {
-    s[h].grain = (Sees(h, h) == Active -> Asking : NoGrain);
+    s[h].claim = (Sees(h, h) == Active -> Asking : NoClaim);
     s[h].toAsk = (Sees(h, h) == Active -> HostBit(h, 0) | HostBit(h, 1) | HostBit(h, 2) : 0);
     s[h].holders = 0;
     s[h].toAcknowledge = 0
 }
 
-inline endGrain(h) {
-    s[h].grain = NoGrain;
+inline endClaim(h) {
+    s[h].claim = NoClaim;
     s[h].toAsk = 0;
     s[h].holders = 0;
     s[h].toAcknowledge = 0
@@ -194,7 +199,7 @@ inline numberPage(h) {
 inline vanish(h) {
     lose(h);
     s[h].isStoring = 0; s[h].isRestored = 0; s[h].isWhole = 0; s[h].isLost = 0; s[h].seal = 0;
-    endGrain(h);
+    endClaim(h);
     s[h].runs = 0; s[h].view = 0; s[h].shard = Closed; s[h].isStarting = 0; s[h].hasWaiter = 0;
     s[h].drains = 0; s[h].entry = NoEntry; s[h].value = 0; s[h].parcel = Nothing; s[h].page = 0; s[h].pages = 0
 }
@@ -213,7 +218,7 @@ inline takeKey(h) {
 inline between(h, x) {
     if
     /* The opener asks each host for its consent. */
-    :: d_step { s[h].grain == Asking && s[h].toAsk & 1 << x && Listens(x, h) && KnowsAsker(x, h) ->
+    :: d_step { s[h].claim == Asking && s[h].toAsk & 1 << x && Listens(x, h) && KnowsAsker(x, h) ->
         s[h].toAsk = s[h].toAsk & ~(1 << x);
         s[h].holders = s[h].holders | Holds(x) << x }
     :: d_step { (s[h].toAsk | s[h].holders) & 1 << x && (Sees(h, x) == Dead || s[x].saidGoodbye) -> beginRound(h) }
@@ -247,7 +252,7 @@ inline between(h, x) {
                 fi;
                 s[h].parcel = (KnowsLoss(h) && !Has(PagesKept) -> Nothing : s[h].parcel)
             :: mishaps > 0 -> mishaps--; beginRound(h)
-            :: mishaps > 0 && answerTo == Nobody -> mishaps--; answerTo = h; answerValue = s[x].parcel; endGrain(h)
+            :: mishaps > 0 && answerTo == Nobody -> mishaps--; answerTo = h; answerValue = s[x].parcel; endClaim(h)
             fi;
             if
             :: !Has(Acknowledgement) -> s[x].parcel = Nothing; s[x].page = 0
@@ -257,9 +262,9 @@ inline between(h, x) {
 
     /* A request is lost or late, and the opener begins again. */
     :: d_step { mishaps > 0 && requestFrom == Nobody &&
-            (s[h].grain == Asking && s[h].toAsk & 1 << x || s[h].grain == Taking && s[h].holders != 0 && x == First(s[h].holders)) ->
+            (s[h].claim == Asking && s[h].toAsk & 1 << x || s[h].claim == Taking && s[h].holders != 0 && x == First(s[h].holders)) ->
         mishaps--;
-        requestFrom = h; requestTo = x; requestTakes = s[h].grain == Taking; requestAcknowledges = s[h].toAcknowledge;
+        requestFrom = h; requestTo = x; requestTakes = s[h].claim == Taking; requestAcknowledges = s[h].toAcknowledge;
         beginRound(h) }
     fi
 }
@@ -294,19 +299,21 @@ inline calls(h) {
     fi
 }
 
-inline shardGrain(h) {
+inline opening(h) {
     if
-    /* Orleans places the grain on any active silo. An earlier page must not count as delivered, because it may come back in this opening. */
-    :: s[h].isRestored && s[h].status == Active && s[h].grain == NoGrain && (Grains == 0 || twins > 0);
-        twins = twins - (Grains > 0);
+    /* Any active silo may be asked to open the shard. An earlier page must not count as delivered, because it may come back in this opening. */
+    :: s[h].isRestored && s[h].status == Active && s[h].claim == NoClaim && (Claims == 0 || twins > 0) &&
+            (GRAINS || s[h].shard == Closed && (!IsServed || moves > 0));
+        twins = twins - (Claims > 0);
+        moves = moves - (!GRAINS && IsServed);
         s[h].page = 0;
         if
-        :: s[h].shard == Open -> s[h].grain = Serving
+        :: s[h].shard == Open -> s[h].claim = Serving
         :: else -> beginRound(h)
         fi
-    :: d_step { s[h].grain == Asking && s[h].toAsk == 0 -> s[h].grain = Taking }
-    :: d_step { s[h].grain == Taking && s[h].holders == 0 ->
-        s[h].grain = Serving;
+    :: d_step { s[h].claim == Asking && s[h].toAsk == 0 -> s[h].claim = Taking }
+    :: d_step { s[h].claim == Taking && s[h].holders == 0 ->
+        s[h].claim = (GRAINS -> Serving : NoClaim);
         s[h].shard = Open;
         s[h].drains = 0;
         if
@@ -320,8 +327,8 @@ inline shardGrain(h) {
         :: s[h].parcel != Nothing -> s[h].entry = Row; s[h].value = s[h].parcel; s[h].parcel = Nothing
         :: else
         fi }
-    :: d_step { s[h].grain != NoGrain && moves > 0 -> moves--; endGrain(h) }
-    :: d_step { s[h].grain != NoGrain && (s[h].status == ShuttingDown || Grains > 1) -> endGrain(h) }
+    :: d_step { s[h].claim != NoClaim && moves > 0 -> moves--; endClaim(h) }
+    :: d_step { s[h].claim != NoClaim && (s[h].status == ShuttingDown || Claims > 1) -> endClaim(h) }
     fi
 }
 
@@ -338,7 +345,7 @@ inline membership(h) {
 
     /* A stop that runs out of time is a crash. */
     :: d_step { s[h].runs && s[h].status == Active && stops > 0 -> stops--; s[h].status = ShuttingDown; s[h].view = Table }
-    :: d_step { s[h].runs && s[h].status == ShuttingDown && s[h].grain == NoGrain && !s[h].isStarting && (!Holds(h) || !Has(GoodbyeWhenEmpty)) ->
+    :: d_step { s[h].runs && s[h].status == ShuttingDown && s[h].claim == NoClaim && !s[h].isStarting && (!Holds(h) || !Has(GoodbyeWhenEmpty)) ->
         s[h].saidGoodbye = 1; vanish(h) }
     :: d_step { IsMember(h) && crashes > 0 -> crashes--; vanish(h) }
     :: d_step { !s[h].runs && IsHost(s[h].status) -> s[h].status = Dead }
@@ -349,7 +356,7 @@ inline membership(h) {
 inline snapshots(h) {
     if
     /* A stopping silo that sees no active one stores what it holds. */
-    :: d_step { IsMember(h) && !SeesActive(h) && s[h].grain == NoGrain && !s[h].isStarting && !s[h].isStoring && Holds(h) ->
+    :: d_step { IsMember(h) && !SeesActive(h) && s[h].claim == NoClaim && !s[h].isStarting && !s[h].isStoring && Holds(h) ->
         s[h].isStoring = 1;
         close(h) }
     :: d_step { s[h].isStoring && IsMember(h) && s[h].entry == NoEntry && Holds(h) ->
@@ -390,8 +397,6 @@ inline network() {
     fi
 }
 
-#define Serves(h) (IsMember(h) && s[h].status == Active && s[h].shard == Open && s[h].grain == Serving)
-
 init {
     byte i;
     d_step {
@@ -412,7 +417,7 @@ init {
     :: atomic { between(1, 0) } :: atomic { between(1, 2) }
     :: atomic { between(2, 0) } :: atomic { between(2, 1) }
     :: atomic { calls(0) } :: atomic { calls(1) } :: atomic { calls(2) }
-    :: atomic { shardGrain(0) } :: atomic { shardGrain(1) } :: atomic { shardGrain(2) }
+    :: atomic { opening(0) } :: atomic { opening(1) } :: atomic { opening(2) }
     :: atomic { membership(0) } :: atomic { membership(1) } :: atomic { membership(2) }
     :: atomic { snapshots(0) } :: atomic { snapshots(1) } :: atomic { snapshots(2) }
     :: atomic { network() }
@@ -421,6 +426,6 @@ init {
 
     assert(s[0].status != ShuttingDown && s[1].status != ShuttingDown && s[2].status != ShuttingDown);
     assert(Answers(0) + Answers(1) + Answers(2) <= 1);
-    assert(Serves(0) || Serves(1) || Serves(2) || s[0].status != Active && s[1].status != Active && s[2].status != Active);
+    assert(IsServed || s[0].status != Active && s[1].status != Active && s[2].status != Active);
     assert(s[0].parcel == Nothing && s[1].parcel == Nothing && s[2].parcel == Nothing)
 }
