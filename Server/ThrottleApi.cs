@@ -25,8 +25,9 @@ public static class ThrottleApi
     public static IServiceCollection AddThrottleApi(this IServiceCollection services, ThrottleApiOptions? options = null) =>
         AddThrottleApi(services, options ?? new ThrottleApiOptions(), Fronts.CreateAll());
 
-    /// <summary>Adds the given fronts with their current options.</summary>
-    internal static IServiceCollection AddThrottleApi(this IServiceCollection services, ThrottleApiOptions options, IReadOnlyList<IFront> fronts)
+    /// <summary>Adds the given fronts with their current options, and the tokens of a file if there is one.</summary>
+    internal static IServiceCollection AddThrottleApi(
+        this IServiceCollection services, ThrottleApiOptions options, IReadOnlyList<IFront> fronts, TokenSource? tokens = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         services.AddRouting();
@@ -37,7 +38,7 @@ public static class ThrottleApi
         services.AddSingleton(provider => new AdminBuckets(
             provider.GetRequiredService<IThrottle>(), provider.GetRequiredService<IRules>(), provider.GetRequiredService<AuditTrail>(), options.Clock));
         services.AddSingleton<AnswerReplay>().AddSingleton<GrpcReplay>();
-        services.AddSingleton(_ => new Callers(() => options.AdminToken, options.Tokens, TimeProvider.System));
+        services.AddSingleton(_ => new Callers(() => options.AdminToken, tokens, TimeProvider.System));
         services.AddTokenPolicies();
         services.ConfigureOpenTelemetryMeterProvider(metrics => metrics.AddMeter([.. fronts.SelectMany(front => front.Meters)]));
         foreach (var front in fronts)

@@ -93,7 +93,7 @@ public sealed partial class ThrottleServer
             _source.Follow();
         }
 
-        _api.Tokens?.Follow();
+        _tokens?.Follow();
         FileMeter.Create(
             Services.GetRequiredService<IMeterFactory>(),
             () => RuleFileError is not null || _rules is { IsFollowed: true, IsInStep: false },
@@ -104,7 +104,7 @@ public sealed partial class ThrottleServer
     private void LogFiles(ILogger log)
     {
         _rules.Reported += report => FileNews.Write(log, report.Error, report.Message);
-        if (_api.Tokens is { } tokens)
+        if (_tokens is { } tokens)
         {
             tokens.Reported += (error, message) => FileNews.Write(log, error, message);
         }

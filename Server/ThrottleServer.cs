@@ -28,6 +28,7 @@ public sealed partial class ThrottleServer : IAsyncDisposable
     private readonly ThrottleApiOptions _api;
     private readonly RuleFile _rules;
     private readonly CertificateFiles? _certificate;
+    private TokenSource? _tokens;
     private WebApplication? _app;
     private StopTime? _stopTime;
 
@@ -87,7 +88,7 @@ public sealed partial class ThrottleServer : IAsyncDisposable
         {
             var rules = await RuleFile.OpenAsync(builder.Options.Rules, new RuleFileOptions { IsWatched = false }, cancellationToken).ConfigureAwait(false);
             server = new ThrottleServer(builder, engine, rules, builder.Options.VirtualClock is { } start ? new VirtualTimeProvider(start) : TimeProvider.System);
-            server._api.Tokens = builder.Options.Tokens is { } tokens
+            server._tokens = builder.Options.Tokens is { } tokens
                 ? await TokenSource.OpenAsync(tokens, new RuleFileOptions(), cancellationToken).ConfigureAwait(false)
                 : null;
             foreach (var part in server._parts)
@@ -155,7 +156,7 @@ public sealed partial class ThrottleServer : IAsyncDisposable
             await _app.DisposeAsync().ConfigureAwait(false);
         }
 
-        await (_api.Tokens?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (_tokens?.DisposeAsync() ?? default).ConfigureAwait(false);
         await _rules.DisposeAsync().ConfigureAwait(false);
         foreach (var part in _parts.OfType<IAsyncDisposable>())
         {
@@ -211,8 +212,9 @@ public sealed partial class ThrottleServer : IAsyncDisposable
         builder.Services.AddSingleton(_options);
         builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<RequestDrain>(services, _engine.WatchesRules));
         options.Webhooks.Allow ??= _listeners.All(listener => listener.IsLoopback) ? null : [];
+        options.Webhooks.AllowName = "--webhook-allow";
         builder.Services.AddThrottleWebhooks(_api.Clock, options.Webhooks);
-        builder.Services.AddThrottleApi(_api, _parts);
+        builder.Services.AddThrottleApi(_api, _parts, _tokens);
         builder.AddOtlp(options.Telemetry, _parts.SelectMany(part => part.Traces));
         options.AddServices?.Invoke(builder.Services);
         await _engine.AddToAsync(builder, new(_options, _api.Clock, _rules.Current, _rules.Path, configuration, say), cancellationToken).ConfigureAwait(false);

@@ -18,6 +18,12 @@ public sealed record AccessToken(string Name, AccessScopes Scopes, string Hash)
     /// <summary>The start of every token that <see cref="Create"/> returns, by which scanners for secrets find it.</summary>
     public const string Prefix = "thr_";
 
+    /// <summary>The name of a caller with the admin token.</summary>
+    internal const string AdminName = "admin";
+
+    /// <summary>The name of a caller on this machine, which a server without tokens accepts.</summary>
+    internal const string LocalName = "local";
+
     /// <summary>
     /// The ids of the rules for which the token is valid; null for all rules. A star at the end stands for any characters.
     /// </summary>
@@ -55,7 +61,8 @@ public sealed record AccessToken(string Name, AccessScopes Scopes, string Hash)
     public string? Fault() =>
         Name.Length is 0 or > MaxName || !Name.All(c => c is > ' ' and <= '~')
             ? $"the name of a token is '{Name}'; use 1 to {MaxName} visible ASCII characters without spaces"
-            : Name is Callers.Admin or Callers.Local ? $"a token has the name '{Name}', which the audit log uses for callers without a token of their own; use another"
+            : Name is AdminName or LocalName
+                ? $"a token has the name '{Name}', which the audit log uses for callers without a token of their own; use another"
             : Scopes == AccessScopes.None ? $"token '{Name}' has no scope; use ask, refund, read, edit or admin"
             : Hash.Length != 2 * SHA256.HashSizeInBytes || !Hash.All(char.IsAsciiHexDigitLower) ? $"the hash of token '{Name}' is not 64 lower-case hexadecimal digits"
             : Rules is { Count: 0 } ? $"token '{Name}' has an empty list of rules; leave out the field if the token is for all rules"

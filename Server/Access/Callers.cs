@@ -19,12 +19,6 @@ namespace Throttle.Server.Access;
 /// <param name="time">The time provider for the waits.</param>
 internal sealed class Callers(Func<string?> adminToken, TokenSource? source, TimeProvider time) : IDisposable
 {
-    /// <summary>The name of a caller with the admin token.</summary>
-    public const string Admin = "admin";
-
-    /// <summary>The name of a caller on this machine, which a server without tokens accepts.</summary>
-    public const string Local = "local";
-
     private const string WrongTokens = "wrong-tokens";
     private const int IPv6PrefixBytes = 8;
 
@@ -100,7 +94,7 @@ internal sealed class Callers(Func<string?> adminToken, TokenSource? source, Tim
         var known = Volatile.Read(ref _admin);
         if (known is null || !ReferenceEquals(known.Text, text))
         {
-            Volatile.Write(ref _admin, known = new(text, new(Admin, AccessScopes.Admin, AccessToken.HashOf(text))));
+            Volatile.Write(ref _admin, known = new(text, new(AccessToken.AdminName, AccessScopes.Admin, AccessToken.HashOf(text))));
         }
 
         return known.Token;

@@ -1,5 +1,3 @@
-using Throttle.Server.Access;
-
 namespace Throttle.Server.Http;
 
 /// <summary>Optional inputs of the HTTP front, beside <c>IThrottle</c> and <c>IRules</c>.</summary>
@@ -18,9 +16,6 @@ public sealed class ThrottleApiOptions
 
     /// <summary>Whether a caller needs a token to take permits. By default, everybody who reaches the server may take them.</summary>
     public bool AskNeedsToken { get; set; }
-
-    /// <summary>The tokens of a file, which are accepted beside the admin token; null for none.</summary>
-    internal TokenSource? Tokens { get; set; }
 
     /// <summary>
     /// The clock of the buckets; the machine's clock by default. This is separate from the host's <c>TimeProvider</c>, because a virtual

@@ -210,7 +210,7 @@ internal static class RuleCommands
 
     private static RedisException Failed(Failure failure, string? id) => new($"TRYAGAIN {failure} {CallOutcomes.AdviceFor(failure, id)}");
 
-    private static EditNote NoteOf(RedisSession session) => new(session.Token?.Name ?? Callers.Local);
+    private static EditNote NoteOf(RedisSession session) => new(session.Token?.Name ?? AccessToken.LocalName);
 
     /// <remarks>
     /// Only a waiting command is cancelled when the client disconnects. Earlier commands run to their end, because a client that has only

@@ -6,14 +6,17 @@ namespace Throttle.Server.Webhooks;
 /// <summary>Options for the delivery of work to webhooks.</summary>
 public sealed class WebhookOptions : IValidatableObject
 {
+    private const int MostDeliveries = 10_000;
+    private const string Targets = "hosts such as hooks.example.com or *.example.com, networks such as 10.1.0.0/16, or *";
+
     /// <summary>The most concurrent deliveries in total. Each uses one connection.</summary>
     [Option("--webhook-max-deliveries", "N", "The most concurrent deliveries to webhooks. Further deliveries wait, and their time-out starts only afterwards.")]
-    [Range(1, 10_000)]
+    [Range(1, MostDeliveries)]
     public int MaxDeliveries { get; set; } = 256;
 
     /// <summary>The most concurrent deliveries to one scheme, host and port.</summary>
     [Option("--webhook-max-per-target", "N", "The most concurrent deliveries to one scheme, host and port.")]
-    [Range(1, 10_000)]
+    [Range(1, MostDeliveries)]
     public int MaxDeliveriesPerTarget { get; set; } = 32;
 
     /// <summary>
@@ -24,7 +27,7 @@ public sealed class WebhookOptions : IValidatableObject
         "--webhook-allow",
         "TARGET",
         "An internal host or network to which webhooks may connect, such as hooks.corp or 10.1.0.0/16; * for all. Public addresses are always allowed.",
-        Range = "hosts such as hooks.example.com or *.example.com, networks such as 10.1.0.0/16, or *",
+        Range = Targets,
         Default = "*; none if other machines can reach the server")]
     public IReadOnlyList<string>? Allow { get; set; }
 
@@ -43,20 +46,55 @@ public sealed class WebhookOptions : IValidatableObject
         set;
     }
 
+    /// <summary>The name by which the user sets <see cref="Allow"/>, for messages.</summary>
+    internal string AllowName { get; set; } = $"{nameof(WebhookOptions)}.{nameof(Allow)}";
+
+    private IEnumerable<string> WrongTargets => (Allow ?? []).Where(entry => !WebhookTargets.IsTarget(entry ?? ""));
+
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        ValidationResult? fault = null;
+        if (FindSecretFault() is { } fault)
+        {
+            return [new($"{{{nameof(SecretFile)}}}: {fault}")];
+        }
+
+        return WrongTargets.Any() ? [new(null, [nameof(Allow)])] : [];
+    }
+
+    /// <summary>Returns a sentence for each fault of options that a program has set in code.</summary>
+    internal List<string> FindFaults()
+    {
+        var faults = new List<string>();
+        CheckCount(nameof(MaxDeliveries), MaxDeliveries);
+        CheckCount(nameof(MaxDeliveriesPerTarget), MaxDeliveriesPerTarget);
+        faults.AddRange(WrongTargets.Select(entry => $"{AllowName} has '{entry}'; use {Targets}."));
+        if (FindSecretFault() is { } fault)
+        {
+            faults.Add($"{nameof(WebhookOptions)}.{nameof(SecretFile)}: {fault}");
+        }
+
+        return faults;
+
+        void CheckCount(string name, int count)
+        {
+            if (count is < 1 or > MostDeliveries)
+            {
+                faults.Add($"{nameof(WebhookOptions)}.{name} is '{count}'; use a whole number from 1 to {MostDeliveries}.");
+            }
+        }
+    }
+
+    private string? FindSecretFault()
+    {
         try
         {
             _ = Secret;
+            return null;
         }
         catch (Exception e) when (e is ArgumentException or IOException or UnauthorizedAccessException)
         {
-            fault = new($"{{{nameof(SecretFile)}}}: {Errors.FirstLine(e)}");
+            return Errors.FirstLine(e);
         }
-
-        var wrong = (Allow ?? []).FirstOrDefault(entry => !WebhookTargets.IsTarget(entry));
-        return fault is not null ? [fault] : wrong is not null ? [new(null, [nameof(Allow)])] : [];
     }
 }

@@ -37,8 +37,13 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
     {
         ArgumentNullException.ThrowIfNull(time);
         options ??= new();
-        OptionTable.Require(new("Webhooks", options));
-        (_time, _options) = (time, options);
+        if (options.FindFaults() is { Count: > 0 } faults)
+        {
+            throw new ArgumentException(string.Join(' ', faults), nameof(options));
+        }
+
+        _time = time;
+        _options = options;
         _room = new(options.MaxDeliveries, options.MaxDeliveriesPerTarget);
         var handler = new SocketsHttpHandler
         {
@@ -47,7 +52,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
             MaxConnectionsPerServer = options.MaxDeliveriesPerTarget,
 
-            ConnectCallback = options.Allow is { } allowed ? new WebhookTargets(allowed).ConnectAsync : null,
+            ConnectCallback = options.Allow is { } allowed ? new WebhookTargets(allowed, options.AllowName).ConnectAsync : null,
 
             // The propagator would send the trace of the code that happens to start the delivery.
             ActivityHeadersPropagator = null,

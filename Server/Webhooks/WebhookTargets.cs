@@ -8,7 +8,8 @@ namespace Throttle.Server.Webhooks;
 /// firewall. The check uses the address of the connection, not the name in the rule, because the owner of a name can change its address.
 /// </summary>
 /// <param name="allowed">Hosts such as <c>hooks.example.com</c> or <c>*.example.com</c>, and networks such as <c>10.1.0.0/16</c>; <c>*</c> for all.</param>
-internal sealed class WebhookTargets(IReadOnlyList<string> allowed)
+/// <param name="setting">The name of the setting that has these entries, for messages.</param>
+internal sealed class WebhookTargets(IReadOnlyList<string> allowed, string setting)
 {
     // The networks that the registries of special-purpose addresses (RFC 6890) do not count as global, and multicast.
     private static readonly IPNetwork[] Internal = Array.ConvertAll(
@@ -38,7 +39,8 @@ internal sealed class WebhookTargets(IReadOnlyList<string> allowed)
         var usable = Array.FindAll(addresses, address => IsAllowed(host, address));
         if (usable.Length == 0)
         {
-            throw new HttpRequestException($"{host} has the address {string.Join(", ", addresses.AsEnumerable())}, which webhooks may not use; --webhook-allow can allow it");
+            var shown = string.Join(", ", addresses.AsEnumerable());
+            throw new HttpRequestException($"{host} has the address {shown}, which webhooks may not use; {setting} can allow it");
         }
 
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };

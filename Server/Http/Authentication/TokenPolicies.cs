@@ -2,8 +2,6 @@ using System.Runtime.ExceptionServices;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Server.Access;
@@ -36,50 +34,12 @@ public static class TokenPolicies
     public const string Peers = "peers";
 
     /// <summary>The caller on this machine that a server without tokens accepts.</summary>
-    internal static readonly AccessToken LocalToken = new(Callers.Local, AccessScopes.Admin, "");
-
-    /// <summary>Adds the policies for the scopes.</summary>
-    internal static void AddTokenPolicies(this IServiceCollection services)
-    {
-        foreach (var (policy, scope) in new[]
-        {
-            (Ask, AccessScopes.Ask), (Refund, AccessScopes.Refund), (Read, AccessScopes.Read), (Edit, AccessScopes.Edit), (Admin, AccessScopes.Admin),
-        })
-        {
-            services.AddTokenPolicy(policy, token =>
-            {
-                token.Scope = scope;
-                token.AllowsPassword = scope == AccessScopes.Read;
-            });
-            services.AddOptions<TokenOptions>(policy).Configure<Callers>((token, callers) =>
-            {
-                token.HaveTokens = () => callers.HaveTokens;
-                token.Check = callers.Check;
-            });
-        }
-    }
-
-    /// <summary>Adds a policy that requires a token.</summary>
-    /// <param name="services">The host's services.</param>
-    /// <param name="name">The name of the policy, and of its authentication scheme.</param>
-    /// <param name="configure">Sets the tokens and their accepted forms.</param>
-    internal static void AddTokenPolicy(this IServiceCollection services, string name, Action<TokenOptions> configure)
-    {
-        // AddAuthentication would also add data protection, which stores keys on the disk that this server does not need.
-        services.AddAuthenticationCore();
-        services.AddWebEncoders();
-        services.TryAddSingleton(TimeProvider.System);
-        new AuthenticationBuilder(services).AddScheme<TokenOptions, TokenHandler>(name, configure);
-        services.AddAuthorizationBuilder().AddPolicy(name, policy => policy
-            .AddAuthenticationSchemes(name)
-            .RequireAuthenticatedUser()
-            .RequireAssertion(caller => caller.Resource is HttpContext context && MayUseRule(caller.User, context)));
-    }
+    internal static readonly AccessToken LocalToken = new(AccessToken.LocalName, AccessScopes.Admin, "");
 
     /// <summary>Returns the caller's name, and the reason for an edit. The caller must have been authenticated.</summary>
     /// <exception cref="ApiProblemException">The comment is too long, or contains control characters.</exception>
     internal static EditNote NoteOf(this HttpContext context, string? comment = null, string field = "comment") => comment is null || EditNote.IsComment(comment)
-        ? new(context.User.Identity?.Name ?? Callers.Local, string.IsNullOrEmpty(comment) ? null : comment)
+        ? new(context.User.Identity?.Name ?? AccessToken.LocalName, string.IsNullOrEmpty(comment) ? null : comment)
         : throw new ApiProblemException(ApiProblem.InvalidField(
             field, $"'{comment}'", $"at most {EditNote.MaxCommentLength} characters, without line breaks and other control characters"));
 
@@ -186,7 +146,8 @@ public static class TokenPolicies
     private static ApiProblem NotCovered(AccessToken token, string fault) =>
         new(403, "rule-not-covered", $"The token '{token.Name}' is valid for the rules {string.Join(", ", token.Rules ?? [])}; {fault}.");
 
-    private static bool MayUseRule(ClaimsPrincipal caller, HttpContext context) =>
+    /// <summary>Whether the caller's token is valid for the rule that the request names.</summary>
+    internal static bool MayUseRule(ClaimsPrincipal caller, HttpContext context) =>
         caller.Identity is not CallerIdentity { Token: { IsLimited: true } token } || (RuleOf(context) is { } rule && token.Covers(rule));
 
     /// <summary>Returns the only rule that a request concerns, by its path or its query; null if there is none.</summary>

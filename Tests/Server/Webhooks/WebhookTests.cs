@@ -106,7 +106,9 @@ public sealed class WebhookTests
     [InlineData("a.team.corp", "192.168.1.1", true)]
     [InlineData("team.corp", "192.168.1.1", false)]
     public void Target_OnAnInternalNetwork_MustBeAllowed(string host, string address, bool isAllowed) =>
-        Assert.Equal(isAllowed, new WebhookTargets(["10.1.0.0/16", "hooks.corp", "*.team.corp"]).IsAllowed(host, IPAddress.Parse(address)));
+        Assert.Equal(
+            isAllowed,
+            new WebhookTargets(["10.1.0.0/16", "hooks.corp", "*.team.corp"], "Allow").IsAllowed(host, IPAddress.Parse(address)));
 
     /// <summary>All of these lead to this machine.</summary>
     [Theory]
@@ -174,7 +176,7 @@ public sealed class WebhookTests
     [InlineData(10_001, 1)]
     [InlineData(1, 10_001)]
     public void Bounds_OutOfRange_AreRefused(int max, int maxPerTarget) => Assert.Matches(
-        "^Webhooks:MaxDeliveries(PerTarget)? \\(--webhook-max-(deliveries|per-target)\\) is '(0|10001)'; use a whole number from 1 to 10000\\. ",
+        "^WebhookOptions\\.MaxDeliveries(PerTarget)? is '(0|10001)'; use a whole number from 1 to 10000\\. ",
         Assert.Throws<ArgumentException>(
             () => new WebhookProcessor(TimeProvider.System, new() { MaxDeliveries = max, MaxDeliveriesPerTarget = maxPerTarget })).Message);
 
