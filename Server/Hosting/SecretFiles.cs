@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Configuration;
 using Throttle.Core;
-using Throttle.Core.Text;
 
 namespace Throttle.Server.Hosting;
 
@@ -9,25 +8,6 @@ internal static class SecretFiles
 {
     /// <summary>Turns the key of a secret setting into the key of its file.</summary>
     public const string Suffix = "File";
-
-    private const int MaxLength = 10_000;
-    private const int MaxBytes = SavedText.MarkBytes + (4 * MaxLength);
-
-    /// <summary>Returns the only line of a stream, without surrounding white space.</summary>
-    /// <exception cref="IOException">The stream has no such line. The message does not repeat the content.</exception>
-    public static string Read(Stream stream)
-    {
-        using (stream)
-        {
-            return SavedText.Read(stream, MaxBytes)?.Trim() switch
-            {
-                null or { Length: > MaxLength } => throw new IOException($"The file has more than {MaxLength} characters; it must contain only the secret."),
-                "" => throw new IOException("The file is empty."),
-                var text when text.Any(c => char.IsControl(c) || c == '\uFFFD') => throw new IOException("The file must contain one line of text."),
-                var text => text,
-            };
-        }
-    }
 
     /// <summary>Sets a key to the content of the file that another key names, if it names one.</summary>
     /// <returns>The fault, or null.</returns>
@@ -45,7 +25,7 @@ internal static class SecretFiles
 
         try
         {
-            configuration[key] = Directory.Exists(path) ? throw new IOException("It is a folder.") : Read(File.OpenRead(path));
+            configuration[key] = Directory.Exists(path) ? throw new IOException("It is a folder.") : SecretLine.Read(File.OpenRead(path));
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)

@@ -25,6 +25,8 @@ internal static class ApiDescription
     {
         options.ShouldInclude = endpoint => !HttpMethods.IsHead(endpoint.HttpMethod ?? "");
         options.CreateSchemaReferenceId = type => type.Type == typeof(ApiProblem) ? Problem : OpenApiOptions.CreateDefaultSchemaReferenceId(type);
+        var comments = new AdminComments();
+        options.AddSchemaTransformer(comments).AddOperationTransformer(comments);
         options.AddSchemaTransformer((schema, context, _) => Done(() => Complete(schema, context)));
         options.AddOperationTransformer(CompleteAsync);
         options.AddDocumentTransformer((document, _, _) => Done(() => Complete(document)));

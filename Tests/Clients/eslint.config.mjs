@@ -21,7 +21,7 @@ const typeChecked = {
 export default [
   {
     ignores: [
-      'Server/Console/Page/{api,app,audit,charts,cluster,dialog,dom,history,keys,live,overview,rule,rules,whatif,uPlot.iife.min}.js',
+      'Admin/Console/Page/{api,app,audit,charts,cluster,dialog,dom,history,keys,live,overview,rule,rules,whatif,uPlot.iife.min}.js',
       'Tests/Clients/{grpc-js,ioredis,node-redis,show}.js',
     ],
   },

@@ -18,7 +18,8 @@ public sealed class ArchitectureTests
     [InlineData("AspNetCore", "Core")]
     [InlineData("Remote", "Core")]
     [InlineData("RuleFiles", "Core")]
-    [InlineData("Server", "AspNetCore Core RuleFiles")]
+    [InlineData("Admin", "AspNetCore Core RuleFiles")]
+    [InlineData("Server", "Admin AspNetCore Core RuleFiles")]
     [InlineData("Cli", "Silo Server Core")]
     public void Project_ReferencesOnlyInward(string folder, string projects)
     {
@@ -29,6 +30,9 @@ public sealed class ArchitectureTests
 
     [Fact]
     public void AspNetCore_UsesNoPackage() => Assert.Empty(ProjectFiles.Items("AspNetCore", "PackageReference"));
+
+    [Fact]
+    public void Admin_UsesNoPackage() => Assert.Empty(ProjectFiles.Items("Admin", "PackageReference"));
 
     [Fact]
     public void RuleFiles_NeedNoAspNetCore() => Assert.Empty(ProjectFiles.Items("RuleFiles", "FrameworkReference"));
@@ -65,6 +69,7 @@ public sealed class ArchitectureTests
     [InlineData("Core")]
     [InlineData("AspNetCore")]
     [InlineData("Remote")]
+    [InlineData("Admin")]
     [InlineData("Server")]
     [InlineData("Grains.Interfaces")]
     [InlineData("Grains")]

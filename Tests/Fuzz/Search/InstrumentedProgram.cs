@@ -6,7 +6,10 @@ namespace Throttle.Tests.Fuzz.Search;
 internal static class InstrumentedProgram
 {
     private static readonly string[] Parsers =
-        ["Throttle.Core", "Throttle.AspNetCore", "Throttle.RuleFiles", "Throttle.Server", "Throttle.Grains.Interfaces", "Throttle.Grains", "throttle", "YamlDotNet"];
+    [
+        "Throttle.Core", "Throttle.AspNetCore", "Throttle.RuleFiles", "Throttle.Admin", "Throttle.Server", "Throttle.Grains.Interfaces",
+        "Throttle.Grains", "throttle", "YamlDotNet",
+    ];
 
     /// <summary>Makes the copy.</summary>
     /// <param name="folder">The folder for the copy. Its content is deleted.</param>

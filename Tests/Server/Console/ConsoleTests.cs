@@ -23,7 +23,7 @@ public sealed class ConsoleTests : IDisposable
         Assert.Equal("text/html; charset=utf-8", page.Content.Headers.ContentType?.ToString());
         Assert.StartsWith("default-src 'none'; script-src 'self';", page.Headers.GetValues("Content-Security-Policy").Single(), StringComparison.Ordinal);
 
-        var files = Directory.GetFiles(Path.Combine(Repository.Root, "Server", "Console", "Page"));
+        var files = Directory.GetFiles(Path.Combine(Repository.Root, "Admin", "Console", "Page"));
         Assert.NotEmpty(files);
         Assert.InRange(files.Sum(file => new FileInfo(file).Length), 1, 400_000);
         foreach (var file in files.Select(Path.GetFileName).Where(file => file is not "index.html"))

@@ -16,7 +16,7 @@ internal sealed partial class MutantRunner(TextWriter output)
     /// <summary>The folders that are copied.</summary>
     internal static readonly string[] Sources =
     [
-        "AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Remote", "RuleFiles", "Server", "Shared", "samples",
+        "Admin", "AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Remote", "RuleFiles", "Server", "Shared", "samples",
         "Tests/Book", "Tests/Simulation", "Tests/Testing",
         "Cli", "Silo", "Testing", "Tests/Cluster", "Tests/Harness",
     ];

@@ -41,7 +41,7 @@ internal sealed class SecretRotation(string path, string kind, Action<string> ap
 
         protected override string Parse(RuleFileContent content)
         {
-            var secret = SecretFiles.Read(new MemoryStream(content.Bytes ?? throw content.Error!));
+            var secret = SecretLine.Read(new MemoryStream(content.Bytes ?? throw content.Error!));
             apply(secret);
             return secret;
         }
