@@ -50,7 +50,7 @@ public sealed partial class ThrottleServer
         var regions = options.Get<RegionOptions>();
         Rotate(_options.AdminTokenFile, "admin token file", token => _api.AdminToken = AdminTokens.Check(token));
         Rotate(options.FileOf("Regions:Token"), "peer token file", token => regions.Token = AdminTokens.Check(token, "peer token"));
-        Rotate(options.Webhooks.SecretFile, "webhook secret file", secret => options.Webhooks.Secret = WebhookSecret.Parse(secret));
+        services.AddSingleton<IHostedService>(provider => WebhookServices.RotationOf(options.Webhooks, FileLogOf(provider)));
         services.AddHostedService(provider => new ReloadSignal(
             provider.GetRequiredService<ILogger<ReloadSignal>>(),
             [

@@ -227,7 +227,6 @@ public sealed partial class ThrottleServer : IAsyncDisposable
         var app = builder.Build();
         _stopTime = ActivatorUtilities.CreateInstance<StopTime>(app.Services);
         LogFiles(FileLogOf(app.Services));
-        _ = app.Services.GetRequiredService<WebhookServices.WebhookMeter>();
         room.AddTo(app);
         app.UseThrottleProblems();
         app.MapThrottle();

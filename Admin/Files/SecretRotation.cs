@@ -6,17 +6,17 @@ using Throttle.Server.RuleFiles;
 namespace Throttle.Server.Files;
 
 /// <summary>Follows a file with one secret, and applies each valid change. A pipe is not followed.</summary>
-/// <param name="path">The path of the file.</param>
+/// <param name="path">The path of the file; null for none.</param>
 /// <param name="kind">The kind of file, for messages.</param>
 /// <param name="apply">Puts a secret in force, or throws an exception whose message does not repeat it.</param>
 /// <param name="log">Receives changes and faults.</param>
-internal sealed class SecretRotation(string path, string kind, Action<string> apply, ILogger log) : IHostedService, IAsyncDisposable
+internal sealed class SecretRotation(string? path, string kind, Action<string> apply, ILogger log) : IHostedService, IAsyncDisposable
 {
     private Source? _source;
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        if (UnixFile.IsPipe(path))
+        if (path is null || UnixFile.IsPipe(path))
         {
             return;
         }

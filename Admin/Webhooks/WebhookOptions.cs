@@ -21,7 +21,7 @@ public sealed class WebhookOptions : IValidatableObject
 
     /// <summary>
     /// The internal hosts and networks to which webhooks may connect, beside public addresses. Null allows all of them; a server that other
-    /// machines can reach then allows none.
+    /// machines can reach then allows none, and so does <c>AddThrottleWebhooks()</c> in an application.
     /// </summary>
     [Option(
         "--webhook-allow",

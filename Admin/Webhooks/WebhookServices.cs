@@ -1,8 +1,11 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Throttle.Core;
 using Throttle.Core.Engine;
 using Throttle.Core.Queues;
+using Throttle.Server.Files;
 
 namespace Throttle.Server.Webhooks;
 
@@ -13,17 +16,27 @@ public static class WebhookServices
     public static IServiceCollection AddThrottleWebhooks(this IServiceCollection services, TimeProvider clock, WebhookOptions options)
     {
         ArgumentNullException.ThrowIfNull(services);
-        return services.AddSingleton(_ => new WebhookProcessor(clock, options))
-            .AddSingleton<IWorkProcessor>(provider => provider.GetRequiredService<WebhookProcessor>())
-            .AddSingleton<WebhookMeter>();
+        return services.AddProcessor(_ => new WebhookProcessor(clock, options));
     }
 
+    /// <summary>Adds the processor that a function creates, and its metrics.</summary>
+    internal static IServiceCollection AddProcessor(this IServiceCollection services, Func<IServiceProvider, WebhookProcessor> create)
+    {
+        services.AddSingleton(create);
+        services.AddSingleton<IWorkProcessor>(provider => provider.GetRequiredService<WebhookProcessor>());
+        return services.AddHostedService<WebhookMeter>();
+    }
+
+    /// <summary>Returns a service that puts each new content of <see cref="WebhookOptions.SecretFile"/> in force.</summary>
+    internal static SecretRotation RotationOf(WebhookOptions options, ILogger log) =>
+        new(options.SecretFile, "webhook secret file", secret => options.Secret = WebhookSecret.Parse(secret), log);
+
     /// <summary>Measures current and waiting deliveries.</summary>
-    internal sealed class WebhookMeter : IDisposable
+    private sealed class WebhookMeter : IHostedService, IDisposable
     {
         private readonly Meter _meter;
 
-        public WebhookMeter(IThrottle scope, WebhookProcessor processor)
+        public WebhookMeter(WebhookProcessor processor, IThrottle? scope = null)
         {
             _meter = new(new MeterOptions(ThrottleInstruments.MeterName) { Scope = scope });
             _meter.CreateObservableUpDownCounter(
@@ -31,6 +44,10 @@ public static class WebhookServices
             _meter.CreateObservableUpDownCounter(
                 "throttle.webhook.waiting", () => processor.Waiting, "{delivery}", "Deliveries to webhooks that are due and wait because too many others are running.");
         }
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
         public void Dispose() => _meter.Dispose();
     }

@@ -53,8 +53,8 @@ public sealed class WorkQueueException : Exception
     /// <summary>Creates the exception for a rule without a processor, whether it has a URL or not.</summary>
     internal static WorkQueueException NoProcessor(Rule rule) => rule.Deliver?.Url is null ? NoProcessor(rule.Id) : new(
         WorkQueueFault.NoProcessor,
-        $"Rule '{rule.Id}' has a deliver URL, but only a Throttle server posts to it. "
-        + $"In your own host, register an IWorkProcessor that posts to delivery.Rule.Deliver.Url: {Registration}.");
+        $"Rule '{rule.Id}' has a deliver URL, but nothing posts to it. Call AddThrottleWebhooks() of the package Throttle.Admin. "
+        + $"Or register an IWorkProcessor that posts to delivery.Rule.Deliver.Url: {Registration}.");
 
     private static Rule CheckRule(Rule rule) =>
         rule.Limit is not QueueSpec
