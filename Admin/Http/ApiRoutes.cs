@@ -31,6 +31,10 @@ internal static class ApiRoutes
         return endpoint.WithName(name);
     }
 
+    /// <summary>Requires one of the <see cref="TokenPolicies"/> on a server. An application applies its own policy instead.</summary>
+    public static TBuilder Needs<TBuilder>(this TBuilder endpoint, string policy)
+        where TBuilder : IEndpointConventionBuilder => endpoint.RequireAuthorization(new TokenScopeAttribute(policy));
+
     /// <summary>Describes an endpoint that reads the request itself, and allows only GET and HEAD.</summary>
     public static IEndpointConventionBuilder AsReading(this IEndpointConventionBuilder endpoint, string name, string summary, string description)
     {

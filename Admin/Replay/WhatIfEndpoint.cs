@@ -1,8 +1,12 @@
 using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core.Rules;
 using Throttle.Server.Http;
 using Throttle.Server.RuleFiles;
@@ -21,6 +25,14 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
 
     private const long MemoryBytes = 32L << 20;
     private readonly SemaphoreSlim _turn = new(1);
+
+    /// <summary>Adds the endpoint to the routes of a host that has it as a service.</summary>
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        var endpoint = routes.ServiceProvider.GetRequiredService<WhatIfEndpoint>();
+        routes.MapPost("/v1/what-if", endpoint.CompareAsync).WithTags("Rules").AsApi("whatIf").Needs(TokenPolicies.Read)
+            .Takes<Bodies.WhatIfForm>("multipart/form-data").WithMetadata(new RequestSizeLimitAttribute(MaxLogBytes));
+    }
 
     public void Dispose() => _turn.Dispose();
 
@@ -49,7 +61,7 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
         // A slow reader sees fewer steps, and delays nothing.
         var steps = Channel.CreateBounded<Bodies.WhatIfStep>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
         using var left = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var work = Task.Run(() => CompareAsync(upload, before, after, steps.Writer, left.Token), CancellationToken.None);
+        var work = Task.Run(() => ReplayAsync(upload, before, after, steps.Writer, left.Token), CancellationToken.None);
         try
         {
             await foreach (var step in steps.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
@@ -65,7 +77,8 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
         }
     }
 
-    private static async Task CompareAsync(WhatIfUpload upload, RuleSet before, RuleSet after, ChannelWriter<Bodies.WhatIfStep> steps, CancellationToken cancellationToken)
+    private static async Task ReplayAsync(
+        WhatIfUpload upload, RuleSet before, RuleSet after, ChannelWriter<Bodies.WhatIfStep> steps, CancellationToken cancellationToken)
     {
         try
         {

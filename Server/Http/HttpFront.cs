@@ -3,11 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Throttle.Core.Audit;
-using Throttle.Core.Queues;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
-using Throttle.Core.Usage;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Server.Http;
@@ -34,21 +30,12 @@ internal sealed class HttpFront : IFront
         var services = routes.ServiceProvider;
         var permits = routes.MapGroup("").WithTags("Permits");
         AcquireEndpoint.Map(permits);
-        ReturnEndpoint.Map(permits);
+        ReturnEndpoint.MapReturn(permits);
+        ReturnEndpoint.MapRenew(permits);
         PauseEndpoint.Map(permits);
         StartEndpoint.Map(permits);
         HoldEndpoint.Map(permits);
-        BucketEndpoint.Map(routes.MapGroup("").WithTags("Buckets"));
-        EraseEndpoint.Map(routes);
-        RuleEndpoint.Map(routes.MapGroup("").WithTags("Rules"));
-        OverrideEndpoint.Map(routes.MapGroup("").WithTags("Overrides"));
-        if (services.GetService<IWorkQueues>() is { } queues)
-        {
-            var work = routes.MapGroup("").WithTags("Queues").Fails(400, 404, 409, 503);
-            QueueEndpoint.Map(work, queues);
-            FailedWorkEndpoint.Map(work, queues, services.GetRequiredService<IRules>());
-        }
-
+        AdminApi.MapState(routes, acceptsWork: true);
         MapOperations(routes.MapGroup("").WithTags("Health"), services.GetRequiredService<NodeHealth>());
         MapOthers(routes, services);
         routes.MapOpenApi();
@@ -71,33 +58,7 @@ internal sealed class HttpFront : IFront
         var clock = services.GetRequiredService<ThrottleApiOptions>().Clock;
         routes.MapMethods(DemoEndpoint.Path, ApiRoutes.Reading, new DemoEndpoint(clock).Stream).WithTags("Demo").AsApi("demoStream")
             .Gives<IReadOnlyList<string>>(200).Fails(400).RequireAuthorization(TokenPolicies.Read);
-        if (services.GetService<IUsage>() is { } usage)
-        {
-            routes.MapMethods("/v1/usage", ApiRoutes.Reading, new UsageEndpoint(usage).ShowAsync).WithTags("Usage").AsApi("showUsage")
-                .Fails(400, 503).RequireAuthorization(TokenPolicies.Read);
-        }
-
-        routes.MapMethods("/v1/explain", ApiRoutes.Reading, ActivatorUtilities.CreateInstance<ExplainEndpoint>(services).ShowAsync)
-            .WithTags("Buckets").AsApi("explain").Fails(400, 404).RequireAuthorization(TokenPolicies.Read);
-        routes.MapMethods("/v1/search", ApiRoutes.Reading, ActivatorUtilities.CreateInstance<SearchEndpoint>(services).FindAsync)
-            .WithTags("Buckets").AsApi("search").Fails(400).RequireAuthorization(TokenPolicies.Read);
-        if (services.GetService<IRecentDecisions>() is not null)
-        {
-            ActivityEndpoint.Map(routes.MapGroup("").WithTags("Usage"));
-        }
-
-        if (services.GetService<INodes>() is { } nodes)
-        {
-            routes.MapMethods("/v1/cluster", ApiRoutes.Reading, new ClusterEndpoint(nodes).ShowAsync)
-                .WithTags("Health").AsApi("showCluster").RequireAuthorization(TokenPolicies.Read);
-        }
-
-        if (services.GetService<IAuditLog>() is { } audit)
-        {
-            routes.MapMethods("/v1/audit", ApiRoutes.Reading, new AuditEndpoint(audit).ListAsync).WithTags("Audit").AsApi("listAudit")
-                .Fails(400, 503).RequireAuthorization(TokenPolicies.Read);
-        }
-
+        AdminApi.MapReports(routes);
         if (clock is VirtualTimeProvider moved)
         {
             var endpoint = new ClockEndpoint(moved);

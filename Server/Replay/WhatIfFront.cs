@@ -1,10 +1,6 @@
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Server.Hosting;
-using Throttle.Server.Http;
 
 namespace Throttle.Server.Replay;
 
@@ -13,7 +9,5 @@ internal sealed class WhatIfFront : IFront
 {
     public void AddServices(IServiceCollection services) => services.AddSingleton<WhatIfEndpoint>();
 
-    public void MapEndpoints(IEndpointRouteBuilder routes) => routes
-        .MapPost("/v1/what-if", routes.ServiceProvider.GetRequiredService<WhatIfEndpoint>().CompareAsync).WithTags("Rules").AsApi("whatIf")
-        .Takes<Bodies.WhatIfForm>("multipart/form-data").WithMetadata(new RequestSizeLimitAttribute(WhatIfEndpoint.MaxLogBytes)).RequireAuthorization(TokenPolicies.Read);
+    public void MapEndpoints(IEndpointRouteBuilder routes) => WhatIfEndpoint.Map(routes);
 }

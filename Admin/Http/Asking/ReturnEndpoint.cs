@@ -17,11 +17,17 @@ namespace Throttle.Server.Http;
 /// </remarks>
 internal sealed class ReturnEndpoint(IThrottle throttle, AdminBuckets admin, IRules rules, AnswerReplay replay)
 {
-    /// <summary>Adds the endpoints to the server's routes.</summary>
-    public static void Map(IEndpointRouteBuilder routes)
+    /// <summary>Adds <c>/v1/return</c>, which the console uses too.</summary>
+    public static void MapReturn(IEndpointRouteBuilder routes)
     {
         var endpoint = ActivatorUtilities.CreateInstance<ReturnEndpoint>(routes.ServiceProvider);
         routes.MapPost("/v1/return", endpoint.ReturnAsync).AsApi("return").Asks(checksRules: true).Fails(401, 403, 503);
+    }
+
+    /// <summary>Adds <c>/v1/renew</c>.</summary>
+    public static void MapRenew(IEndpointRouteBuilder routes)
+    {
+        var endpoint = ActivatorUtilities.CreateInstance<ReturnEndpoint>(routes.ServiceProvider);
         routes.MapPost("/v1/renew", endpoint.RenewAsync).AsApi("renew").Asks(checksRules: true).Fails(404);
     }
 

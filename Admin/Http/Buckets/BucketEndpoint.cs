@@ -22,15 +22,15 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     public static void Map(IEndpointRouteBuilder routes)
     {
         var endpoint = ActivatorUtilities.CreateInstance<BucketEndpoint>(routes.ServiceProvider);
-        var reads = routes.MapGroup("").RequireAuthorization(TokenPolicies.Read).Fails(400, 404);
+        var reads = routes.MapGroup("").Needs(TokenPolicies.Read).Fails(400, 404);
         reads.MapMethods("/v1/buckets/{rule}", ApiRoutes.Reading, endpoint.ShowOrListAsync).AsApi("showBucket").Fails(501);
         reads.MapMethods("/v1/buckets/{rule}/{**key}", ApiRoutes.Reading, endpoint.ShowAsync).AsApi("showBucketKeyed");
-        var refunds = routes.MapGroup("").RequireAuthorization(TokenPolicies.Refund).Fails(400, 404, 409, 422, 503);
+        var refunds = routes.MapGroup("").Needs(TokenPolicies.Refund).Fails(400, 404, 409, 422, 503);
         refunds.MapPost("/v1/buckets/{rule}/credit", endpoint.CreditAsync).AsApi("credit");
         refunds.MapPost("/v1/buckets/{rule}/{key}/credit", endpoint.CreditAsync).AsApi("creditKeyed");
         refunds.MapPost("/v1/buckets/{rule}/debit", endpoint.DebitAsync).AsApi("debit");
         refunds.MapPost("/v1/buckets/{rule}/{key}/debit", endpoint.DebitAsync).AsApi("debitKeyed");
-        var edits = routes.MapGroup("").RequireAuthorization(TokenPolicies.Edit).Fails(400, 404, 503);
+        var edits = routes.MapGroup("").Needs(TokenPolicies.Edit).Fails(400, 404, 503);
         foreach (var (key, keyed) in ApiRoutes.WithoutAndWithKey)
         {
             edits.MapPut($"/v1/buckets/{{rule}}{key}", endpoint.SetFactorAsync).AsApi($"setFactor{keyed}").Fails(409);

@@ -19,7 +19,7 @@ internal sealed class EraseEndpoint(IErasure erasure, IRules rules, AuditTrail t
         if (routes.ServiceProvider.GetService<IErasure>() is not null)
         {
             routes.MapPost("/v1/erase", ActivatorUtilities.CreateInstance<EraseEndpoint>(routes.ServiceProvider).EraseAsync)
-                .WithTags("Buckets").AsApi("erase").Fails(503).RequireAuthorization(TokenPolicies.Admin);
+                .WithTags("Buckets").AsApi("erase").Fails(503).Needs(TokenPolicies.Admin);
         }
     }
 

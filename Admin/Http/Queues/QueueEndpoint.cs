@@ -14,16 +14,20 @@ namespace Throttle.Server.Http;
 internal sealed class QueueEndpoint(IWorkQueues queues)
 {
     /// <summary>Adds the endpoints to the server's routes.</summary>
-    public static void Map(IEndpointRouteBuilder routes, IWorkQueues queues)
+    public static void Map(IEndpointRouteBuilder routes, IWorkQueues queues, bool acceptsWork)
     {
         var endpoint = new QueueEndpoint(queues);
         foreach (var (key, keyed) in ApiRoutes.WithoutAndWithKey)
         {
-            routes.MapPost($"/v1/queues/{{rule}}{key}", endpoint.EnqueueAsync).AsApi($"enqueue{keyed}").Asks(checksRules: false)
-                .Takes<byte[]>("application/octet-stream", "application/json").Gives<Bodies.WorkAnswer>(202, 429)
-                .WithHeader("Retry-After", "Whole seconds, rounded up, at least 1.", 429);
-            routes.MapMethods($"/v1/queues/{{rule}}{key}", ApiRoutes.Reading, endpoint.ShowAsync).AsApi($"showQueue{keyed}").RequireAuthorization(TokenPolicies.Read);
-            routes.MapDelete($"/v1/queues/{{rule}}{key}", endpoint.CancelAsync).AsApi($"cancelWork{keyed}").RequireAuthorization(TokenPolicies.Refund);
+            if (acceptsWork)
+            {
+                routes.MapPost($"/v1/queues/{{rule}}{key}", endpoint.EnqueueAsync).AsApi($"enqueue{keyed}").Asks(checksRules: false)
+                    .Takes<byte[]>("application/octet-stream", "application/json").Gives<Bodies.WorkAnswer>(202, 429)
+                    .WithHeader("Retry-After", "Whole seconds, rounded up, at least 1.", 429);
+            }
+
+            routes.MapMethods($"/v1/queues/{{rule}}{key}", ApiRoutes.Reading, endpoint.ShowAsync).AsApi($"showQueue{keyed}").Needs(TokenPolicies.Read);
+            routes.MapDelete($"/v1/queues/{{rule}}{key}", endpoint.CancelAsync).AsApi($"cancelWork{keyed}").Needs(TokenPolicies.Refund);
         }
     }
 

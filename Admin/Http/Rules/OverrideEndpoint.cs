@@ -19,8 +19,8 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
     public static void Map(IEndpointRouteBuilder routes)
     {
         var endpoint = ActivatorUtilities.CreateInstance<OverrideEndpoint>(routes.ServiceProvider);
-        var reads = routes.MapGroup("").RequireAuthorization(TokenPolicies.Read).Fails(400);
-        var edits = routes.MapGroup("").RequireAuthorization(TokenPolicies.Edit).Fails(400, 503);
+        var reads = routes.MapGroup("").Needs(TokenPolicies.Read).Fails(400);
+        var edits = routes.MapGroup("").Needs(TokenPolicies.Edit).Fails(400, 503);
         reads.MapMethods("/v1/overrides", ApiRoutes.Reading, endpoint.List).AsApi("listOverrides");
         foreach (var (key, keyed) in ApiRoutes.WithoutAndWithKey)
         {

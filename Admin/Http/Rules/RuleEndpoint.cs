@@ -39,20 +39,20 @@ internal sealed partial class RuleEndpoint(
     public static void Map(IEndpointRouteBuilder routes)
     {
         var endpoint = ActivatorUtilities.CreateInstance<RuleEndpoint>(routes.ServiceProvider);
-        var readings = routes.MapGroup("").RequireAuthorization(TokenPolicies.Read).WithHeader("ETag", TagMeaning, 200);
+        var readings = routes.MapGroup("").Needs(TokenPolicies.Read).WithHeader("ETag", TagMeaning, 200);
         readings.MapMethods("/v1/rules", ApiRoutes.Reading, endpoint.ShowAsync).AsApi("showRules").Gives<Bodies.RuleSet>(200);
         readings.MapMethods("/v1/rules/{id}", ApiRoutes.Reading, endpoint.ShowOne).AsApi("showRule").Gives<Bodies.Rule>(200).Fails(404);
         routes.MapPost("/v1/rules/{id}/diff", endpoint.PreviewAsync).AsApi("previewRule").Takes<Bodies.Rule>(RuleBody.Json, RuleBody.Yaml)
-            .RequireAuthorization(TokenPolicies.Read);
-        var edits = routes.MapGroup("").RequireAuthorization(TokenPolicies.Edit).Fails(400, 409, 412, 503)
+            .Needs(TokenPolicies.Read);
+        var edits = routes.MapGroup("").Needs(TokenPolicies.Edit).Fails(400, 409, 412, 503)
             .WithHeader("ETag", TagMeaning, 200, 201).WithHeader(KeptHeader, KeptMeaning, 200, 201);
         edits.MapPut("/v1/rules", endpoint.ReplaceAsync).AsApi("replaceRules").Takes<Bodies.RuleSet>(RuleBody.Json, RuleBody.Yaml);
         edits.MapPut("/v1/rules/{id}", endpoint.PutOneAsync).AsApi("putRule").Takes<Bodies.Rule>(RuleBody.Json, RuleBody.Yaml);
         edits.MapDelete("/v1/rules/{id}", endpoint.DeleteOneAsync).AsApi("deleteRule").Fails(404);
-        endpoint.MapState(routes.MapGroup("").RequireAuthorization(TokenPolicies.Read), edits);
+        endpoint.MapState(routes.MapGroup("").Needs(TokenPolicies.Read), edits);
         if (routes.ServiceProvider.GetService<IRuleHistory>() is not null)
         {
-            endpoint.MapHistory(routes.MapGroup("").RequireAuthorization(TokenPolicies.Read).Fails(400));
+            endpoint.MapHistory(routes.MapGroup("").Needs(TokenPolicies.Read).Fails(400));
             edits.MapPost("/v1/rollback", endpoint.RollBackAsync).AsApi("rollBack").Fails(404);
         }
     }

@@ -26,7 +26,7 @@ internal sealed class ActivityEndpoint(IRecentDecisions recent, ThrottleApiOptio
     public static void Map(RouteGroupBuilder routes)
     {
         var endpoint = ActivatorUtilities.CreateInstance<ActivityEndpoint>(((IEndpointRouteBuilder)routes).ServiceProvider);
-        routes.RequireAuthorization(TokenPolicies.Read).Fails(400);
+        routes.Needs(TokenPolicies.Read).Fails(400);
         routes.MapGet("/v1/live", endpoint.Live).AsApi("showLive");
         routes.MapGet("/v1/tail", endpoint.Tail).AsApi("showTail");
         routes.MapMethods("/v1/series", ApiRoutes.Reading, endpoint.ShowSeriesAsync).AsApi("showSeries");
