@@ -6,6 +6,7 @@ using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
+using Throttle.Core.Usage;
 using Throttle.Remote.Hosting;
 using Throttle.Server.RuleFiles;
 
@@ -67,6 +68,7 @@ public static partial class ThrottleRuleFileExtensions
         {
             TimeProvider = options.TimeProvider == TimeProvider.System ? provider.GetService<TimeProvider>() ?? TimeProvider.System : options.TimeProvider,
             RegionCounts = options.RegionCounts ?? provider.GetService<RegionCounts>(),
+            MonitoredKeys = MonitorDemand.KeysOf(provider, options.MonitoredKeys),
             OnUnmatched = options.OnUnmatched ?? (sentence => Log(log, LogLevel.Warning, sentence)),
         });
 

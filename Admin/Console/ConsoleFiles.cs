@@ -1,9 +1,11 @@
 using System.Reflection;
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.StaticFiles;
 using Microsoft.Net.Http.Headers;
+using Throttle.Server.Access;
 using Throttle.Server.Http;
 
 namespace Throttle.Server.Console;
@@ -53,6 +55,20 @@ internal static class ConsoleFiles
         headers["Cross-Origin-Opener-Policy"] = "same-origin";
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
         headers.CacheControl = "no-cache";
-        return TypedResults.Stream(Resources.GetManifestResourceStream(resource)!, type, entityTag: Tag).ExecuteAsync(context);
+        var content = Resources.GetManifestResourceStream(resource)!;
+        if (resource is Folder + Start && context.Features.Get<ApplicationUser>() is not null)
+        {
+            content = MarkAsInApplication(content);
+        }
+
+        return TypedResults.Stream(content, type, entityTag: Tag).ExecuteAsync(context);
+    }
+
+    /// <summary>The page must know that it needs no token even if none of its requests succeeds.</summary>
+    private static MemoryStream MarkAsInApplication(Stream page)
+    {
+        using var reader = new StreamReader(page);
+        var marked = reader.ReadToEnd().Replace("<body>", "<body data-in-application>", StringComparison.Ordinal);
+        return new(Encoding.UTF8.GetBytes(marked));
     }
 }

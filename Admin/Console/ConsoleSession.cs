@@ -12,4 +12,9 @@ internal sealed record ConsoleSession(
     string Name,
     [property: JsonConverter(typeof(ScopeConverter))] AccessScopes Scopes,
     bool HasToken,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool RulesReadOnly);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool RulesReadOnly)
+{
+    /// <summary>The reason why an application shows no recent decisions; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NoActivity { get; init; }
+}

@@ -6,6 +6,7 @@ using Throttle.AspNetCore.Queues;
 using Throttle.Core.Local;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
+using Throttle.Core.Usage;
 using Throttle.Remote.Hosting;
 
 namespace Throttle.AspNetCore.Configuration;
@@ -88,6 +89,7 @@ internal sealed partial class LocalEngine(IServiceCollection services)
         {
             TimeProvider = provider.GetService<TimeProvider>() ?? TimeProvider.System,
             RegionCounts = provider.GetService<RegionCounts>(),
+            MonitoredKeys = MonitorDemand.KeysOf(provider, _options.MonitoredKeys),
             OnUnmatched = log is null ? null : sentence => LogUnmatched(log, sentence),
         });
     }

@@ -10,6 +10,7 @@ using Throttle.AspNetCore.Answers;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
+using Throttle.Server.Http;
 using Throttle.Server.RuleFiles;
 
 namespace Throttle.Cli.Nodes;
@@ -38,6 +39,9 @@ internal sealed class NodeClient : IDisposable
 
         _server = new Uri(uri.AbsoluteUri.TrimEnd('/') + "/");
         _http = new HttpClient { Timeout = Timeout };
+
+        // An application refuses changes that could be forms of another site.
+        _http.DefaultRequestHeaders.Add(CrossSite.ConsoleHeader, "1");
         if (adminToken is not null)
         {
             // Unchecked: a token may hold characters that the header's own form does not know; the node judges it.
@@ -389,6 +393,12 @@ internal sealed class NodeClient : IDisposable
         var status = string.Create(CultureInfo.InvariantCulture, $"{(int)response.StatusCode} {response.ReasonPhrase}");
         if (Parse<ApiProblem>(body) is not { Detail: { } detail } problem)
         {
+            if (response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
+            {
+                return new CliException(
+                    $"{_server} answers {status}; give a token that it accepts in {TokenArguments.Variable}, --token-file or --token.");
+            }
+
             return new CliException($"{_server} answers {status}, which is no answer of a throttle node.") { IsOutcomeUnknown = (int)response.StatusCode >= 500 };
         }
 

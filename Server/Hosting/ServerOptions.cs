@@ -109,7 +109,7 @@ public sealed class ServerOptions : IValidatableObject
         "N",
         "The most keys that the server remembers to show who is allowed and refused most. The rules share them. More keys make the counts more exact. With 0, the server does not keep recent decisions, and /v1/live, /v1/series, /v1/tail and /v1/top do not exist.")]
     [Range(0, 10_000_000)]
-    public int TopKeys { get; set; } = 20_000;
+    public int TopKeys { get; set; } = Core.Usage.MonitorDemand.DefaultKeys;
 
     /// <summary>The most open connections to the HTTP server.</summary>
     [Option("--max-connections", "N", "The most open connections to the HTTP server. Any further connection gets the status 503, and is closed.")]

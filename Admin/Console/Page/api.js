@@ -2,6 +2,9 @@
 
 const root = new URL('..', import.meta.url);
 
+/** Whether an application shows the console behind its own login. A server asks for a token instead. */
+export const inApplication = 'inApplication' in document.body.dataset;
+
 /** An answer that is not a success, in the words of the server. */
 export class Problem extends Error {
   constructor(status, body) {
@@ -26,18 +29,31 @@ function address(path, query) {
 async function request(path, { query, headers, ...options } = {}) {
   let answer;
   try {
-    answer = await fetch(address(path, query), { ...options, headers: { 'Throttle-Console': '1', ...headers }, cache: 'no-store' });
+    // A redirect leads to an application's login page, which is no answer.
+    const redirect = inApplication ? 'manual' : 'follow';
+    answer = await fetch(address(path, query), {
+      ...options, headers: { 'Throttle-Console': '1', ...headers }, cache: 'no-store', redirect,
+    });
   } catch (error) {
     throw options.signal?.aborted ? error : new Problem(0, { detail: 'The server does not answer.', code: 'no-answer' });
   }
   if (!answer.ok) {
-    const problem = new Problem(answer.status, await answer.json().catch(() => ({})));
-    if (answer.status === 401 && path !== 'console/session') {
+    const problem = await problemOf(answer);
+    if (problem.status === 401 && path !== 'console/session') {
       dispatchEvent(new CustomEvent('signed-out', { detail: problem }));
     }
     throw problem;
   }
   return answer;
+}
+
+async function problemOf(answer) {
+  const body = await answer.json().catch(() => ({}));
+  const isForbidden = answer.status === 403 && body.code !== 'cross-origin';
+  if (inApplication && (answer.type === 'opaqueredirect' || answer.status === 401 || isForbidden)) {
+    return new Problem(401, { detail: 'Your login has expired, or no longer gives access to this page.' });
+  }
+  return new Problem(answer.status, body);
 }
 
 const bodyOf = answer => answer.status === 204 ? null : (answer.headers.get('Content-Type') ?? '').includes('json') ? answer.json() : answer.text();
@@ -125,6 +141,10 @@ export async function repeat(milliseconds, signal, action, onState = () => {}) {
       await action();
       onState(null);
     } catch (error) {
+      // A part that the host lacks does not come back.
+      if (error.code === 'not-available') {
+        throw error;
+      }
       if (!signal.aborted) {
         onState(error.message);
       }

@@ -40,7 +40,7 @@ function show() {
     h('p', { class: 'note effect' }, 'The rules are read-only here, because a file is their source. Change them in that file. Overrides still work.'));
   Promise.resolve(screen(main, path, { signal, session, may, health, editsRules: may('edit') && !session.rulesReadOnly })).catch(error => {
     if (!signal.aborted) {
-      main.append(h('p', { class: 'note error', role: 'alert' }, error.message));
+      main.append(h('p', { class: error.code === 'not-available' ? 'note effect' : 'note error', role: 'alert' }, error.message));
     }
   });
 }
@@ -92,11 +92,32 @@ function askForToken(reason = '') {
   token.focus();
 }
 
+/** Loading the page again takes the operator through the application's login. */
+function offerReload(problem) {
+  session = null;
+  shown.abort();
+  const action = problem.status === 401 ? 'Sign in again' : 'Try again';
+  document.title = `${action} · Throttle`;
+  fill(document.body, h('main', { class: 'sign-in' },
+    h('form', null,
+      h('h1', null, h('img', { src: 'console/icon.svg', alt: '', width: '28', height: '28' }), 'Throttle'),
+      h('p', { class: 'note error', role: 'alert' }, problem.message),
+      h('button', { type: 'button', class: 'primary', onclick: () => location.reload() }, action))));
+}
+
+function endSession(problem) {
+  if (api.inApplication) {
+    offerReload(problem);
+  } else {
+    askForToken(!session && problem.status === 401 ? '' : problem.message);
+  }
+}
+
 addEventListener('hashchange', show);
-addEventListener('signed-out', event => session && askForToken(event.detail.message));
+addEventListener('signed-out', event => session && endSession(event.detail));
 try {
   session = await api.get('console/session');
   show();
 } catch (error) {
-  askForToken(error.status === 401 ? '' : error.message);
+  endSession(error);
 }

@@ -20,7 +20,8 @@ export function watchHealth(signal) {
   repeat(3_000, signal, async () => {
     /** @type {[Ready, { nodes: ClusterNode[] }]} */
     const [ready, { nodes }] = await Promise.all([
-      get('health/ready', null, signal).catch(error => error.status === 503 ? error.body : Promise.reject(error)), get('v1/cluster', null, signal)]);
+      get('health/ready', null, signal).catch(error => error.status === 503 ? error.body : Promise.reject(error)),
+      get('v1/cluster', null, signal).catch(error => error.code === 'not-available' ? { nodes: [] } : Promise.reject(error))]);
     const problems = [...new Set(nodes.flatMap(node => node.storage?.problem ?? []))];
     const notes = [
       ['error', ready.status !== 'ready' && `This server is not ready. ${ready.reason ?? 'It is stopping.'}`],

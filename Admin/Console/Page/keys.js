@@ -23,7 +23,11 @@ export async function keys(main, [rule, key], context) {
   await (rules.find(own => own.id === rule)?.limit.algorithm === 'queue' ? queue : explain)(main, rule, key, context);
 }
 
-async function lists(main, rule, { signal }) {
+async function lists(main, rule, { signal, session }) {
+  if (session.noActivity) {
+    main.append(h('p', { class: 'note effect' }, session.noActivity), h('p', null, 'Use the search box to find a key.'));
+    return;
+  }
   const parts = [['refused', 'Refused most'], ['allowed', 'Allowed most']].map(([outcome, title]) => ({ outcome, title, list: h('div') }));
   const note = h('div', { role: 'status' });
   main.append(note, h('div', { class: 'two' }, parts.map(({ title, list }) => h('section', null, h('h2', null, title), list))));
@@ -84,7 +88,7 @@ async function explain(main, rule, key, context) {
       table('Last decisions', [['Time'], ['Answer'], ['Permits', 'number spare'], ['Left', 'number'], ['Retry after', 'number']],
         found.decisions.map(one => row(instant(one.at), h('span', { class: `outcome ${one.outcome}` }, outcomes[one.outcome] ?? one.outcome),
           [count(one.permits), 'number spare'], [count(one.remaining), 'number'], [one.outcome === 'allowed' ? '' : time(one.retryAfter), 'number'])),
-        'None since this page began to watch the key.'),
+        context.session.noActivity ?? 'None since this page began to watch the key.'),
       coverage(found.nodes, 'Its decisions are missing.'),
       found.watchedUntil && h('p', { class: 'hint' }, 'The server remembers the decisions of this key while this page is open, and then until ', instant(found.watchedUntil), '.'));
   };

@@ -7,7 +7,11 @@ import { follow, last, total } from './live.js';
 
 const listed = 8;
 
-export async function overview(main, _, { signal, health }) {
+export async function overview(main, _, { signal, health, session }) {
+  if (session.noActivity) {
+    main.append(h('h1', null, 'Overview'), h('p', { class: 'note effect' }, session.noActivity), h('p', null, link('All rules', 'rules')));
+    return;
+  }
   const state = h('p', { class: 'state', role: 'status' }, h('strong', null, 'Checking…'));
   const broken = h('div', { role: 'status' });
   const tiles = h('dl', { class: 'tiles' });

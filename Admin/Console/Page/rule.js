@@ -17,7 +17,7 @@ limit: { algorithm: token-bucket, capacity: 20, refill: 10/s }
 mode: shadow
 `;
 
-export async function rule(main, [id], { signal, editsRules }) {
+export async function rule(main, [id], { signal, editsRules, session }) {
   if (!id && !editsRules) {
     location.replace('#/rules');
     return;
@@ -37,10 +37,12 @@ export async function rule(main, [id], { signal, editsRules }) {
       h('a', { class: 'button', href: `#/keys/${encodeURIComponent(id)}${own.key?.length ? '' : '/'}` }, own.key?.length ? 'Its keys' : own.limit.algorithm === 'queue' ? 'Its queue' : 'Its bucket'),
       own.limit.algorithm === 'queue' && h('a', { class: 'button', href: `#/failed/${encodeURIComponent(id)}` }, 'Its failed work')),
     h('p', { class: 'lead' }, limitText(own.limit)));
-  series(main, own, signal);
   const lists = h('div', { class: 'two' });
+  if (!session.noActivity) {
+    series(main, own, signal);
+    topKeys(lists, id, own.mode === 'shadow' ? ['shadowRefused', 'Would be refused most'] : ['refused', 'Refused most'], signal);
+  }
   main.append(lists, text);
-  topKeys(lists, id, own.mode === 'shadow' ? ['shadowRefused', 'Would be refused most'] : ['refused', 'Refused most'], signal);
   overrides(lists, id, signal);
   await definition(text, id, editsRules);
 }

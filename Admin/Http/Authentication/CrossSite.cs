@@ -12,6 +12,9 @@ namespace Throttle.Server.Http;
 /// </remarks>
 internal static class CrossSite
 {
+    /// <summary>The header field that the console and the command line add to their requests. Its value does not matter.</summary>
+    public const string ConsoleHeader = "Throttle-Console";
+
     /// <summary>Throws if the browser reports that another origin caused the request.</summary>
     public static void Check(HttpContext context)
     {
@@ -36,6 +39,26 @@ internal static class CrossSite
             {
                 throw Refused("Origin", origin);
             }
+        }
+    }
+
+    /// <summary>
+    /// Throws if a change could be a form of another site whose origin an old browser or a proxy has left out. Call it after
+    /// <see cref="Check"/> if browsers may send the login by themselves.
+    /// </summary>
+    public static void CheckUnreported(HttpRequest request)
+    {
+        var headers = request.Headers;
+        var isReported = headers.ContainsKey("Sec-Fetch-Site") || headers.Origin.Count > 0;
+        var isNoForm = headers.ContainsKey(ConsoleHeader) || RuleBody.IsJson(request.ContentType) is not null;
+
+        // A proxy may turn a cookie into a token.
+        var hasOnlyToken = headers.Cookie.Count == 0
+            && headers.Authorization.ToString().StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase);
+        if (!isReported && !isNoForm && !hasOnlyToken)
+        {
+            throw new ApiProblemException(
+                403, "cross-origin", $"A page of another site could have sent this request; add the header '{ConsoleHeader}: 1'.");
         }
     }
 

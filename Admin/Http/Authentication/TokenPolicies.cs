@@ -36,16 +36,25 @@ public static class TokenPolicies
     /// <summary>The caller on this machine that a server without tokens accepts.</summary>
     internal static readonly AccessToken LocalToken = new(AccessToken.LocalName, AccessScopes.Admin, "");
 
+    /// <summary>Returns the name of the application's user or of the token; null if the caller was not authenticated.</summary>
+    internal static string? CallerName(this HttpContext context) =>
+        context.Features.Get<ApplicationUser>()?.Name ?? context.User.Identity?.Name;
+
     /// <summary>Returns the caller's name, and the reason for an edit. The caller must have been authenticated.</summary>
     /// <exception cref="ApiProblemException">The comment is too long, or contains control characters.</exception>
     internal static EditNote NoteOf(this HttpContext context, string? comment = null, string field = "comment") => comment is null || EditNote.IsComment(comment)
-        ? new(context.User.Identity?.Name ?? AccessToken.LocalName, string.IsNullOrEmpty(comment) ? null : comment)
+        ? new(context.CallerName() ?? AccessToken.LocalName, string.IsNullOrEmpty(comment) ? null : comment)
         : throw new ApiProblemException(ApiProblem.InvalidField(
             field, $"'{comment}'", $"at most {EditNote.MaxCommentLength} characters, without line breaks and other control characters"));
 
     /// <summary>Whether a request satisfies a policy, for answers that depend on it. If so, the caller is authenticated.</summary>
     internal static async Task<bool> MayAsync(this HttpContext context, string policy)
     {
+        if (context.Features.Get<ApplicationUser>() is not null)
+        {
+            return true;
+        }
+
         var result = await context.AuthenticateAsync(policy).ConfigureAwait(false);
         context.User = result.Principal ?? context.User;
         return result.Succeeded;

@@ -7,7 +7,10 @@ namespace Throttle.Server.Http;
 /// <param name="pattern">The route's pattern.</param>
 internal sealed class BucketPath(string pattern)
 {
-    private readonly string _prefix = pattern[..pattern.IndexOf('{', StringComparison.Ordinal)];
+    // An application puts its own segments before /v1, and they may have parameters.
+    private readonly string _prefix =
+        pattern[pattern.LastIndexOf("/v1/", StringComparison.Ordinal)..pattern.IndexOf("{rule}", StringComparison.Ordinal)];
+
     private readonly string _suffix = pattern[(pattern.LastIndexOf('}') + 1)..];
 
     /// <summary>Returns the error for an unknown rule.</summary>

@@ -95,7 +95,7 @@ internal sealed class AnswerReplay(ThrottleApiOptions options, IAnswerStore? clu
     private StoredAnswer CallOf(HttpContext context, string id, byte[] content)
     {
         var request = context.Request;
-        var caller = context.User.Identity?.Name is { } name ? $"name {name}" : $"header {request.Headers.Authorization}";
+        var caller = context.CallerName() is { } name ? $"name {name}" : $"header {request.Headers.Authorization}";
         return new(
             HashOf($"{caller}\n{request.Method} {request.Path}\n{id}"),
             HashOf($"{request.QueryString}\n{Convert.ToHexString(SHA256.HashData(content))}"),

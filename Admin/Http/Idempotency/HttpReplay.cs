@@ -36,6 +36,9 @@ internal sealed class HttpReplay(AnswerReplay replay, bool isEdit, RequestDelega
         var content = await RequestBody.ReadBytesAsync(context, isEdit ? ApiLimits.MaxRulesBodyBytes : ApiLimits.MaxBodyBytes).ConfigureAwait(false);
         await SocketThreads.LeaveAsync();
         var response = context.Response;
+
+        // Headers of the host's middleware, such as cookies, belong to one request, and must not reach the store.
+        var foreign = response.Headers.Keys.ToHashSet(StringComparer.OrdinalIgnoreCase);
         byte[] body = [];
         var stored = await replay.RunAsync(context, content, isEdit, async () =>
         {
@@ -43,8 +46,8 @@ internal sealed class HttpReplay(AnswerReplay replay, bool isEdit, RequestDelega
 
             // A refusal in Envoy's protocol has counted the hits, too.
             return response.StatusCode is >= 400 and not 429 ? null
-                : Pack(response, body) is var whole && (!isEdit || whole.Length <= MaxStoredBytes) ? whole
-                : Pack(response, []);
+                : Pack(response, foreign, body) is var whole && (!isEdit || whole.Length <= MaxStoredBytes) ? whole
+                : Pack(response, foreign, []);
         }).ConfigureAwait(false);
         body = stored is null ? body : Unpack(stored, response);
         if (response.StatusCode != StatusCodes.Status204NoContent)
@@ -75,14 +78,15 @@ internal sealed class HttpReplay(AnswerReplay replay, bool isEdit, RequestDelega
         }
     }
 
-    private static byte[] Pack(HttpResponse response, byte[] body)
+    private static byte[] Pack(HttpResponse response, HashSet<string> foreign, byte[] body)
     {
+        var headers = response.Headers.Where(header => !foreign.Contains(header.Key)).ToList();
         using var packed = new MemoryStream();
         using (var writer = new BinaryWriter(new DeflateStream(packed, CompressionLevel.Optimal)))
         {
             writer.Write(response.StatusCode);
-            writer.Write(response.Headers.Count);
-            foreach (var (name, value) in response.Headers)
+            writer.Write(headers.Count);
+            foreach (var (name, value) in headers)
             {
                 writer.Write(name);
                 writer.Write(value.ToString());

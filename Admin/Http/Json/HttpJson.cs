@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -66,9 +67,12 @@ namespace Throttle.Server.Http;
 internal sealed partial class HttpJson : JsonSerializerContext
 {
     /// <summary>Adds the bodies of a front to the server's serializer, and makes the serializer strict.</summary>
-    public static void AddTo(IServiceCollection services, JsonSerializerContext bodies) => services.ConfigureHttpJsonOptions(json =>
+    public static void AddTo(IServiceCollection services, JsonSerializerContext bodies) =>
+        services.ConfigureHttpJsonOptions(json => AddTo(json.SerializerOptions, bodies));
+
+    /// <summary>Adds bodies to a serializer, and makes it strict.</summary>
+    public static void AddTo(JsonSerializerOptions options, JsonSerializerContext bodies)
     {
-        var options = json.SerializerOptions;
         options.TypeInfoResolverChain.Insert(0, bodies);
         options.AllowDuplicateProperties = false;
         options.NumberHandling = JsonNumberHandling.Strict;
@@ -76,5 +80,5 @@ internal sealed partial class HttpJson : JsonSerializerContext
         options.RespectNullableAnnotations = true;
         options.RespectRequiredConstructorParameters = true;
         options.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
-    });
+    }
 }

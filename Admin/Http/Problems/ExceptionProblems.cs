@@ -8,7 +8,9 @@ using Throttle.Server.Audit;
 namespace Throttle.Server.Http;
 
 /// <summary>Turns exceptions into problem responses. The response to a bug reveals no details.</summary>
-internal sealed partial class ExceptionProblems(IProblemDetailsService problems, ILogger<ExceptionProblems> log) : IExceptionHandler
+/// <param name="problems">Writes the responses; null to write them without the host's customizations.</param>
+/// <param name="log">Receives bugs.</param>
+internal sealed partial class ExceptionProblems(IProblemDetailsService? problems, ILogger<ExceptionProblems> log) : IExceptionHandler
 {
     /// <inheritdoc/>
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
@@ -27,9 +29,14 @@ internal sealed partial class ExceptionProblems(IProblemDetailsService problems,
 
         try
         {
-            return await problems
-                .TryWriteAsync(new() { HttpContext = httpContext, ProblemDetails = ProblemOf(httpContext.Request, exception) })
-                .ConfigureAwait(false);
+            var problem = ProblemOf(httpContext.Request, exception);
+            if (problems is not null)
+            {
+                return await problems.TryWriteAsync(new() { HttpContext = httpContext, ProblemDetails = problem }).ConfigureAwait(false);
+            }
+
+            await ProblemJson.WriteAsync(httpContext, problem).ConfigureAwait(false);
+            return true;
         }
         catch (Exception e) when (ClosedConnections.IsClosed(httpContext, e))
         {

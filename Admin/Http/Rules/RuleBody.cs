@@ -89,7 +89,7 @@ internal static class RuleBody
     }
 
     /// <summary>True for the content type of JSON, false for that of YAML, null for any other, such as the form type that a plain <c>curl -d</c> sends.</summary>
-    private static bool? IsJson(string? contentType)
+    public static bool? IsJson(string? contentType)
     {
         if (MediaTypeHeaderValue.TryParse(contentType, out var type))
         {

@@ -29,13 +29,20 @@ internal sealed class NodeHealth(IRules rules, ThrottleApiOptions options, IHost
         context.Response.WriteAsJsonAsync(new Bodies.Live("live"), context.RequestAborted);
 
     /// <summary>Writes whether the node accepts requests, and the version of its rules.</summary>
-    public async Task WriteReadyAsync(HttpContext context, HealthReport report)
+    public Task WriteReadyAsync(HttpContext context, HealthReport report)
     {
         var reason = report.Entries.Values.Select(entry => entry.Description).FirstOrDefault(description => description is not null);
-        var (current, now) = (rules.Current, options.Clock.GetUtcNow());
+        return WriteAsync(context, report.Status != HealthStatus.Unhealthy, reason);
+    }
+
+    /// <summary>Writes the same for a host whose health checks are not Throttle's.</summary>
+    public async Task WriteAsync(HttpContext context, bool isReady, string? reason)
+    {
+        var current = rules.Current;
+        var now = options.Clock.GetUtcNow();
         await context.Response.WriteAsJsonAsync(
             new Bodies.Ready(
-                report.Status != HealthStatus.Unhealthy ? "ready" : IsStopping ? "stopping" : "not-ready",
+                isReady ? "ready" : IsStopping ? "stopping" : "not-ready",
                 reason,
                 Warning,
                 current.Version,

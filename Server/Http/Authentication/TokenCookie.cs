@@ -12,13 +12,10 @@ namespace Throttle.Server.Http;
 /// </remarks>
 internal static class TokenCookie
 {
-    /// <summary>The header field that the console adds to its requests. Its value does not matter.</summary>
-    public const string ConsoleHeader = "Throttle-Console";
-
     private const string Name = "throttle-token";
 
     /// <summary>Whether a script of the console sent the request.</summary>
-    public static bool IsFromConsole(HttpRequest request) => request.Headers.ContainsKey(ConsoleHeader);
+    public static bool IsFromConsole(HttpRequest request) => request.Headers.ContainsKey(CrossSite.ConsoleHeader);
 
     /// <summary>Returns the token in the cookie; null if there is none, or if another page could have caused the request.</summary>
     public static string? Read(HttpRequest request) => IsFromConsole(request) ? request.Cookies[Name] : null;
