@@ -6,6 +6,8 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Throttle.Core;
+using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Server.Access;
 using Throttle.Server.Http;
@@ -110,12 +112,25 @@ internal sealed partial class ConsoleGuard(IServiceProvider services, string pre
         }
         catch (Exception e) when (!context.Response.HasStarted || ClosedConnections.IsClosed(context, e))
         {
-            await _problems.TryHandleAsync(context, e, CancellationToken.None).ConfigureAwait(false);
+            var cause = await FindCauseAsync(e).ConfigureAwait(false);
+            await _problems.TryHandleAsync(context, cause, CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {
             context.RequestServices = application;
         }
+    }
+
+    /// <summary>An Orleans client that has started without its cluster throws when its rules are read. That is an outage.</summary>
+    private async Task<Exception> FindCauseAsync(Exception thrown)
+    {
+        if (thrown is not InvalidOperationException)
+        {
+            return thrown;
+        }
+
+        var failure = await services.GetRequiredService<IThrottle>().CheckHealthAsync(CancellationToken.None).ConfigureAwait(false);
+        return failure is null ? thrown : new FailureException(failure);
     }
 
     /// <summary>Bodies and the framework's results look these services up during the request.</summary>

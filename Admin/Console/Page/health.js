@@ -5,7 +5,7 @@ import { get, repeat } from './api.js';
 import { h, refresh } from './dom.js';
 
 /**
- * @typedef {{ status: string, reason?: string | null, warning?: string | null, ruleFileError?: string | null }} Ready
+ * @typedef {{ status: string, detail?: string, reason?: string | null, warning?: string | null, ruleFileError?: string | null }} Ready
  * @typedef {{ status: string, storage: { problem: string | null } | null }} ClusterNode
  * @typedef {{ element: HTMLElement, trouble?: string | null }} Health The trouble is undefined before the first answer, and null if there is none.
  */
@@ -24,7 +24,7 @@ export function watchHealth(signal) {
       get('v1/cluster', null, signal).catch(error => error.code === 'not-available' ? { nodes: [] } : Promise.reject(error))]);
     const problems = [...new Set(nodes.flatMap(node => node.storage?.problem ?? []))];
     const notes = [
-      ['error', ready.status !== 'ready' && `This server is not ready. ${ready.reason ?? 'It is stopping.'}`],
+      ['error', ready.status !== 'ready' && `This server is not ready. ${ready.reason ?? ready.detail ?? 'It is stopping.'}`],
       // The warning has the same cause without the name of the store.
       ...problems.filter(problem => !ready.warning?.includes(problem.replace(/^.*? cannot be used/, ''))).map(problem => ['error', problem]),
       [problems.length > 0 ? 'error' : 'warn', ready.warning],
