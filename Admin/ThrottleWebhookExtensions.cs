@@ -18,7 +18,7 @@ public static class ThrottleWebhookExtensions
     /// </remarks>
     /// <param name="services">The services of any host. Its <see cref="TimeProvider"/> is used if there is one.</param>
     /// <param name="configure">Changes the options; null for the defaults.</param>
-    /// <exception cref="OptionsValidationException">Thrown when the host starts: options are invalid, and all faults are listed.</exception>
+    /// <exception cref="OptionsValidationException">Thrown when the host starts: it lists all invalid options.</exception>
     public static IServiceCollection AddThrottleWebhooks(this IServiceCollection services, Action<WebhookOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);

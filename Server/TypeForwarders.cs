@@ -28,9 +28,7 @@ using Throttle.Server.Webhooks;
 [assembly: TypeForwardedTo(typeof(IsoTime))]
 [assembly: TypeForwardedTo(typeof(LineFault))]
 [assembly: TypeForwardedTo(typeof(LineFaults))]
-[assembly: TypeForwardedTo(typeof(LineKey))]
 [assembly: TypeForwardedTo(typeof(OptionAttribute))]
-[assembly: TypeForwardedTo(typeof(ReplayEntry))]
 [assembly: TypeForwardedTo(typeof(ReplayFormats))]
 [assembly: TypeForwardedTo(typeof(ReplayInput))]
 [assembly: TypeForwardedTo(typeof(ReplayLines))]
@@ -41,7 +39,6 @@ using Throttle.Server.Webhooks;
 [assembly: TypeForwardedTo(typeof(RuleTotals))]
 [assembly: TypeForwardedTo(typeof(SortedLines))]
 [assembly: TypeForwardedTo(typeof(ThrottleApiOptions))]
-[assembly: TypeForwardedTo(typeof(TimeSlice))]
 [assembly: TypeForwardedTo(typeof(TimeSlices))]
 [assembly: TypeForwardedTo(typeof(TokenPolicies))]
 [assembly: TypeForwardedTo(typeof(TrafficReplay))]
@@ -50,3 +47,8 @@ using Throttle.Server.Webhooks;
 [assembly: TypeForwardedTo(typeof(WebhookProcessor))]
 [assembly: TypeForwardedTo(typeof(WebhookSecret))]
 [assembly: TypeForwardedTo(typeof(WebhookServices))]
+
+// These are record structs, whose Equals and ToString the compiler writes without nullable annotations.
+[assembly: TypeForwardedTo(typeof(LineKey))]
+[assembly: TypeForwardedTo(typeof(ReplayEntry))]
+[assembly: TypeForwardedTo(typeof(TimeSlice))]

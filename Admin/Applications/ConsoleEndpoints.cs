@@ -19,7 +19,7 @@ namespace Throttle.Server.Applications;
 internal sealed class ConsoleEndpoints(IServiceProvider services)
 {
     private const string NoActivity =
-        "This application does not remember recent decisions. Map the console in a silo, and set MonitoredKeys in the options of all silos.";
+        "This application does not remember recent decisions. Map the console in a silo, and set MonitoredKeys in all silos.";
 
     private readonly NodeHealth _health = ActivatorUtilities.CreateInstance<NodeHealth>(services);
 

@@ -23,10 +23,12 @@ internal sealed class FailedWorkEndpoint(IWorkQueues queues, IRules rules)
     {
         var endpoint = new FailedWorkEndpoint(queues, rules);
         routes.MapMethods("/v1/failed/{rule}", ApiRoutes.Reading, endpoint.ShowOrListAsync).AsApi("showFailed").Needs(TokenPolicies.Read);
-        routes.MapMethods("/v1/failed/{rule}/{**key}", ApiRoutes.Reading, endpoint.ShowAsync).AsApi("showFailedKeyed").Needs(TokenPolicies.Read);
+        routes.MapMethods("/v1/failed/{rule}/{**key}", ApiRoutes.Reading, endpoint.ShowAsync).AsApi("showFailedKeyed")
+            .Needs(TokenPolicies.Read);
         foreach (var (key, keyed) in ApiRoutes.WithoutAndWithKey)
         {
-            routes.MapPost($"/v1/failed/{{rule}}{key}", endpoint.PutBackAsync).AsApi($"putBack{keyed}").Fails(429).Needs(TokenPolicies.Edit);
+            routes.MapPost($"/v1/failed/{{rule}}{key}", endpoint.PutBackAsync).AsApi($"putBack{keyed}").Fails(429)
+                .Needs(TokenPolicies.Edit);
             routes.MapDelete($"/v1/failed/{{rule}}{key}", endpoint.RemoveAsync).AsApi($"removeFailed{keyed}").Needs(TokenPolicies.Edit);
         }
     }

@@ -26,7 +26,8 @@ internal sealed class QueueEndpoint(IWorkQueues queues)
                     .WithHeader("Retry-After", "Whole seconds, rounded up, at least 1.", 429);
             }
 
-            routes.MapMethods($"/v1/queues/{{rule}}{key}", ApiRoutes.Reading, endpoint.ShowAsync).AsApi($"showQueue{keyed}").Needs(TokenPolicies.Read);
+            routes.MapMethods($"/v1/queues/{{rule}}{key}", ApiRoutes.Reading, endpoint.ShowAsync).AsApi($"showQueue{keyed}")
+                .Needs(TokenPolicies.Read);
             routes.MapDelete($"/v1/queues/{{rule}}{key}", endpoint.CancelAsync).AsApi($"cancelWork{keyed}").Needs(TokenPolicies.Refund);
         }
     }
