@@ -185,7 +185,8 @@ public static class ThrottleSiloBuilderExtensions
     private static ThrottleInstruments CreateInstruments(IServiceProvider services)
     {
         var instruments = new ThrottleInstruments((object?)services.GetService<IMeterFactory>() ?? services);
-        if (services.GetRequiredService<IOptions<BucketGrainOptions>>().Value.MonitoredKeys is > 0 and var keys)
+        var keys = MonitorDemand.KeysOf(services, services.GetRequiredService<IOptions<BucketGrainOptions>>().Value.MonitoredKeys);
+        if (keys > 0)
         {
             instruments.Usage.StartMonitor(services.GetRequiredService<MonotonicClock>(), keys);
         }

@@ -49,6 +49,7 @@ using Throttle.Server.Webhooks;
 [assembly: TypeForwardedTo(typeof(WebhookServices))]
 
 // These are record structs, whose Equals and ToString the compiler writes without nullable annotations.
+#pragma warning disable RS0041
 [assembly: TypeForwardedTo(typeof(LineKey))]
 [assembly: TypeForwardedTo(typeof(ReplayEntry))]
 [assembly: TypeForwardedTo(typeof(TimeSlice))]

@@ -170,7 +170,6 @@ internal sealed class SiloSetup(MemberOptions member, BucketOptions buckets, Mem
             var check = new StoredRulesCheck(records, provider.GetRequiredService<RecordCodec>(), hasRuleFile);
             return new(records, store?.Address.ToString() ?? "The data folder", member.JoinTimeout, check.FindFaultAsync);
         });
-        silo.Services.AddSingleton<IStoreState, StoreState>();
         if (store is not null)
         {
             var kind = new ServerStore(store.Address is RedisAddress ? ServerStore.Redis : ServerStore.Postgres);

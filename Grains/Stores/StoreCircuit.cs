@@ -1,3 +1,4 @@
+using Throttle.Core.Engine;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Stores;
@@ -7,7 +8,7 @@ namespace Throttle.Grains.Stores;
 /// <param name="inner">The store.</param>
 /// <param name="storeName">The store's name, for people.</param>
 /// <param name="patience">The number of ticks without any success that opens the circuit.</param>
-internal sealed class StoreCircuit(IRecords inner, string storeName, int patience) : IRecords, IStoreHealth, IHealthWarning
+internal sealed class StoreCircuit(IRecords inner, string storeName, int patience) : IRecords, IStoreHealth, IHealthWarning, IStoreState
 {
     /// <summary>A failed write is reported for this many ticks, unless a write succeeds. Probes only read, so they miss a full store.</summary>
     public const int WriteFailureTicks = 60;

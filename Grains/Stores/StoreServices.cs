@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Metadata;
 using Orleans.Storage;
 using Throttle.Client;
+using Throttle.Core.Engine;
 using Throttle.Core.Time;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
@@ -22,6 +23,7 @@ internal static class StoreServices
         services.AddSingleton<IRecords>(provider => provider.GetRequiredService<StoreCircuit>());
         services.AddSingleton<IStoreHealth>(provider => provider.GetRequiredService<StoreCircuit>());
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<StoreCircuit>());
+        services.AddSingleton<IStoreState>(provider => provider.GetRequiredService<StoreCircuit>());
         services.AddKeyedSingleton<IGrainStorage, RecordStorage>(GrainStorage.StoreKey);
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StartCheck>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StoreWatch>();

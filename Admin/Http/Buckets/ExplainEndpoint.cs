@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;

@@ -1,4 +1,4 @@
-namespace Throttle.Server.Http;
+namespace Throttle.Core.Engine;
 
 /// <summary>A service of an engine that stores buckets.</summary>
 internal interface IStoreState
