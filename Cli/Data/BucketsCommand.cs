@@ -27,7 +27,7 @@ internal static class BucketsCommand
         {
             using var node = server.Connect(result).ForScans();
             var (most, failed) = ((int?)result.GetValue(limit), 0);
-            var rows = ListAsync(node, result.GetValue(rule), cancellationToken).Select(row =>
+            var rows = ListAsync(terminal, node, result.GetValue(rule), cancellationToken).Select(row =>
             {
                 failed += row.Error is null ? 0 : 1;
                 return row;
@@ -41,7 +41,8 @@ internal static class BucketsCommand
         return command;
     }
 
-    private static async IAsyncEnumerable<BucketRow> ListAsync(NodeClient node, string? only, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<BucketRow> ListAsync(
+        Terminal terminal, NodeClient node, string? only, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         foreach (var rule in only is null ? (await node.GetRulesAsync(cancellationToken).ConfigureAwait(false)).Rules.Select(one => one.Id) : [only])
         {
@@ -55,6 +56,11 @@ internal static class BucketsCommand
                 }
             }
             while (page.Next is not null);
+
+            if (page.Incomplete is { } reason)
+            {
+                terminal.Error.WriteLine($"Warning for '{rule}': {reason}");
+            }
         }
     }
 
@@ -90,5 +96,6 @@ internal static class BucketsCommand
         static string Number(long? number) => number is { } known ? Tables.Number(known) : "";
     }
 
-    private sealed record Page(IReadOnlyList<BucketRow> Buckets, string? Next, IReadOnlyList<string>? Silent = null);
+    private sealed record Page(
+        IReadOnlyList<BucketRow> Buckets, string? Next, IReadOnlyList<string>? Silent = null, string? Incomplete = null);
 }

@@ -53,11 +53,13 @@ internal static partial class Bodies
     /// bucket instead.</param>
     /// <param name="Next">The value of after for the next page; null on the last page.</param>
     /// <param name="Silent">The nodes of a cluster that did not answer in time; missing if all answered.</param>
+    /// <param name="Incomplete">Says that idle buckets may be absent, because the storage cannot list them; otherwise missing.</param>
     public sealed record BucketPage(
         string Rule,
         IEnumerable<Bucket> Buckets,
         string? Next,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Silent);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Silent,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Incomplete = null);
 
     /// <summary>The result of a reset.</summary>
     /// <param name="Reset">Whether the bucket had any state to delete.</param>

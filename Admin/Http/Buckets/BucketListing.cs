@@ -42,7 +42,7 @@ internal sealed class BucketListing(IThrottle throttle, IRules rules, IBucketLis
     }
 
     private static Bodies.BucketPage BodyOf(string rule, BucketPage page, IEnumerable<Bodies.Bucket> buckets) =>
-        new(rule, buckets, page.Next, page.Silent.Count > 0 ? page.Silent : null);
+        new(rule, buckets, page.Next, page.Silent.Count > 0 ? page.Silent : null, page.Incomplete);
 
     /// <returns>Null if neither the history nor a bucket knows the id, or if another rule has its buckets now.</returns>
     private async Task<Bodies.BucketPage?> ListRestingAsync(string rule, string? after, int limit, CancellationToken cancellationToken)
