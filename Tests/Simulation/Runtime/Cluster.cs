@@ -169,6 +169,14 @@ internal sealed class Cluster
         DeclareDeadLater(silo, FoundByConnections);
     }
 
+    /// <summary>Ends a silo that was declared dead. It may have taken shards since, from a host that had not heard of that yet.</summary>
+    public void EndDeclaredDead(Silo silo)
+    {
+        var taken = silo.Get<OwnedBuckets>().Shards.All.Where(shard => shard.IsHeld).Select(shard => shard.Number);
+        Losses.Find(loss => loss.Silo == silo)?.KeptShards.ExceptWith(taken);
+        silo.Crash();
+    }
+
     /// <summary>Notes that all activations and rows of a silo have ended as in a crash.</summary>
     public void LoseMemoryOf(Silo silo)
     {

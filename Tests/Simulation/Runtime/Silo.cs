@@ -117,7 +117,7 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
 
         if (snapshot.GetSiloStatus(Address) == SiloStatus.Dead)
         {
-            After(TimeSpan.TicksPerMillisecond, "ends itself, because it was declared dead", Crash);
+            After(TimeSpan.TicksPerMillisecond, "ends itself, because it was declared dead", () => Cluster.EndDeclaredDead(this));
         }
     }
 
