@@ -47,7 +47,7 @@ internal sealed class Cluster
     /// <summary>Whether the application has its own directory cache, which knows no shards.</summary>
     public bool HasPlainCache { get; init; }
 
-    /// <summary>Whether all shards open ahead of their keys. That takes more events than a whole story.</summary>
+    /// <summary>Whether all shards open ahead of their keys, as in the product. Without it, far more openings meet a fault.</summary>
     public bool OpensUnusedShards { get; init; }
 
     /// <summary>How far the clocks of the machines are off at most, in ticks.</summary>

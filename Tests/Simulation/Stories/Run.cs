@@ -24,6 +24,7 @@ internal sealed class Run
             Regions = story.Regions,
             IsByMessage = story.IsByMessage,
             Mode = story.Mode,
+            OpensUnusedShards = story.Seed % 8 == 3,
             HasPlainCache = story.HasPlainCache,
             MaxQueuedBytes = story.MaxQueuedBytes,
         };
