@@ -13,6 +13,9 @@ internal sealed class SweepClock(IRecords records, RecordCodec codec, long start
     private (string? Tag, long At)? _known;
     private bool _hasReported;
 
+    /// <summary>Whether this silo has joined hosts that keep no mark. Their store is in use now, however old its last write is.</summary>
+    public bool HasJoinedUnmarked { get; init; }
+
     /// <summary>Advances the mark, and returns the latest instant that has provably passed.</summary>
     public async Task<long> AdvanceAsync(long now, CancellationToken cancellationToken)
     {
@@ -55,6 +58,11 @@ internal sealed class SweepClock(IRecords records, RecordCodec codec, long start
     /// <summary>Returns the mark for a store of an earlier release, or an imported one; null if it has no buckets.</summary>
     private async Task<ClockMark?> FindLastWriteAsync(long now, CancellationToken cancellationToken)
     {
+        if (HasJoinedUnmarked)
+        {
+            return new(now);
+        }
+
         var (latest, hasAny) = ((long?)null, false);
         await foreach (var page in records.PagesAsync(null, cancellationToken).ConfigureAwait(false))
         {

@@ -75,6 +75,18 @@ public sealed class RedisStorageTests : RedisApplication
     }
 
     [Fact]
+    public async Task Sweep_AfterJoiningAnIdleCluster_TrustsItsClock()
+    {
+        await StartAsync(Unadjusted);
+        await TakeAsync("slow");
+        await RestartAsync(Unadjusted, TimeSpan.FromHours(1));
+
+        await StartAsync(OneCall);
+
+        await Eventually.IsTrueAsync(() => KeysWith("/slow/") is [], "the sweep has deleted the ended records");
+    }
+
+    [Fact]
     public async Task Leftovers_BeforeTheirSweep_CanBeWrittenAndErased()
     {
         await StartAsync(Unadjusted);
