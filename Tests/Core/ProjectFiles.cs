@@ -7,7 +7,10 @@ internal static class ProjectFiles
 {
     /// <summary>The folders of the projects that users get.</summary>
     public static IReadOnlyList<string> Shipped { get; } =
-        ["Core", "AspNetCore", "Remote", "RuleFiles", "Admin", "Server", "Grains.Interfaces", "Grains", "Client", "Testing", "Silo", "Cli"];
+    [
+        "Core", "AspNetCore", "Remote", "RuleFiles", "Admin", "Server", "Grains.Interfaces", "Grains", "Client", "Persistence.Redis",
+        "Testing", "Silo", "Cli",
+    ];
 
     /// <summary>The folders of the projects that one references.</summary>
     public static IEnumerable<string> ReferencedBy(string folder) =>

@@ -17,7 +17,7 @@ var siloPort = builder.Configuration.GetValue("silo-port", 11111);
 builder.Host.UseOrleans(silo => silo
     .UseLocalhostClustering(siloPort, builder.Configuration.GetValue("gateway-port", 30000), new IPEndPoint(IPAddress.Loopback, siloPort))
 
-    // Rules, persisted buckets and queues are kept here. In production a storage that outlives the cluster, such as Redis.
+    // Rules, persisted buckets and queues are kept here. In production, call AddThrottleRedisStorage; see samples/RedisSilos.
     .AddMemoryGrainStorage(ThrottleProviders.Storage)
 
     // A cluster without rules begins with these. One that has rules keeps them; IRules.ReplaceAsync changes them at any silo.

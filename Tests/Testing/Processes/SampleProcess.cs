@@ -13,12 +13,18 @@ public sealed class SampleProcess : IAsyncDisposable
     /// <summary>A client of it.</summary>
     public HttpClient Client { get; }
 
-    /// <summary>Starts a sample that was built with the tests, with more arguments, and waits until it listens.</summary>
-    public static async Task<SampleProcess> StartAsync(string name, params string[] arguments)
+    /// <summary>Returns the path of a built sample.</summary>
+    public static string PathOf(string name)
     {
         // …/bin/Debug/net10.0/ of the tests: the sample was built in the same way.
         var build = Path.GetRelativePath(Path.Combine(AppContext.BaseDirectory, "..", ".."), AppContext.BaseDirectory);
-        var program = Path.Combine(Repository.Root, "samples", name, "bin", build, $"Throttle.Samples.{name}.dll");
+        return Path.Combine(Repository.Root, "samples", name, "bin", build, $"Throttle.Samples.{name}.dll");
+    }
+
+    /// <summary>Starts a sample that was built with the tests, with more arguments, and waits until it listens.</summary>
+    public static async Task<SampleProcess> StartAsync(string name, params string[] arguments)
+    {
+        var program = PathOf(name);
 
         // In its own folder: settings of the tests must not count.
         var process = TestProcess.StartIn(Path.GetDirectoryName(program)!, "dotnet", [program, "--urls", "http://127.0.0.1:0", .. arguments]);
