@@ -55,7 +55,7 @@ internal static class ClientExamples
         builder.UseOrleans(silo =>
         {
             silo.UseLocalhostClustering(); // In production, your clustering.
-            silo.AddMemoryGrainStorage(ThrottleProviders.Storage); // In production, a durable provider.
+            silo.AddMemoryGrainStorage(ThrottleProviders.Storage); // In production, AddThrottleRedisStorage.
             silo.AddThrottleGrains(options => options.FirstRules = new([LimitBy.TokenBucket("per-user", 10, "5/s", "user")]));
             silo.Services.AddThrottleClient();
             silo.Services.AddScoped<IWorkProcessor, Mailer>(); // Only for queued work.
@@ -146,7 +146,7 @@ internal static class ClientExamples
         await client.GetRules().SetAsync(LimitBy.TokenBucket("per-client", capacity: 20, refill: "10/s", "client"));
         await client.GetRules().SetAsync(LimitBy.Queue("mail", capacity: 100, drain: "1/s", "client") with
         {
-            Deliver = new() { Url = "http://127.0.0.1:9000/hook" }, // A server posts the work there. Your own silo calls its processor.
+            Deliver = new() { Url = "http://127.0.0.1:9000/hook" }, // A server posts the work there, and so does AddThrottleWebhooks.
         });
 
         // TokenBucketGrain owns one client's bucket, and refills it lazily.
