@@ -17,7 +17,6 @@ using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
 using Throttle.Persistence.Redis;
 using Throttle.Server.Hosting;
-using Throttle.Server.Http;
 using Throttle.Silo.Backups;
 using Throttle.Silo.Data;
 using Throttle.Silo.Stores;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Throttle.Core;
 using Throttle.Persistence.Redis;
-using Throttle.Server.Hosting;
 using Throttle.Silo.Backups;
 using Throttle.Silo.Stores;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Microsoft.Extensions.Logging;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 

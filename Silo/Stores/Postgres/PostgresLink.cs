@@ -21,7 +21,7 @@ internal sealed class PostgresLink : IAsyncDisposable
     private readonly NpgsqlDataSource _primary;
     private long _droppedAt;
 
-    /// <exception cref="StoreRefusedException">The settings do not fit together.</exception>
+    /// <exception cref="Grains.Stores.StoreRefusedException">The settings do not fit together.</exception>
     public PostgresLink(PostgresAddress address)
     {
         try

@@ -74,7 +74,7 @@ internal static class PostgresSchema
     /// <summary>Checks that the database has Throttle's tables. It needs no right to create anything once they exist.</summary>
     /// <param name="link">The database.</param>
     /// <param name="mayCreate">Whether to create the tables if none of them exists.</param>
-    /// <exception cref="StoreRefusedException">The tables are missing, are somebody else's, or are too new.</exception>
+    /// <exception cref="Grains.Stores.StoreRefusedException">The tables are missing, are somebody else's, or are too new.</exception>
     public static async Task RequireAsync(PostgresLink link, bool mayCreate)
     {
         var (isEmpty, isOurs) = (await link.QueryAsync(Inspect, [], row => (row.GetBoolean(0), row.GetBoolean(1))).ConfigureAwait(false))[0];

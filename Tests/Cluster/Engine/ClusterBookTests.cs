@@ -1,4 +1,3 @@
-using Throttle.Grains.Upkeep;
 using Throttle.Testing.Book;
 using Throttle.Tests.Cluster.Harness;
 using Throttle.Tests.Cluster.Lifetime;

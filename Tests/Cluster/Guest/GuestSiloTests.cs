@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -7,13 +6,11 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.GrainDirectory;
 using Throttle.Client;
-using Throttle.Client.Buckets;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Hosting;
 using Throttle.Grains.Ownership;
-using Throttle.Grains.Shards;
 using Throttle.Tests.Cluster.Harness;
 using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
 

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
 using Throttle.Core.Rules;
 using Throttle.Grains.Hosting;

@@ -1,9 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Persistence;
 using Throttle.Client;
-using Throttle.Core;
 using Throttle.Core.Audit;
-using Throttle.Core.Failures;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains.Stores;

@@ -6,7 +6,6 @@ using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Ownership;
-using Throttle.Grains.Upkeep;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;

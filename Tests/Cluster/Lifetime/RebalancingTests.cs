@@ -3,7 +3,6 @@ using Throttle.Client.Shards;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains.Ownership;
-using Throttle.Grains.Shards;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;

@@ -17,7 +17,6 @@ using Throttle.Grains;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
-using Throttle.Grains.Upkeep;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Membership;

@@ -9,7 +9,6 @@ using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains;
 using Throttle.Grains.Interfaces;
-using Throttle.Grains.Upkeep;
 using Throttle.Server.Regions;
 using Throttle.Tests.Cluster.Harness;
 

@@ -3,7 +3,6 @@ using Throttle.Core.Audit;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains.Membership;
-using Throttle.Grains.Upkeep;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Shards;

@@ -5,7 +5,6 @@ using Orleans.Storage;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
-using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;
 

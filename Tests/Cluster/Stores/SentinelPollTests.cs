@@ -1,7 +1,6 @@
 using System.Net;
 using Throttle.Core.Time;
 using Throttle.Persistence.Redis;
-using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;
 

@@ -2,7 +2,6 @@ using Npgsql;
 using Throttle.Core;
 using Throttle.Grains.Stores;
 using Throttle.Persistence.Redis;
-using Throttle.Server.Hosting;
 using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;

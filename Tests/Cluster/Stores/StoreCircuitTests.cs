@@ -1,6 +1,5 @@
 using Throttle.Grains.Storage;
 using Throttle.Grains.Stores;
-using Throttle.Silo.Stores;
 
 namespace Throttle.Tests.Cluster.Stores;
 

@@ -4,7 +4,6 @@ using Throttle.Core;
 using Throttle.Core.Audit;
 using Throttle.Core.Inline;
 using Throttle.Core.Rules;
-using Throttle.Grains.Upkeep;
 using Throttle.Silo.Data;
 using Throttle.Tests.Cluster.Harness;
 

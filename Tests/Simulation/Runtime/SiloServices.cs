@@ -11,7 +11,6 @@ using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Membership;
-using Throttle.Grains.Upkeep;
 
 namespace Throttle.Tests.Simulation.Runtime;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
-using Throttle.Persistence.Redis;
 using Throttle.Server;
 using Throttle.Server.Local;
 
