@@ -7,7 +7,8 @@ namespace Throttle.Client;
 /// <summary>Logs exceptions of Throttle's own calls that neither Orleans nor the called method explains. Safe for concurrent use.</summary>
 internal sealed partial class CallRejections(ILogger<CallRejections> log)
 {
-    private readonly FailureLog _failures = new((failure, target, thrown) => LogRejected(log, thrown, target, failure.Id), TimeProvider.System);
+    private readonly FailureLog _failures =
+        new((failure, target, thrown) => LogRejected(log, thrown, target, failure.Id), TimeProvider.System);
 
     /// <summary>Looks at the exception of a method that throws none by itself.</summary>
     /// <returns>Null if the exception is an ordinary failure of a silo or a connection.</returns>

@@ -30,7 +30,9 @@ namespace Throttle.Silo;
 /// <param name="store">The connection to Redis or PostgreSQL; null if the data is elsewhere.</param>
 /// <param name="data">The folder for the data of a silo that runs alone. If both are null, all data is in memory.</param>
 /// <param name="certificate">The certificate for the connections of the cluster; null if they are not encrypted.</param>
-internal sealed class SiloSetup(MemberOptions member, BucketOptions buckets, MemberAddresses addresses, SharedStore? store, DataFolder? data, CertificateFiles? certificate)
+internal sealed class SiloSetup(
+    MemberOptions member, BucketOptions buckets, MemberAddresses addresses, SharedStore? store, DataFolder? data,
+    CertificateFiles? certificate)
 {
     private const string StorageName = "throttle";
     private static readonly TimeSpan NoCollection = TimeSpan.FromDays(3650);

@@ -16,8 +16,8 @@ namespace Throttle.Grains.Hosting;
 /// <summary>Answers the calls of other silos.</summary>
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets,
-    BatchAnswers answers, ShardHomes homes, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost host,
-    SiloMemory memory, TwinGuard twins)
+    BatchAnswers answers, ShardHomes homes, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues,
+    ShardHost host, SiloMemory memory, TwinGuard twins)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -38,7 +38,8 @@ internal sealed class SiloAgent(
 
     public Task<bool?> ConsentAsync(int shard, SiloAddress opener, MembershipVersion members) => host.ConsentAsync(shard, opener, members);
 
-    public Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged) => host.TakePageAsync(shard, opener, acknowledged);
+    public Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged) =>
+        host.TakePageAsync(shard, opener, acknowledged);
 
     public Task<bool?[]> ConsentEachAsync(int[] shards, SiloAddress opener, MembershipVersion members) =>
         host.ConsentEachAsync(shards, opener, members);

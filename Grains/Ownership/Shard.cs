@@ -71,7 +71,9 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    /// <summary>Completes when the shard has opened, its last page is acknowledged, or its claim has ended. Read it before these facts.</summary>
+    /// <summary>
+    /// Completes when the shard has opened, its last page is acknowledged, or its claim has ended. Read it before these facts.
+    /// </summary>
     public Task Changed
     {
         get
@@ -198,7 +200,9 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         }
     }
 
-    /// <summary>Puts rows into the parcel, unless the opening that has asked for them has ended. Another silo may have opened the shard since.</summary>
+    /// <summary>
+    /// Puts rows into the parcel, unless the opening that has asked for them has ended. Another silo may have opened the shard since.
+    /// </summary>
     public bool TryReceive(object? claim, ShardPage page)
     {
         lock (_gate)

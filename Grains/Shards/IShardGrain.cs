@@ -1,7 +1,9 @@
 namespace Throttle.Grains.Shards;
 
 /// <summary>Decides which silo hosts the buckets of one shard: the silo on which Orleans activates it. Its key is the shard's number.</summary>
-/// <remarks>Only a cluster with a silo of 0.3.0 uses it. Orleans logs and traces each placement, and counts each activation as load.</remarks>
+/// <remarks>
+/// Only a cluster with a silo of 0.3.0 uses it. Orleans logs and traces each placement, and counts each activation as load.
+/// </remarks>
 [Alias("throttle.IShardGrain")]
 internal interface IShardGrain : IGrainWithIntegerKey
 {

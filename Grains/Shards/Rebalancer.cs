@@ -210,7 +210,7 @@ internal sealed partial class Rebalancer(
     }
 
     private IGrainContext? FindMisplacedGrain(Shard shard) =>
-        shard.Grain is { } grain && homes.Staying is { Length: > 0 } silos && !ShardHome.Of(shard.Number, silos).Equals(self.SiloAddress) ? grain : null;
+        shard.Grain is { } grain && homes.Staying.Length > 0 && !self.SiloAddress.Equals(homes.Find(shard.Number)) ? grain : null;
 
     [LoggerMessage(1, LogLevel.Warning, "Storage cannot be read, so this silo keeps the shards that belong on other silos until storage is back")]
     private static partial void LogPostponed(ILogger log);

@@ -8,8 +8,8 @@ using Throttle.Grains.Ownership;
 namespace Throttle.Grains.Shards;
 
 /// <summary>
-/// Knows the silo of each shard, from the openings that ask this silo and from the other hosts' lists. A wrong entry only costs a hop, because a bucket
-/// starts only where its shard is open. Safe for concurrent use.
+/// Knows the silo of each shard, from the openings that ask this silo and from the other hosts' lists. A wrong entry only costs
+/// a hop, because a bucket starts only where its shard is open. Safe for concurrent use.
 /// </summary>
 internal sealed class ShardDirectory(
     IServiceProvider services,
@@ -47,7 +47,8 @@ internal sealed class ShardDirectory(
             return self.SiloAddress;
         }
 
-        var host = shard.Claim is not null ? self.SiloAddress : _hosts[shard.Number] is { } known && !known.Equals(self.SiloAddress) ? known : null;
+        var other = _hosts[shard.Number] is { } known && !known.Equals(self.SiloAddress) ? known : null;
+        var host = shard.Claim is not null ? self.SiloAddress : other;
         return host is not null && membership.CurrentSnapshot.GetSiloStatus(host) == SiloStatus.Active ? host : null;
     }
 
@@ -58,7 +59,9 @@ internal sealed class ShardDirectory(
 
     public void Learn(int shard, SiloAddress host) => _hosts[shard] = host;
 
-    /// <summary>Looks for the shard's silo, and opens the shard if it has none. Concurrent callers share the call, and it never throws.</summary>
+    /// <summary>
+    /// Looks for the shard's silo, and opens the shard if it has none. Concurrent callers share the call, and it never throws.
+    /// </summary>
     public Task LocateAsync(Shard shard)
     {
         var located = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -5,7 +5,9 @@ using Orleans.Storage;
 
 namespace Throttle.Grains.Storage;
 
-/// <summary>The options of Orleans' Redis provider named <see cref="ThrottleProviders.Storage"/>, if the application has that package.</summary>
+/// <summary>
+/// The options of Orleans' Redis provider named <see cref="ThrottleProviders.Storage"/>, if the application has that package.
+/// </summary>
 internal static class RedisProvider
 {
     private static readonly Type? OptionsType = Type.GetType("Orleans.Persistence.RedisStorageOptions, Orleans.Persistence.Redis");
@@ -29,7 +31,8 @@ internal static class RedisProvider
         }
 
         var monitor = services.GetRequiredService(typeof(IOptionsMonitor<>).MakeGenericType(OptionsType));
-        var serializer = ((IOptionsMonitor<IStorageProviderSerializerOptions>)monitor).Get(ThrottleProviders.Storage).GrainStorageSerializer;
+        var options = ((IOptionsMonitor<IStorageProviderSerializerOptions>)monitor).Get(ThrottleProviders.Storage);
+        var serializer = options.GrainStorageSerializer;
         return serializer is RestoredRecordSerializer adjusted ? adjusted.Own : serializer;
     }
 

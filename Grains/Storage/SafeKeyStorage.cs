@@ -20,7 +20,8 @@ internal sealed class SafeKeyStorage(IGrainStorage inner) : IGrainStorage
     private static readonly SearchValues<byte> Plain = SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.:@|=+,"u8);
 
     // These keep any key. Redis must stay unchanged for another reason too: own silos can share it with servers.
-    private static readonly string[] ExactProviders = ["Orleans.Persistence.RedisGrainStorage", "Orleans.Storage.MemoryGrainStorage", "Throttle.Grains.Stores.RecordStorage"];
+    private static readonly string[] ExactProviders =
+        ["Orleans.Persistence.RedisGrainStorage", "Orleans.Storage.MemoryGrainStorage", "Throttle.Grains.Stores.RecordStorage"];
 
     /// <summary>Returns the provider itself if it keeps any key, and otherwise this class around it.</summary>
     public static IGrainStorage Around(IGrainStorage provider) =>

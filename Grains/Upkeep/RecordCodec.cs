@@ -57,7 +57,9 @@ internal sealed class RecordCodec(Serializer serializer, IGrainStorageSerializer
         }
     }
 
-    /// <summary>Deserializes a record; null if it is damaged or missing. A kind that this version does not know is returned as it is.</summary>
+    /// <summary>
+    /// Deserializes a record; null if it is damaged or missing. A kind that this version does not know is returned as it is.
+    /// </summary>
     public object? Read(RawRecord? raw) => raw is null ? null : Try<object>(() => raw.Name.Kind() switch
     {
         RecordNames.Bucket => Checked(raw.Name, ReadAs<BucketRecord>(raw)),

@@ -47,7 +47,8 @@ internal sealed partial class RecordSweep(
     private Task Start(CancellationToken cancellationToken)
     {
         instruments.Meter.CreateObservableCounter("throttle.records.expired", () => Volatile.Read(ref _expired), "{record}", "Stored records that the sweep has deleted.");
-        var clock = new SweepClock(records, codec, context.Clock.Now, mark => LogDoubt(log, Ticks.ToInstant(context.Clock.Now), Ticks.ToInstant(mark.Trusted)))
+        var clock = new SweepClock(
+            records, codec, context.Clock.Now, mark => LogDoubt(log, Ticks.ToInstant(context.Clock.Now), Ticks.ToInstant(mark.Trusted)))
         {
             HasJoinedUnmarked = hosts.ActiveHosts.Any(host => !SweepingHost.Is(host.Properties)),
         };

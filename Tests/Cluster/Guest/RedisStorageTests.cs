@@ -52,7 +52,8 @@ public sealed class RedisStorageTests : RedisApplication
     [Fact]
     public async Task Sweep_OfAJsonStore_DeletesEndedRecordsAndLeftoversAndNothingElse()
     {
-        string[] others = ["shop/state/cart/ada/state", "shop/state/throttle-cart/paid/ada/bucket", "x/state/throttle-token-bucket/paid/ada/bucket"];
+        string[] others =
+            ["shop/state/cart/ada/state", "shop/state/throttle-cart/paid/ada/bucket", "x/state/throttle-token-bucket/paid/ada/bucket"];
         foreach (var key in others)
         {
             await Client.GetDatabase().HashSetAsync(key, [new("etag", Guid.Empty.ToString("N")), new("data", "")]);

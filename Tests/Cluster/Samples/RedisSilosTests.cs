@@ -10,7 +10,8 @@ public sealed class RedisSilosTests
         string[] ports = ["first-port", "first-gateway", "second-port", "second-gateway"];
         var arguments = ports.Select(name => $"--{name}={FreePorts.Take()}");
 
-        var run = await TestProcess.RunAsync("dotnet", [SampleProcess.PathOf("RedisSilos"), "--redis", redis.ConnectionString, .. arguments]);
+        var run = await TestProcess.RunAsync(
+            "dotnet", [SampleProcess.PathOf("RedisSilos"), "--redis", redis.ConnectionString, .. arguments]);
 
         Assert.Equal(0, run.ExitCode);
         Assert.Contains("The client spends a credit: 98 left.", run.Output, StringComparison.Ordinal);

@@ -180,7 +180,9 @@ public sealed class HandoverTests
             },
         });
 
-    /// <summary>Counts the calls to Orleans' grain directory, the openings, and the requests whose silo has ended before their answer.</summary>
+    /// <summary>
+    /// Counts the calls to Orleans' grain directory, the openings, and the requests whose silo has ended before their answer.
+    /// </summary>
     private sealed class CallCount : IOutgoingGrainCallFilter
     {
         private int _buckets;

@@ -40,7 +40,8 @@ internal sealed class Agent(
 
     public Task<bool?> ConsentAsync(int shard, SiloAddress opener, MembershipVersion members) => host.ConsentAsync(shard, opener, members);
 
-    public Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged) => host.TakePageAsync(shard, opener, acknowledged);
+    public Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged) =>
+        host.TakePageAsync(shard, opener, acknowledged);
 
     public Task<bool?[]> ConsentEachAsync(int[] shards, SiloAddress opener, MembershipVersion members) =>
         host.ConsentEachAsync(shards, opener, members);
