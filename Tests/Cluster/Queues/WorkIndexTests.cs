@@ -19,7 +19,8 @@ public sealed class WorkIndexTests
     public async Task Queue_CollectedWhenItIsIdle_LeavesTheIndexAndComesBack()
     {
         var worker = new Worker();
-        await using var cluster = await ThrottleCluster.StartAsync(new() { Rules = [Mail], Processor = worker, Start = Yesterday });
+        await using var cluster = await ThrottleCluster.StartAsync(
+            new() { Rules = [Mail], Processor = worker, Start = Yesterday, Buckets = options => options.IsStoreSwept = true });
         var index = cluster.Client.GetGrain<IWorkIndexGrain>(WorkIndex.KeyOf("mail/1")).GetGrainId();
         await EnqueueAsync(cluster, "a");
         await DeliveredAsync(cluster, worker, "a");

@@ -47,7 +47,7 @@ public sealed class WorkWakingTests
     public async Task Waker_WhoseCallIsCancelledElsewhere_TriesAgain()
     {
         var (storage, worker, calls) = (await CrashWithWorkAsync(), new Worker(), 0);
-        var filter = new CallFilter(call => IsWakeOfIndex(call) && Interlocked.Increment(ref calls) <= WorkIndex.Parts
+        var filter = new CallFilter(call => IsWakeOfIndex(call) && Interlocked.Increment(ref calls) == 1
             ? throw new OperationCanceledException()
             : call.Invoke());
         await using var cluster = await ThrottleCluster.StartAsync(
@@ -69,7 +69,8 @@ public sealed class WorkWakingTests
         gates[late].Close();
 
         var editing = cluster.Rules.ReplaceAsync([.. cluster.Rules.Current.Rules.Select(rule => rule.Id == resumed.Id ? resumed : rule)]);
-        await Eventually.IsTrueAsync(() => Volatile.Read(ref answers) >= WorkIndex.Parts, "the first silo has made its round");
+        var usedParts = rules.DistinctBy(rule => WorkIndex.KeyOf($"{rule.Id}/1")).Count();
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref answers) >= usedParts, "the first silo has made its round");
         gates[late].Open();
         await editing;
 

@@ -54,6 +54,7 @@ public sealed class ServerSnapshotTests
     {
         await using var old = new DataServer();
         await old.StartAsync();
+        await old.SendAllAsync("POST /v1/queues/mail/a?id=1 {}");
         await old.StopAsync();
         var path = old.Folder.PathOf("rules.yaml");
         var text = await File.ReadAllTextAsync(path);
