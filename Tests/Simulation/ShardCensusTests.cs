@@ -14,9 +14,7 @@ public sealed class ShardCensusTests
         Assert.InRange(Cell(1), 0.6, 0.75);
         Assert.InRange(Cell(2), 0.001, 0.01);
         Assert.InRange(Cell(4), 900, 1_150);
-
-        // A new silo also asks once for every shard.
-        Assert.InRange((Cell(5) - 4_096) / Cell(4), 5, 10);
+        Assert.InRange(Cell(5) / Cell(4), 5, 10);
         Assert.InRange(Cell(7) / Cell(6), 5, 10);
         Assert.Equal(0, Cell(8));
 

@@ -120,6 +120,7 @@ internal static class WireSamples
         .Append(("SnapshotRecord", new SnapshotRecord { Entries = [Snapshot], Ended = ["a"], LatestLoss = 5, TakenBy = "b", QueuesStoredUntil = 6 }))
         .Append(("SnapshotPageRecord", new SnapshotPageRecord { Hash = "ab", Bytes = [1, 2, 255] }))
         .Concat(Enum.GetValues<MemoryPhase>().Select(phase => (Name: NameOf(phase), Value: (object)phase)))
+        .Append(("ShardList", new ShardList([0], [0, 4095])))
         .Append(("ShardMoves", new ShardMoves(5, [0, 4095], 7)))
         .Append(("RequestNoteWire", Note))
         .Append(("RuleDecisionWire", new RuleDecisionWire(new("a", [1], []), null, "k", Reply)))
