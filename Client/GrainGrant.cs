@@ -30,6 +30,11 @@ internal sealed class GrainGrant(IBucketGrain grain, BucketReply reply, InlineBu
             return false;
         }
 
+        if (!GrantNumbers.MayBeOf(grain.GetGrainId(), reply.GrantNumber))
+        {
+            throw new InvalidOperationException("The reply is from another bucket; return it to the rule and key that have granted it.");
+        }
+
         if (IsLease)
         {
             var ended = await RunAsync(new ReturnOp(reply.Grant), cancellationToken);

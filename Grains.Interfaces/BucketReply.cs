@@ -105,9 +105,10 @@ public readonly record struct BucketReply
     public int NextPermitSeconds { get; init; }
 
     /// <summary>Tells equal grants of one instant apart, so that each can be returned once; 0 if the reply does not tell.</summary>
+    /// <remarks>See <see cref="GrantNumbers"/>.</remarks>
     [Id(15)]
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public ushort GrantNumber { get; init; }
+    public uint GrantNumber { get; init; }
 
     /// <summary>The grant, which is needed to return the permits; the default value when refused.</summary>
     public Grant Grant => new(Permits, ValidAt, ExpiresAt, LeaseId);

@@ -23,7 +23,7 @@ internal sealed class BucketContext(
     IServiceProvider services, SiloContext silo, ClusterLosses losses, HandOver handOver, ThrottleInstruments instruments, OwnedBuckets owned)
 {
     private readonly ConcurrentDictionary<BucketOwner, bool> _followers = new();
-    private int _grants;
+    private uint _grants;
 
     /// <summary>The services that all grains of the silo share.</summary>
     public SiloContext Silo { get; } = silo;
@@ -77,8 +77,8 @@ internal sealed class BucketContext(
     public IStoredBuckets? Stored { get; } = services.GetService<IStoredBuckets>();
 
     /// <summary>Gives a reply with permits its <see cref="BucketReply.GrantNumber"/>.</summary>
-    public BucketReply Number(in BucketReply reply) =>
-        reply.Permits == 0 ? reply : reply with { GrantNumber = unchecked((ushort)Interlocked.Increment(ref _grants)) };
+    public BucketReply Number(GrainId bucket, in BucketReply reply) =>
+        reply.Permits == 0 ? reply : reply with { GrantNumber = GrantNumbers.Of(bucket, Interlocked.Increment(ref _grants)) };
 
     /// <summary>Registers a bucket that receives new rules at once, not only with its next call, or removes it.</summary>
     public void SetFollowing(BucketOwner owner, bool isFollowing)

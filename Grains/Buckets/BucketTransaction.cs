@@ -54,6 +54,6 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
         }
 
         owner.Direct.NoteCost(decision);
-        return owner.Context.Number(new(WithEndOfBlock(decision), owner.Key.Version, owner.Context.Silo.Owner));
+        return owner.Context.Number(owner.Activation.Id, new(WithEndOfBlock(decision), owner.Key.Version, owner.Context.Silo.Owner));
     }
 }

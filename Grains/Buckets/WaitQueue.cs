@@ -155,7 +155,7 @@ internal sealed class WaitQueue(BucketOwner owner)
         }
 
         Count(place, answer.Value);
-        return owner.Context.Number(new(answer.Value, owner.Key.Version));
+        return owner.Context.Number(owner.Activation.Id, new(answer.Value, owner.Key.Version));
     }
 
     private WaitReply EndCall(WaitPlace place, CancellationToken cancellationToken)

@@ -44,6 +44,22 @@ public sealed class GrainReturnAfterChangeTests
         Assert.Equal(6, (await bucket.GetStateAsync()).Remaining);
     }
 
+    [Fact]
+    public async Task Return_ToAnotherKey_ThrowsAndMakesNoCredits()
+    {
+        await using var application = new ApplicationCluster(Balance);
+        var grains = ApplicationCluster.GrainsOf(await application.StartAsync(application.AddThrottle));
+        var ofAda = await grains.GetTokenBucket("paid", "ada").AcquireAsync(5);
+        var ofInline = await grains.GetTokenBucket(Balance, "bob").AcquireAsync(5);
+        var bob = grains.GetTokenBucket("paid", "bob");
+        await bob.AcquireAsync(6);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(async () => await bob.ReturnAsync(ofAda));
+        await Assert.ThrowsAsync<InvalidOperationException>(async () => await bob.ReturnAsync(ofInline));
+
+        Assert.Equal(4, (await bob.GetStateAsync()).Remaining);
+    }
+
     private static Task RejectLongerFormAsync(IIncomingGrainCallContext call)
     {
         var wire = call.MethodName == "RunAsync" ? call.Request.GetArgument(0) as OpWire : null;
