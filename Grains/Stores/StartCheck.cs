@@ -1,10 +1,12 @@
+using Microsoft.Extensions.Logging;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 
 namespace Throttle.Grains.Stores;
 
 /// <summary>Ends the start of a silo whose store would make it answer with wrong balances or wrong rules.</summary>
-internal sealed class StartCheck(StoreSetup setup, RecordCodec codec) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed partial class StartCheck(StoreSetup setup, RecordCodec codec, ILogger<StartCheck> log)
+    : ILifecycleParticipant<ISiloLifecycle>
 {
     public const string UnfinishedImport = "An import into the store has not finished. Repeat 'throttle import' with the same file.";
 
@@ -22,7 +24,7 @@ internal sealed class StartCheck(StoreSetup setup, RecordCodec codec) : ILifecyc
     private async Task CheckAsync(Func<IRecords, CancellationToken, Task<string?>> findFault, CancellationToken cancellationToken)
     {
         var began = TimeProvider.System.GetTimestamp();
-        while (true)
+        for (var attempt = 0; ; attempt++)
         {
             try
             {
@@ -38,9 +40,13 @@ internal sealed class StartCheck(StoreSetup setup, RecordCodec codec) : ILifecyc
             {
                 throw new OrleansConfigurationException(e.Message);
             }
-            catch (IOException) when (TimeProvider.System.GetElapsedTime(began) < setup.StartTimeout)
+            catch (IOException e) when (TimeProvider.System.GetElapsedTime(began) < setup.StartTimeout)
             {
-                // A starting silo waits for its store.
+                if (attempt == 0)
+                {
+                    LogWaiting(log, e.Message, (long)setup.StartTimeout.TotalSeconds);
+                }
+
                 await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -67,4 +73,7 @@ internal sealed class StartCheck(StoreSetup setup, RecordCodec codec) : ILifecyc
 
         return null;
     }
+
+    [LoggerMessage(1, LogLevel.Warning, "{Problem} The start waits for up to {Seconds} s")]
+    private static partial void LogWaiting(ILogger log, string problem, long seconds);
 }

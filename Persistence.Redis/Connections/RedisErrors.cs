@@ -10,6 +10,9 @@ internal static class RedisErrors
     /// <summary>Whether a server that is no longer the primary would fail in this way.</summary>
     public static bool SuggestsNewPrimary(Exception e) => e is RedisConnectionException or TimeoutException || Says(e, "READONLY", "MASTERDOWN", "to a replica");
 
+    /// <summary>Whether the server lacks the database of the connection string.</summary>
+    public static bool LacksDatabase(Exception e) => Says(e, "database does not exist", "DB index is out of range");
+
     /// <summary>Whether an ACL forbids the command or its key, or the command was removed.</summary>
     public static bool IsForbidden(Exception e) => e is RedisException and not RedisConnectionException
         && Says(e, "NOPERM", "ACL failure", "user executing the script", "unknown command");

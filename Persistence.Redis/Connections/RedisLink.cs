@@ -58,6 +58,7 @@ internal sealed class RedisLink(RedisAddress address, IRedisConnection primary) 
 
     private static IOException Explain(RedisAddress address, Exception e) => e switch
     {
+        _ when RedisErrors.LacksDatabase(e) => address.Failure("it has no database of that number", isRefusal: true),
         RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure } =>
             address.Failure($"authentication failed; check {LoginOf(address.Options)}", isRefusal: true),
 

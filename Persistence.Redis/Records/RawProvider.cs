@@ -75,7 +75,7 @@ internal sealed class RawProvider(RedisGrainStorage provider)
             return new RedisException(answer);
         }
 
-        return new TimeoutException();
+        return RedisErrors.LacksDatabase(e) ? new RedisException("The database does not exist.") : new TimeoutException();
     }
 
     private async Task<string?> TryWriteAsync(RecordName name, string? expected, byte[] value)

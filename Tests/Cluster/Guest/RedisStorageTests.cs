@@ -137,6 +137,7 @@ public sealed class RedisStorageTests : RedisApplication
     public async Task Start_ThatWouldMissRecords_EndsWithTheCause()
     {
         await RefusesAsync("neither HOST:PORT", silo => silo.AddThrottleRedisStorage("not a host"));
+        await RefusesAsync("no database", silo => silo.AddThrottleRedisStorage($"{Redis.ConnectionString},defaultDatabase=99"));
         await RefusesAsync("GetStorageKey", silo =>
         {
             OneCall(silo);
