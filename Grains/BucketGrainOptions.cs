@@ -96,6 +96,9 @@ public sealed class BucketGrainOptions
     /// <summary>Whether to log that edited <see cref="FirstRules"/> have no effect. A server's may be the samples, or a file that it follows.</summary>
     internal bool WarnsOfIgnoredRules { get; set; } = true;
 
+    /// <summary>Whether to log that the storage cannot be swept. The test kit's ends with its test.</summary>
+    internal bool WarnsOfUnsweptStorage { get; set; } = true;
+
     /// <summary>The seed of the random numbers that spread retries over time; null for a random one.</summary>
     internal int? JitterSeed { get; set; }
 

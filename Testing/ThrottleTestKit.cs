@@ -50,7 +50,7 @@ public sealed class ThrottleTestKit
 
     internal void AddTo(ISiloBuilder silo)
     {
-        var services = silo.AddThrottleGrains().AddThrottleCallFilter().Services;
+        var services = silo.AddThrottleGrains(options => options.WarnsOfUnsweptStorage = false).AddThrottleCallFilter().Services;
         services.PostConfigure<BucketGrainOptions>(options => options.FirstRules = _rules.Rules.IsEmpty ? options.FirstRules : _rules);
         services.TryAddKeyedSingleton<IGrainStorage>(ThrottleProviders.Storage, (provider, _) => new SharedStorage(_records, provider.GetRequiredService<Serializer>()));
         services.AddScoped<IWorkProcessor>(provider => new WorkRecorder(_deliveries, provider));

@@ -5,14 +5,14 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Hosting;
 
 /// <summary>Says at the start that the silo's provider cannot list its records.</summary>
-internal sealed partial class UnsweptStorageNotice(IServiceProvider services, ILogger<UnsweptStorageNotice> log)
+internal sealed partial class UnsweptStorageNotice(IServiceProvider services, SiloContext silo, ILogger<UnsweptStorageNotice> log)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     public void Participate(ISiloLifecycle lifecycle)
     {
-        if (services.GetService<IRecords>() is null)
+        if (silo.Options.WarnsOfUnsweptStorage && services.GetService<IRecords>() is null)
         {
-            var level = GrainStorage.IsInMemory(services) ? LogLevel.Information : LogLevel.Warning;
+            var level = silo.IsStorageInMemory ? LogLevel.Information : LogLevel.Warning;
             var provider = GrainStorage.Of(services).GetType().Name;
             LogUnswept(log, level, provider);
         }
