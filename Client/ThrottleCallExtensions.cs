@@ -16,8 +16,12 @@ public static class ThrottleCallExtensions
     public static bool IsThrottleCall(this IGrainCallContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return AreOurs.GetOrAdd(
-            context.Request.GetInterfaceType(),
-            static type => type.Assembly.GetName().Name is "Throttle.Grains" or "Throttle.Grains.Interfaces");
+
+        // Orleans makes the ticks of a grain's timer through an interface of its own.
+        var target = (context as IIncomingGrainCallContext)?.TargetContext.GrainInstance;
+        return IsOurs(context.Request.GetInterfaceType()) || (target is not null && IsOurs(target.GetType()));
     }
+
+    private static bool IsOurs(Type type) =>
+        AreOurs.GetOrAdd(type, static unknown => unknown.Assembly.GetName().Name is "Throttle.Grains" or "Throttle.Grains.Interfaces");
 }

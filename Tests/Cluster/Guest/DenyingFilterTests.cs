@@ -49,6 +49,30 @@ public sealed class DenyingFilterTests
         Assert.Equal(2, (await GrainsOf(silo).GetTokenBucket("api", "ada").AcquireAsync()).Remaining);
     }
 
+    [Fact]
+    public async Task Filter_ThatRejectsOtherTimers_LetsQueuesDrain()
+    {
+        await using var app = new ApplicationCluster(LimitBy.Queue("mail", 10, "1/s", "user"));
+        var silo = await app.StartAsync(silo => app.AddThrottle(silo.AddIncomingGrainCallFilter(call =>
+        {
+            var isTick = call.InterfaceName.Contains("Timer", StringComparison.Ordinal);
+            return isTick && !call.IsThrottleCall() ? throw new UnauthorizedAccessException() : call.Invoke();
+        })));
+
+        foreach (var id in (string[])["a", "b", "c"])
+        {
+            await GrainsOf(silo).GetLeakyBucket("mail", "ada").EnqueueAsync(id, "");
+        }
+
+        await Eventually.IsTrueAsync(
+            () =>
+            {
+                app.Time.Advance(TimeSpan.FromMilliseconds(100));
+                return app.Worker.Of("ada").Contains("c");
+            },
+            "the timer has drained the queue");
+    }
+
     private static bool NamesThePredicate(string warning) => warning.Contains("IsThrottleCall", StringComparison.Ordinal);
 
     private static void AddFilter(ISiloBuilder silo)
@@ -56,8 +80,8 @@ public sealed class DenyingFilterTests
         // snippet: denying call filter
         silo.AddIncomingGrainCallFilter(call =>
         {
-            var isSystemCall = call.IsThrottleCall() || call.InterfaceName.StartsWith("Orleans.", StringComparison.Ordinal);
-            if (!isSystemCall && RequestContext.Get("tenant") is null)
+            var isOrleansCall = call.InterfaceMethod.DeclaringType!.FullName!.StartsWith("Orleans.", StringComparison.Ordinal);
+            if (!isOrleansCall && !call.IsThrottleCall() && RequestContext.Get("tenant") is null)
             {
                 throw new UnauthorizedAccessException();
             }
