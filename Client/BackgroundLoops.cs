@@ -76,6 +76,9 @@ internal sealed partial class BackgroundLoops(TimeProvider time, ILogger log, Ca
     private async Task SuperviseAsync(string job, Func<Task> loop)
     {
         using var upkeep = ThrottleTraces.StartUpkeep();
+
+        // Orleans passes a parent on only from a span that it has started. Without one, the called silo would begin a trace.
+        RequestContext.Set("traceparent", upkeep.Id!);
         long? loggedAt = null;
         while (!Stopping.IsCancellationRequested)
         {

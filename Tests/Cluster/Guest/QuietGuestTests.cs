@@ -98,6 +98,24 @@ public sealed class QuietGuestTests : IAsyncLifetime
         Assert.DoesNotContain(_app.Warnings, warning => warning.Contains("usage", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Poll_OfTheRules_TellsItsTargetNotToSample()
+    {
+        var parent = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await _app.StartAsync(silo => AddLazily(silo.AddIncomingGrainCallFilter(call =>
+        {
+            if (call.MethodName == nameof(IRuleGrain.WatchAsync))
+            {
+                parent.TrySetResult(RequestContext.Get("traceparent") as string);
+            }
+
+            return call.Invoke();
+        })));
+
+        await Eventually.IsTrueAsync(() => parent.Task.IsCompleted, "the silo polls its rules");
+        Assert.EndsWith("-00", await parent.Task, StringComparison.Ordinal);
+    }
+
     private static async Task<long> TakeAsync(InProcessSiloHandle silo)
     {
         var calls = Enumerable.Range(0, 50).Select(user => GrainsOf(silo).GetTokenBucket("api", $"{user}").AcquireAsync().AsTask());
