@@ -28,11 +28,27 @@ public sealed class ConsoleEngineTests
         Assert.Equal("olga", (await app.CallAsync("GET", "v1/history")).GetProperty("versions")[0].GetProperty("author").GetString());
         Assert.Equal("olga", (await app.CallAsync("GET", "v1/audit")).GetProperty("entries")[0].GetProperty("author").GetString());
         await app.CallAsync("GET", "v1/cluster", status: statusOfLists);
+        await app.CallAsync("GET", "v1/top", status: statusOfLists);
         await app.CallAsync("GET", "v1/buckets/open", status: statusOfLists);
         foreach (var path in new[] { "health/ready", "v1/rules", "v1/usage", "v1/search?key=acme", "v1/queues/mail/a", "v1/failed/mail" })
         {
             await app.CallAsync("GET", path);
         }
+    }
+
+    [Fact]
+    public async Task ListAndErasure_OnAStorageThatCannotList_SayThatTheyMayMissBuckets()
+    {
+        await using var deployment = new Deployment(EngineKind.OwnSilo);
+        await using var app = new ConsoleApplication { AddEngine = builder => deployment.Register(builder, _ => { }) };
+        await app.StartAsync();
+        await app.CallAsync("PUT", "v1/rules/paid", "key: [to]\nlimit: { algorithm: credits, max: 5 }", 201);
+
+        var list = await app.CallAsync("GET", "v1/buckets/paid");
+        var erasure = await app.CallAsync("POST", "v1/erase", """{"value":"acme"}""");
+
+        Assert.Contains("AddThrottleRedisStorage", list.GetProperty("incomplete").GetString(), StringComparison.Ordinal);
+        Assert.Contains("cannot be searched", erasure.GetProperty("warning").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]

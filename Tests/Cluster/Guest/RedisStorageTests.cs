@@ -1,7 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Persistence;
+using StackExchange.Redis;
 using Throttle.Client;
 using Throttle.Core.Audit;
+using Throttle.Core.Failures;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains.Stores;
@@ -116,6 +118,54 @@ public sealed class RedisStorageTests : RedisApplication
         Assert.Equal(97, await TakeAsync("paid"));
         Assert.True(Client.IsConnected);
         Assert.DoesNotContain(App.Warnings, warning => warning.Contains("swept", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Sentinel_AfterAFailover_LeadsTheProviderToTheNewPrimary()
+    {
+        await using var primary = await RedisServer.StartAsync("--repl-diskless-sync-delay", "0");
+        await using var replica = await RedisServer.StartAsync("--replicaof", "127.0.0.1", $"{primary.Port}");
+        await using var sentinel = await RedisServer.StartAsync("--sentinel");
+        await sentinel.TellAsync($"SENTINEL MONITOR main 127.0.0.1 {primary.Port} 1");
+        var host = await StartAsync(silo => silo.AddThrottleRedisStorage($"{sentinel.ConnectionString},serviceName=main"));
+        await TakeAsync("paid");
+        await primary.TellAsync("SET replicated yes");
+        await replica.WaitForAsync("EXISTS replicated", ":1");
+
+        await primary.StopAsync();
+        await replica.TellAsync("REPLICAOF NO ONE");
+        await sentinel.TellAsync($"SENTINEL REMOVE main\r\nSENTINEL MONITOR main 127.0.0.1 {replica.Port} 1");
+
+        var probe = Grains.GetTokenBucket("paid", "probe");
+        await Eventually.IsTrueAsync(async () => (await probe.AcquireAsync()).IsAllowed, "the new primary takes writes");
+        Assert.Equal(98, await TakeAsync("paid"));
+        await App.StopAsync(host);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task RedisCluster_ThroughTheApplicationsMultiplexer_IsListedOrWarnedOf(bool allowsAdmin)
+    {
+        await using var cluster = await RedisCluster.StartAsync();
+        await using var own = await ConnectionMultiplexer.ConnectAsync($"{cluster.First.ConnectionString},allowAdmin={allowsAdmin}");
+        await StartAsync(silo => silo.AddThrottleRedisStorage(own));
+        await TakeAsync("paid");
+        await RestartAsync(silo => silo.AddThrottleRedisStorage(own));
+
+        var listing = Services.GetRequiredService<IBucketList>().ListAsync("paid", null, 100).AsTask();
+
+        if (allowsAdmin)
+        {
+            Assert.Equal(20, (await listing)!.Buckets.Count);
+        }
+        else
+        {
+            await Assert.ThrowsAsync<FailureException>(() => listing);
+        }
+
+        Assert.Equal(!allowsAdmin, App.Warnings.Any(warning => warning.Contains("allowAdmin", StringComparison.Ordinal)));
+        await App.StopAsync(App.Silos.Single());
     }
 
     [Fact]
