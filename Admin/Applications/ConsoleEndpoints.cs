@@ -19,7 +19,7 @@ namespace Throttle.Server.Applications;
 internal sealed class ConsoleEndpoints(IServiceProvider services)
 {
     private const string NoActivity =
-        "This application does not remember recent decisions. Map the console in a silo, and set MonitoredKeys in all silos.";
+        "This application does not remember recent decisions. Map the console in a silo, and call AddThrottleConsole in all silos.";
 
     private readonly NodeHealth _health = ActivatorUtilities.CreateInstance<NodeHealth>(services);
 
@@ -87,7 +87,7 @@ internal sealed class ConsoleEndpoints(IServiceProvider services)
     {
         "live" or "tail" or "series" or "top" when Lacks<IRecentDecisions>() => NoActivity,
         "cluster" when Lacks<INodes>() => "This application does not know the nodes. Map the console in a silo to see them.",
-        "erase" when Lacks<IErasure>() => "This application cannot erase a customer. That needs a silo whose store can list its records.",
+        "erase" when Lacks<IErasure>() => "This application cannot erase a customer. Map the console in a silo with AddThrottleGrains.",
         "queues" or "failed" when Lacks<IWorkQueues>() => "This application has no IWorkQueues.",
         "usage" when Lacks<IUsage>() => "This application has no IUsage.",
         _ => null,
