@@ -48,7 +48,7 @@ internal sealed partial class LeftQueues(SiloContext silo)
 
     private async Task ListAsync(IGrouping<string, string> part, CancellationToken cancellationToken)
     {
-        var name = new RecordName("work-index", "throttle-work-index", part.Key);
+        var name = WorkIndex.RecordOf(part.Key);
         await _storage.ChangeAsync<WorkIndexRecord>(name, AddQueues, cancellationToken).ConfigureAwait(false);
 
         WorkIndexRecord AddQueues(WorkIndexRecord? listed) =>

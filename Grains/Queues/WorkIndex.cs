@@ -1,4 +1,5 @@
 using System.Globalization;
+using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Queues;
 
@@ -37,6 +38,9 @@ internal static class WorkIndex
 
         return KeyOf((int)(hash % Parts));
     }
+
+    /// <summary>Returns the name of a partition's record.</summary>
+    public static RecordName RecordOf(string part) => new("work-index", "throttle-work-index", part);
 
     private static string KeyOf(int part) => part.ToString(CultureInfo.InvariantCulture);
 }

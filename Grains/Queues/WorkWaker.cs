@@ -145,8 +145,8 @@ internal sealed partial class WorkWaker(
             return true;
         }
 
-        var grain = GrainId.Create("throttle-work-index", part);
-        var record = new RecordStore<WorkIndexRecord>(context.Storage, "work-index", grain, static (_, _) => false);
+        var name = WorkIndex.RecordOf(part);
+        var record = new RecordStore<WorkIndexRecord>(context.Storage, name.State, name.GrainId, static (_, _) => false);
         if (await record.ReadAsync().WaitAsync(LongestRead, context.RealTime, _loops.Stopping).ConfigureAwait(false) is null)
         {
             return false;

@@ -59,7 +59,7 @@ internal static class RecordNames
 
     public static RecordName OfBucket(Rule rule, string key) => new(Bucket, rule.Limit is QueueSpec ? QueueGrain : TokenGrain, BucketGrainKey.Of(rule.BucketsId, key));
 
-    public static RecordName OfIndex(string part) => new(WorkIndex, "throttle-work-index", part);
+    public static RecordName OfIndex(string part) => Queues.WorkIndex.RecordOf(part);
 
     /// <summary>Whether a record is a page, which counts only while the record of its bucket, queue or snapshot names it.</summary>
     public static bool IsPage(this RecordName name) => name.Kind() is Ids or Items or SnapshotStore.PageKind;
