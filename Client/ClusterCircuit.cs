@@ -16,7 +16,7 @@ internal sealed partial class ClusterCircuit(
     IOptions<ThrottleClientOptions> options,
     [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time,
     ILogger<ClusterCircuit> log,
-    CallRejections? rejections = null) : IClusterConnectionStatusObserver, IDisposable
+    CallRejections rejections) : IClusterConnectionStatusObserver, IDisposable
 {
     // A client reaches each grain through one gateway, so probes take turns among several grains.
     private const int ProbedGrains = 16;
@@ -138,7 +138,7 @@ internal sealed partial class ClusterCircuit(
         catch (Exception e)
         {
             // The next probe may take another gateway.
-            rejections?.Note("the cluster", e);
+            rejections.Note("the cluster", e);
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed partial class SiloContext(
     /// <inheritdoc cref="GrainStorage.IsInMemory"/>
     public bool IsStorageInMemory { get; } = GrainStorage.IsInMemory(services);
 
-    /// <summary>Whether the storage holds only writes of hosts that still run. Each read of it is a grain call, so worth sparing.</summary>
+    /// <summary>Whether the storage is in memory, and no host has ended yet. It then holds no records of an earlier host.</summary>
     public bool IsStorageAsNewAsHosts =>
         IsStorageInMemory && !membership.CurrentSnapshot.Members.Values.Any(member => member.Status.IsTerminating());
 

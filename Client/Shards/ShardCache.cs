@@ -31,7 +31,8 @@ internal sealed class ShardCache(IServiceProvider services, IOptions<GrainDirect
             return _others.LookUp(key, out result, out version);
         }
 
-        (result, version) = (Routes.Find(shard) is { } silo ? new() { GrainId = key, SiloAddress = silo } : null, 0);
+        result = Routes.Find(shard) is { } silo ? new() { GrainId = key, SiloAddress = silo } : null;
+        version = 0;
         return result is not null;
     }
 

@@ -36,7 +36,7 @@ internal sealed class ShardDirectory(
     /// <summary>Whether the cluster may have a silo of 0.3.0, which finds and moves a shard by its <see cref="IShardGrain"/>.</summary>
     public bool UsesGrains => !format.Has(ClusterFormat.GrainlessShards);
 
-    // It needs this class, so it is no constructor parameter.
+    // ShardHost depends on this class, so it cannot be a constructor parameter.
     private ShardHost Host => field ??= services.GetRequiredService<ShardHost>();
 
     /// <summary>Returns the active silo on which a shard is open or opening; null if that is not known.</summary>

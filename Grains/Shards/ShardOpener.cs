@@ -1,4 +1,3 @@
-using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
@@ -13,7 +12,7 @@ namespace Throttle.Grains.Shards;
 /// </remarks>
 internal sealed class ShardOpener(
     SiloContext silo, SiloAgents agents, HostMembership hosts, ClusterLosses losses, SiloMemory memory, OwnedBuckets owned,
-    ShardDirectory directory, ShardHomes homes, ClusterFormat format, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
+    ShardDirectory directory, ShardHomes homes, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
 {
     private const int MostPatienceSeconds = 5;
 
@@ -117,7 +116,7 @@ internal sealed class ShardOpener(
     /// <summary>Ends the claims that have succeeded, and those that could keep another silo's opening from ending.</summary>
     private void EndClaims(Shard[] shards, object claim)
     {
-        var mayRepeat = format.Has(ClusterFormat.GrainlessShards);
+        var mayRepeat = !directory.UsesGrains;
         foreach (var shard in shards)
         {
             if (shard.State == ShardState.Open || !mayRepeat || !self.SiloAddress.Equals(homes.Find(shard.Number)))

@@ -45,9 +45,13 @@ internal sealed class HttpReplay(AnswerReplay replay, bool isEdit, RequestDelega
             body = await CaptureAsync(context, content).ConfigureAwait(false);
 
             // A refusal in Envoy's protocol has counted the hits, too.
-            return response.StatusCode is >= 400 and not 429 ? null
-                : Pack(response, foreign, body) is var whole && (!isEdit || whole.Length <= MaxStoredBytes) ? whole
-                : Pack(response, foreign, []);
+            if (response.StatusCode is >= 400 and not 429)
+            {
+                return null;
+            }
+
+            var whole = Pack(response, foreign, body);
+            return !isEdit || whole.Length <= MaxStoredBytes ? whole : Pack(response, foreign, []);
         }).ConfigureAwait(false);
         body = stored is null ? body : Unpack(stored, response);
         if (response.StatusCode != StatusCodes.Status204NoContent)
