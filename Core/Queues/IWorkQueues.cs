@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Throttle.Core.Queues;
 
 /// <summary>
@@ -36,4 +38,51 @@ public interface IWorkQueues
 
     /// <summary>Deletes a permanently failed item.</summary>
     ValueTask<WorkEdit> RemoveFailedAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default);
+
+    /// <summary>Lists the dead letters of one key, the oldest first, without holding all of them in memory.</summary>
+    /// <param name="ruleId">The id of the rule.</param>
+    /// <param name="key">The key of the queue.</param>
+    /// <param name="failedAfter">
+    /// Only dead letters with a later <see cref="WorkItem.FailedAt"/> are listed. That value is unique within a key; 0 lists all.
+    /// </param>
+    /// <param name="cancellationToken">Ends the list.</param>
+    async IAsyncEnumerable<WorkItem> ReadDeadLettersAsync(
+        string ruleId, string key, long failedAfter = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var letters = await ListFailedAsync(ruleId, key, cancellationToken).ConfigureAwait(false);
+        foreach (var letter in letters.Where(letter => letter.FailedAt > failedAfter))
+        {
+            yield return letter;
+        }
+    }
+
+    /// <summary>
+    /// Retries all dead letters of one key, however many they are. They join the queue as it has room, the oldest first, and are listed
+    /// as dead letters until then.
+    /// </summary>
+    /// <returns>The number of dead letters.</returns>
+    /// <exception cref="NotSupportedException">An implementation from outside of Throttle lacks this method.</exception>
+    ValueTask<long> RetryDeadLettersAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot retry all dead letters.");
+
+    /// <summary>Retries the dead letters of all keys of a rule. After an exception, some keys may be done; repeat the call.</summary>
+    /// <inheritdoc cref="RetryDeadLettersAsync(string, string, CancellationToken)"/>
+    ValueTask<long> RetryDeadLettersAsync(string ruleId, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot retry all dead letters.");
+
+    /// <summary>Deletes all dead letters of one key.</summary>
+    /// <inheritdoc cref="RetryDeadLettersAsync(string, string, CancellationToken)"/>
+    ValueTask<long> RemoveDeadLettersAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot remove all dead letters.");
+
+    /// <summary>Deletes the dead letters of all keys of a rule. After an exception, some keys may be done; repeat the call.</summary>
+    /// <inheritdoc cref="RetryDeadLettersAsync(string, string, CancellationToken)"/>
+    ValueTask<long> RemoveDeadLettersAsync(string ruleId, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot remove all dead letters.");
+
+    /// <summary>Cancels all items of a queue that are not being delivered. Its dead letters stay, and a retry of them ends.</summary>
+    /// <returns>The number of cancelled items.</returns>
+    /// <exception cref="NotSupportedException">An implementation from outside of Throttle lacks this method.</exception>
+    ValueTask<long> ClearAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot clear a queue.");
 }

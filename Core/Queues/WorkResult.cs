@@ -22,6 +22,9 @@ public readonly record struct WorkResult
     /// <summary>The exception that ended the attempt, for the log; null if there was none.</summary>
     internal Exception? Exception { get; init; }
 
+    /// <summary>Whether the receiver is at its rate limit. Without a <see cref="RetryAfter"/>, the backoff then pauses the queue.</summary>
+    internal bool IsRateLimited { get; init; }
+
     /// <summary>The work must be tried again, unless the rule's maximum number of attempts is reached.</summary>
     /// <param name="reason">The reason for the failure, for people.</param>
     /// <param name="retryAfter">

@@ -29,4 +29,13 @@ public readonly record struct WorkStatus
 
     /// <summary>The number of permanently failed items.</summary>
     public int Failed { get; init; }
+
+    /// <summary>The number of those that wait for room in the queue after a retry of all dead letters.</summary>
+    public int Retrying { get; init; }
+
+    /// <summary>The number of items that are being delivered.</summary>
+    public int Delivering { get; init; }
+
+    /// <summary>Tells why the queue does not reach its drain, and names the field or the call that helps; null if it does.</summary>
+    public string? Warning { get; init; }
 }

@@ -25,6 +25,9 @@ public sealed record Delivery
     /// <summary>The longest <see cref="BackoffTicks"/>: 1 hour.</summary>
     public const long MaxBackoffTicks = TimeSpan.TicksPerHour;
 
+    /// <summary>The largest value of <see cref="Concurrency"/>.</summary>
+    public const int MaxConcurrency = 1_000;
+
     /// <summary>The settings of rules that do not configure delivery.</summary>
     public static Delivery Default { get; } = new();
 
@@ -46,6 +49,24 @@ public sealed record Delivery
     /// <summary>The same as <see cref="BackoffTicks"/>: 1 ms to 1 hour, 1 s by default.</summary>
     public TimeSpan Backoff { get => new(BackoffTicks); init => BackoffTicks = value.Ticks; }
 
+    /// <summary>
+    /// The most deliveries of one key that are under way at a time: 1 to <see cref="MaxConcurrency"/>, 1 by default. With more than 1,
+    /// other items pass an item that waits for a retry.
+    /// </summary>
+    public int Concurrency { get; init; } = 1;
+
+    /// <summary>Whether the queues accept work, and deliver none.</summary>
+    public bool Paused { get; init; }
+
+    /// <summary>How long a dead letter is kept: 1 minute to 400 days, 14 days by default. The newest 100 of a key stay longer.</summary>
+    public TimeSpan Retention { get; init; } = TimeSpan.FromDays(14);
+
+    /// <summary>
+    /// The id of another rule that each attempt must pass, or null. That rule gets the key attributes of the queue. A refusal delays the
+    /// item, and costs no attempt.
+    /// </summary>
+    public string? CountsAgainst { get; init; }
+
     /// <summary>Describes the delivery as a field of a rule.</summary>
     internal static GroupKind<Delivery> Kind { get; } = new(
         new(
@@ -59,9 +80,41 @@ public sealed record Delivery
                 (d, v) => d with { Attempts = (int)Math.Clamp(v, int.MinValue, int.MaxValue) },
                 "How often delivery is tried, the first time included."),
             new Field<Delivery, long>(
-                "backoff", new DurationKind(MinBackoffTicks, MaxBackoffTicks), d => d.BackoffTicks, (d, v) => d with { BackoffTicks = v }, "The time before the second attempt; it doubles, up to an hour.")),
+                "backoff", new DurationKind(MinBackoffTicks, MaxBackoffTicks), d => d.BackoffTicks, (d, v) => d with { BackoffTicks = v }, "The time before the second attempt; it doubles, up to an hour."),
+            new Field<Delivery, long>(
+                "concurrency",
+                new NumberKind(1, MaxConcurrency),
+                d => d.Concurrency,
+                (d, v) => d with { Concurrency = (int)Math.Clamp(v, int.MinValue, int.MaxValue) },
+                "The most deliveries of one key that are under way at a time.")
+            {
+                IsExtension = true,
+            },
+            new Field<Delivery, bool>(
+                "paused", Kinds.Flag, d => d.Paused, (d, v) => d with { Paused = v }, "Whether the queues accept work, and deliver none.")
+            {
+                IsExtension = true,
+            },
+            new Field<Delivery, long>(
+                "retention",
+                new DurationKind(TimeSpan.TicksPerMinute, Limits.MaxPeriodTicks),
+                d => d.Retention.Ticks,
+                (d, v) => d with { Retention = new(v) },
+                "How long a dead letter is kept. The newest 100 of a key stay longer.")
+            {
+                IsExtension = true,
+            },
+            new Field<Delivery, string?>(
+                "counts-against",
+                new TextKind("id", "all-mail", id => RuleFields.IdFaultOf(id)),
+                d => d.CountsAgainst,
+                (d, v) => d with { CountsAgainst = v },
+                "Another rule that each attempt must pass. A refusal delays the item.")
+            {
+                IsExtension = true,
+            }),
         new(),
-        "with url, timeout, attempts and backoff");
+        "with url, timeout, attempts, backoff, concurrency, paused, retention and counts-against");
 
     private static string? UrlFault(string url)
     {
