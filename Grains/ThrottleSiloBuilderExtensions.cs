@@ -117,6 +117,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<RuleRollout>(provider, provider.GetService<ContactClock>()?.Time ?? TimeProvider.System));
         services.TryAddSingleton<IStorageProbe, StorageProbe>();
         services.TryAddSingleton<QueueMemory>();
+        services.TryAddSingleton<QueueContext>();
         services.TryAddSingleton<ParkedQueues>();
         services.TryAddSingleton<Presumptions>();
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<Presumptions>());

@@ -1,17 +1,13 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.AspNetCore.Queues;
 using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
-using Throttle.Core.Queues;
 using Throttle.Core.Regions;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
-using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Shards;
 using Throttle.Grains.Storage;
@@ -40,10 +36,6 @@ internal sealed class BucketContext(
 
     public SiloMemory Memory => field ??= services.GetRequiredService<SiloMemory>();
 
-    public LeftQueues LeftQueues => field ??= services.GetRequiredService<LeftQueues>();
-
-    public ParkedQueues ParkedQueues => field ??= services.GetRequiredService<ParkedQueues>();
-
     public ShardDirectory Shards => field ??= services.GetRequiredService<ShardDirectory>();
 
     public HandOver HandOver { get; } = handOver;
@@ -51,17 +43,6 @@ internal sealed class BucketContext(
     /// <summary>Counts permits for other regions; null if the cluster has no region.</summary>
     public RegionReporter? Region { get; } = services.GetService<IPeerExchange>() is null ? null : services.GetRequiredService<RegionReporter>();
 
-    /// <summary>Processes the work of queues.</summary>
-    public WorkAttempt Attempt { get; } =
-        new(HostedWork.ProcessorsOf(services), silo.Time, silo.Options.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue));
-
-    /// <summary>Bounds the memory of this work.</summary>
-    public QueueMemory Queues { get; } = services.GetRequiredService<QueueMemory>();
-
-    /// <summary>Logs the failures of this work.</summary>
-    public WorkLog WorkLog { get; } = services.GetRequiredService<WorkLog>();
-
-    /// <summary>Counts the results of this work.</summary>
     public ThrottleInstruments Instruments { get; } = instruments;
 
     /// <summary>The buckets on this silo.</summary>

@@ -17,10 +17,10 @@ namespace Throttle.Grains.Buckets;
 [CollectionAgeLimit(Minutes = 2)]
 internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, IDisposable
 {
-    protected BucketGrain(BucketContext context, bool isQueue)
+    protected BucketGrain(BucketContext context, Func<BucketOwner, IAttachedWork>? attach = null)
     {
         GrainContext = context.Silo.Current.GrainContext;
-        Owner = new(context, new GrainActivation(GrainContext, context.Silo), isQueue);
+        Owner = new(context, new GrainActivation(GrainContext, context.Silo), attach);
     }
 
     public IGrainContext GrainContext { get; }

@@ -22,11 +22,11 @@ internal sealed class BucketOwner
     private int _countedIds;
     private bool _isFollowing;
 
-    public BucketOwner(BucketContext context, IActivation activation, bool isQueue)
+    public BucketOwner(BucketContext context, IActivation activation, Func<BucketOwner, IAttachedWork>? attach = null)
     {
         (Context, Activation) = (context, activation);
-        (Key, Durable, Direct, Tenancy) = (new(context.Silo.Rules, activation, isQueue), new(this), new(this), new(this));
-        Work = isQueue ? new(this) : null;
+        (Key, Durable, Direct, Tenancy) = (new(context.Silo.Rules, activation, attach is not null), new(this), new(this), new(this));
+        Work = attach?.Invoke(this);
     }
 
     public OwnerState State { get; private set; }
@@ -47,8 +47,8 @@ internal sealed class BucketOwner
     /// <summary>Takes and leaves that entry.</summary>
     public Tenancy Tenancy { get; }
 
-    /// <summary>The queued work; null unless the grain is a <see cref="LeakyBucketGrain"/>.</summary>
-    public DurableWork? Work { get; }
+    /// <summary>The queued work; null unless the grain is a queue.</summary>
+    public IAttachedWork? Work { get; }
 
     /// <summary>The callers that wait for permits; null if nobody waits.</summary>
     public WaitQueue? WaitQueue { get; set; }

@@ -24,7 +24,7 @@ internal sealed class GrainlessCall : SynchronizationContext, IActivation
     public GrainlessCall(BucketContext context, RowSweep rows, GrainId id)
     {
         (_rows, Id) = (rows, id);
-        _owner = new(context, this, isQueue: false);
+        _owner = new(context, this);
     }
 
     public GrainId Id { get; }

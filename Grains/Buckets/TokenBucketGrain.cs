@@ -5,12 +5,12 @@ namespace Throttle.Grains.Buckets;
 
 /// <summary>Holds the authoritative state of one client key under one rule. Orleans keeps at most one activation of it in the cluster.</summary>
 /// <remarks>
-/// Every algorithm runs here, so an edit of the algorithm moves no state. Only queued work needs a <see cref="LeakyBucketGrain"/>. The interfaces
+/// Every algorithm runs here, so an edit of the algorithm moves no state. Only queued work needs a <c>LeakyBucketGrain</c>. The interfaces
 /// after <see cref="ITokenBucketGrain"/> are names from before version 0.1.0, without methods of their own.
 /// </remarks>
 [GrainType("throttle-token-bucket")]
 internal sealed class TokenBucketGrain(BucketContext context)
-    : BucketGrain(context, isQueue: false), ITokenBucketGrain, IConcurrencyGrain, IFixedWindowGrain, ISlidingLogGrain, ISlidingWindowGrain, ISpacingGrain
+    : BucketGrain(context), ITokenBucketGrain, IConcurrencyGrain, IFixedWindowGrain, ISlidingLogGrain, ISlidingWindowGrain, ISpacingGrain
 {
     public override async ValueTask<BucketReply> AcquireAsync(
         long permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken)

@@ -15,7 +15,6 @@ using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
-using Throttle.Grains.Queues;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Ownership;
@@ -34,9 +33,6 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
         var grains = Fake.Of<IGrainFactory>(_ => Fake.Of<IRuleGrain>(AnswerAsRuleGrain));
         _rules = new(grains, new(), Time, NullLogger<ClusterRules>.Instance);
         var members = new ClusterMembershipSnapshot(ImmutableDictionary<SiloAddress, ClusterMember>.Empty, default);
-
-        // Two assemblies have a type of this name.
-        var workLog = typeof(BucketContext).GetProperty(nameof(BucketContext.WorkLog))!.PropertyType;
         _services = new ServiceCollection().AddLogging()
             .AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, Time).AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, RealTime)
             .AddKeyedSingleton<IGrainStorage>(ThrottleProviders.Storage, Storage)
@@ -47,12 +43,11 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
             .AddSingleton(Fake.Of<IGrainRuntime>(_ => throw new NotSupportedException()))
             .AddSingleton(Fake.Of<IGrainContextAccessor>(_ => throw new NotSupportedException()))
             .AddSingleton(services => new ThrottleInstruments(services))
-            .AddSingleton(workLog, services => ActivatorUtilities.CreateInstance(services, workLog, NullLogger.Instance, Time))
             .AddSingleton<SiloDrain>().AddSingleton<SiloContext>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
-            .AddSingleton<QueueMemory>().AddSingleton<BucketRoom>().AddSingleton<OwnedBuckets>().AddSingleton<IdleBuckets>().AddSingleton<Presumptions>()
+            .AddSingleton<BucketRoom>().AddSingleton<OwnedBuckets>().AddSingleton<IdleBuckets>().AddSingleton<Presumptions>()
             .AddSingleton(services => ActivatorUtilities.CreateInstance<BucketContext>(services, new HandOver(null!, null!, null!)))
             .BuildServiceProvider();
-        Owner = new(_services.GetRequiredService<BucketContext>(), this, isQueue: false);
+        Owner = new(_services.GetRequiredService<BucketContext>(), this);
         Owner.Tenancy.TryBegin();
     }
 
@@ -117,7 +112,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
     }
 
     /// <summary>Replaces the owner without an end of the old one.</summary>
-    public void Crash() => (Owner = new(Owner.Context, this, isQueue: false)).Tenancy.TryBegin();
+    public void Crash() => (Owner = new(Owner.Context, this)).Tenancy.TryBegin();
 
     /// <summary>Waits until the actions that were posted so far have run.</summary>
     public Task CatchUpAsync() => _scheduler.StartNew(static () => { }, CancellationToken.None);

@@ -1,10 +1,10 @@
-using Throttle.Grains.Queues;
+using Throttle.Grains.Buckets;
 using Throttle.Grains.Storage;
 
-namespace Throttle.Grains.Buckets;
+namespace Throttle.Grains.Queues;
 
 /// <summary>Lets Orleans migrate a queue's bucket and work to another silo. All other buckets move with their shards.</summary>
-internal sealed class QueueMigration(BucketOwner owner)
+internal sealed class QueueMigration(BucketOwner owner, DurableWork queue, QueueContext queues)
 {
     private const string BucketKey = "throttle.bucket";
     private const string StoppingKey = "throttle.stopping";
@@ -21,7 +21,7 @@ internal sealed class QueueMigration(BucketOwner owner)
 
         // Work in memory also moves while its rule is gone, and so is its bucket.
         var isStop = reason == DeactivationReasonCode.ShuttingDown;
-        var keepsIds = reason != DeactivationReasonCode.ActivationIdle && owner.Work!.HasIdsInMemory;
+        var keepsIds = reason != DeactivationReasonCode.ActivationIdle && queue.HasIdsInMemory;
         var isEmpty = !owner.HasWork && !keepsIds && durable.Bucket?.IsFresh(owner.Now) != false;
         var staysInStorage = durable.Storage is not null && reason == DeactivationReasonCode.ActivationIdle;
         if (isEmpty || staysInStorage)
@@ -54,7 +54,7 @@ internal sealed class QueueMigration(BucketOwner owner)
 
     public void Pack(IDehydrationContext context)
     {
-        var parked = owner.Context.ParkedQueues.Take(owner.Activation.Id);
+        var parked = queues.Parked.Take(owner.Activation.Id);
         if ((parked?.Bucket ?? Capture()) is { } bucket)
         {
             context.TryAddValue(BucketKey, bucket);
@@ -65,7 +65,7 @@ internal sealed class QueueMigration(BucketOwner owner)
             }
         }
 
-        if (owner.Work!.Pack() is { } work)
+        if (queue.Pack() is { } work)
         {
             // The new silo activates the grain because of this entry.
             context.TryAddValue(WorkKey, work);
@@ -81,7 +81,7 @@ internal sealed class QueueMigration(BucketOwner owner)
 
         if (context.TryGetValue<WorkRecord>(WorkKey, out var work))
         {
-            owner.Work!.Arrive(work!);
+            queue.Arrive(work!);
         }
     }
 
@@ -112,17 +112,17 @@ internal sealed class QueueMigration(BucketOwner owner)
 
     private void Park()
     {
-        var work = owner.Work!.PackFromMemory();
+        var work = queue.PackFromMemory();
         var bucket = owner.Durable.Storage is null ? Capture() : null;
         if (work is not null || bucket is not null)
         {
-            owner.Context.ParkedQueues.Add(owner.Activation.Id, new(bucket, work), owner.Activation.Ended);
+            queues.Parked.Add(owner.Activation.Id, new(bucket, work), owner.Activation.Ended);
         }
     }
 
     private void Unpark()
     {
-        if (owner.HasWork || owner.Context.ParkedQueues.Take(owner.Activation.Id) is not { } parked)
+        if (owner.HasWork || queues.Parked.Take(owner.Activation.Id) is not { } parked)
         {
             return;
         }
@@ -130,7 +130,7 @@ internal sealed class QueueMigration(BucketOwner owner)
         _arrived ??= parked.Bucket;
         if (parked.Work is { } work)
         {
-            owner.Work!.Arrive(work);
+            queue.Arrive(work);
         }
     }
 
@@ -142,11 +142,11 @@ internal sealed class QueueMigration(BucketOwner owner)
 
     private void LeaveForStorage()
     {
-        var work = owner.Work!.CopyFromMemory();
+        var work = queue.CopyFromMemory();
         var bucket = owner.Durable.Storage is null ? Capture() : null;
         if (work is not null || bucket is not null)
         {
-            owner.Context.LeftQueues.Add(owner.Activation.Id, bucket, work);
+            queues.Left.Add(owner.Activation.Id, bucket, work);
         }
     }
 }

@@ -4,30 +4,42 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
-using Throttle.Grains.Queues;
+using Throttle.Grains.Buckets;
 using Throttle.Grains.Storage;
 
-namespace Throttle.Grains.Buckets;
+namespace Throttle.Grains.Queues;
 
 /// <summary>
 /// Keeps a queue of work beyond the end of its activation. The queue is in memory, and in storage if its rule requires it. It is also in
 /// the index of queues with work, and can move to another silo.
 /// </summary>
-internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
+internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues) : IAttachedWork, IStoredWork
 {
     // The back-off of all deliveries after a failure of storage, or while the silo has lost its cluster.
     private const long BackOffTicks = Ticks.PerSecond;
 
     private readonly SiloContext _silo = owner.Context.Silo;
-    private WorkStorage? _storage;
 
-    // The storage whose work the queue has taken to memory. The queue uses it again if the rule moves it back, because it may still be
-    // clearing the record.
-    private WorkStorage? _dropped;
+    // It stays when the rule moves the work to memory, because it may still be clearing the record when the rule moves the work back.
+    private WorkStorage? _storage;
+    private Home _home;
     private WorkRecord? _arrived;
     private bool _hasForgotten;
     private long _rememberedUntil;
     private Stay _stay;
+
+    /// <summary>The place of the work.</summary>
+    private enum Home
+    {
+        /// <summary>Memory has the work, if there is any. Storage was not read, and may have earlier work.</summary>
+        Unread,
+
+        /// <summary>Only memory has the work.</summary>
+        Memory,
+
+        /// <summary>Each change is written to storage.</summary>
+        Storage,
+    }
 
     /// <summary>The stages of an activation's stay in memory, in order.</summary>
     private enum Stay
@@ -56,9 +68,9 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     public WorkQueue? UsableQueue => owner is { Key.Rule: { Limit: QueueSpec, Mode: not RuleMode.Off }, Durable.Bucket: not null } ? Queue : null;
 
     /// <summary>The queue's share of the silo's memory.</summary>
-    public ResidentQueue Resident { get; } = new(
+    public ResidentQueue Resident => field ??= new(
         owner.Key.GrainKey.Contains('/', StringComparison.Ordinal) ? owner.Key.Name : (owner.Key.GrainKey, ""),
-        state => owner.Activation.Post(() => owner.Work!.GiveWay(state)));
+        state => owner.Activation.Post(() => GiveWay(state)));
 
     /// <summary>The current or the last delivery.</summary>
     public Task Delivering { get; set; } = Task.CompletedTask;
@@ -76,13 +88,13 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     public bool IsStopping => owner.State == OwnerState.Ended || IsSleeping || _silo.Draining.IsCancellationRequested;
 
     /// <summary>Whether there is work that must continue elsewhere when this activation ends.</summary>
-    public bool HasMore => _arrived is not null || Queue is { Length: > 0 } || (_storage is null && Queue is { FailedCount: > 0 });
+    public bool HasMore => _arrived is not null || Queue is { Length: > 0 } || (Storage is null && Queue is { FailedCount: > 0 });
 
     /// <summary>Whether only this activation knows some ids, if only those of finished work.</summary>
-    public bool HasIdsInMemory => _storage is null && Queue?.IsEmpty(owner.Now) == false;
+    public bool HasIdsInMemory => Storage is null && Queue?.IsEmpty(owner.Now) == false;
 
     /// <summary>Whether the queue began in memory, and has not looked for work that was stored while its rule was persisted.</summary>
-    public bool MayHaveRecord => _stay == Stay.Awake && Queue is not null && _storage is null && _dropped is null;
+    public bool MayHaveRecord => _stay == Stay.Awake && Queue is not null && _home == Home.Unread;
 
     /// <summary>Whether the activation ends to make room.</summary>
     public bool IsSleeping => _stay == Stay.Sleeping;
@@ -92,7 +104,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         _stay == Stay.Ended ? QueueState.Absent
         : Queue is null ? (HasArrivedWithWork ? QueueState.Pinned : QueueState.Absent)
         : !HasMore ? QueueState.Idle
-        : _storage is null ? QueueState.Pinned
+        : Storage is null ? QueueState.Pinned
         : QueueState.Stored;
 
     /// <summary>Whether the queue must be activated again, because it has work or this activation has dropped its state.</summary>
@@ -100,13 +112,15 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
 
     private bool HasArrivedWithWork => _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 };
 
-    private QueueMemory Memory => owner.Context.Queues;
+    private WorkStorage? Storage => _home == Home.Storage ? _storage : null;
+
+    private QueueMemory Memory => queues.Memory;
 
     private string RuleId => owner.Key.Rule?.Id ?? Resident.Rule;
 
     /// <summary>Returns the state to move to another silo; null if there is none. The new silo reads stored work from storage.</summary>
     public WorkRecord? Pack() =>
-        !HasMore && !HasIdsInMemory ? null : _storage is null && Queue is not null ? WorkRecord.From(Queue.Save()) : _arrived ?? new();
+        !HasMore && !HasIdsInMemory ? null : Storage is null && Queue is not null ? WorkRecord.From(Queue.Save()) : _arrived ?? new();
 
     /// <summary>Like <see cref="Pack"/>, but null if storage has the work.</summary>
     public WorkRecord? PackFromMemory() => HasIdsInMemory || HasArrivedWithWork ? Pack() : null;
@@ -114,7 +128,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     /// <summary>Returns a copy of the work that storage lacks; null if there is none.</summary>
     public WorkQueue? CopyFromMemory()
     {
-        if (_storage is not null || (Queue?.Save() ?? _arrived?.ToSaved()) is not { } saved)
+        if (Storage is not null || (Queue?.Save() ?? _arrived?.ToSaved()) is not { } saved)
         {
             return null;
         }
@@ -159,7 +173,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     }
 
     /// <summary>Whether the queue is in memory or in storage, as the rule requires. A sleeping queue keeps its storage.</summary>
-    public bool IsLoaded(Rule rule) => Queue is not null && (_storage is not null ? rule.IsPersisted() || IsSleeping : !rule.IsPersisted());
+    public bool IsLoaded(Rule rule) => Queue is not null && (Storage is not null ? rule.IsPersisted() || IsSleeping : !rule.IsPersisted());
 
     /// <summary>Loads or creates the queue.</summary>
     public async Task LoadAsync(Rule rule)
@@ -167,16 +181,16 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         var spec = (QueueSpec)rule.Limit;
         var isPersisted = rule.IsPersisted();
         var mayBeLeft = Queue is null && _arrived is null && owner.Context.Memory.MayHaveStoredQueues;
-        if ((isPersisted || mayBeLeft) && _storage is null)
+        if ((isPersisted || mayBeLeft) && Storage is null)
         {
             await Memory.ReadAsync(Resident.Rule, () => OpenStorageAsync(spec));
         }
 
         Queue ??= Restore(spec, _arrived?.ToSaved());
         _arrived = null;
-        if (!isPersisted && !IsSleeping && _storage is { } left)
+        if (!isPersisted && !IsSleeping && Storage is { } left)
         {
-            (_storage, _dropped) = (null, left);
+            _home = Home.Memory;
             left.ClearAsync().Ignore();
         }
 
@@ -211,14 +225,14 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     }
 
     /// <summary>Marks the queue for writing, because its slots have changed.</summary>
-    public void Touch() => _storage?.Touch();
+    public void Touch() => Storage?.Touch();
 
     /// <summary>Lets the next write delete a record whose last ids are forgotten.</summary>
     public void TouchIfOutlived()
     {
-        if (_storage is { HoldsOnlyIds: true } && Queue?.IsEmpty(owner.Now) == true)
+        if (Storage is { HoldsOnlyIds: true } && Queue?.IsEmpty(owner.Now) == true)
         {
-            _storage.Touch();
+            Storage.Touch();
         }
     }
 
@@ -229,7 +243,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         var record = await storage.ReadAsync();
         if (MayHaveRecord)
         {
-            _dropped = storage;
+            MoveTo(Home.Memory, storage);
             if (record is not null)
             {
                 Queue!.Adopt(record);
@@ -243,9 +257,10 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     /// <summary>Drops the state in memory. Without storage the work stays, but loses its start times.</summary>
     public void Forget()
     {
-        if (_storage is not null)
+        if (Storage is not null)
         {
-            (Queue, _storage, _hasForgotten, _rememberedUntil) = (null, null, true, 0);
+            ForgetStored();
+            _rememberedUntil = 0;
         }
         else
         {
@@ -268,7 +283,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
 
         if (!counts.ChangesNothing)
         {
-            _storage?.Touch();
+            Storage?.Touch();
             _rememberedUntil = Ticks.Add(turn.Now, WorkLimits.RememberedTicks);
         }
 
@@ -280,7 +295,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     /// <returns>The reason for a failure, or null.</returns>
     public async Task<Failure?> SaveAsync()
     {
-        if (_storage is not { IsSaved: false } storage)
+        if (Storage is not { IsSaved: false } storage)
         {
             return null;
         }
@@ -294,20 +309,20 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         if (HasMore && !IsSleeping)
         {
             // An interrupted delivery has used its slot, which the next silo must not use again.
-            _storage?.Touch();
+            Storage?.Touch();
         }
 
         TouchIfOutlived();
-        if ((_storage ?? _dropped) is { } storage && await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None) is { } error)
+        if (_storage is { } storage && await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None) is { } error)
         {
             LogUnsaved(_silo.Log, owner.Activation.Id, error);
         }
         else
         {
-            await ((_storage ?? _dropped)?.WaitForDeletionsAsync().InTimeAsync(_silo, CancellationToken.None).AsTask() ?? Task.CompletedTask);
+            await (_storage?.WaitForDeletionsAsync().InTimeAsync(_silo, CancellationToken.None).AsTask() ?? Task.CompletedTask);
 
             // Without a sweep, only a later activation can delete the record.
-            var awaitsDeletion = _storage is { HoldsOnlyIds: true } && !owner.Context.IsStoreSwept;
+            var awaitsDeletion = Storage is { HoldsOnlyIds: true } && !owner.Context.IsStoreSwept;
             if (!MustBeWoken && !awaitsDeletion && !IsSleeping && reason == DeactivationReasonCode.ActivationIdle)
             {
                 await Listing.RemoveAsync(Queue, owner.Activation.Id);
@@ -318,8 +333,11 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     /// <summary>Drops all work at once, and then deletes its record and its entry in the index.</summary>
     public async Task EraseAsync()
     {
-        var storage = _dropped = _storage ?? _dropped ?? new(_silo, this);
-        (Queue, _storage, _arrived, _hasForgotten) = (null, null, null, false);
+        var storage = _storage ?? new(_silo, this);
+        MoveTo(Home.Memory, storage);
+        Queue = null;
+        _arrived = null;
+        _hasForgotten = false;
         Listing.Doubt();
         await storage.ReadAsync();
         if ((await storage.ClearAsync() ?? await storage.WaitForDeletionsAsync() ?? await Listing.RemoveAsync(Queue, owner.Activation.Id)) is { } error)
@@ -330,9 +348,9 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
 
     void IStoredWork.Forget(WorkStorage storage)
     {
-        if (ReferenceEquals(storage, _storage))
+        if (ReferenceEquals(storage, Storage))
         {
-            (Queue, _storage, _hasForgotten) = (null, null, true);
+            ForgetStored();
             owner.Leave();
         }
     }
@@ -340,19 +358,21 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     /// <summary>Reads the stored queue. If the silo has no room for its work, the queue answers the calls that wait for it, and sleeps again.</summary>
     private async Task OpenStorageAsync(QueueSpec spec)
     {
-        var storage = _dropped ?? new WorkStorage(_silo, this);
+        var storage = _storage ?? new WorkStorage(_silo, this);
         var record = await storage.ReadAsync();
         Queue ??= HasArrivedWithWork ? Restore(spec, _arrived!.ToSaved()) : null;
         var mustSleep = Queue is null && record is { Items.Count: > 0 } && !Memory.HasRoom(Resident.Rule);
         if (Queue is not null)
         {
-            Queue.Adopt(_dropped is null && record is not null ? record : new());
+            Queue.Adopt(_home == Home.Unread && record is not null ? record : new());
             storage.Touch();
         }
 
         // A queue with waiting work was added to the index before it was stored. A queue with only failed or finished work may have
         // been removed from it.
-        (Queue, _storage, _dropped, _arrived) = (Queue ?? Restore(spec, record), storage, null, null);
+        Queue ??= Restore(spec, record);
+        _arrived = null;
+        MoveTo(Home.Storage, storage);
         if (record is not null)
         {
             Listing.OfWork.Learn(isCertain: record.Items.Count > 0);
@@ -371,6 +391,19 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
         Measure();
     }
 
+    private void MoveTo(Home home, WorkStorage? storage)
+    {
+        _home = home;
+        _storage = storage;
+    }
+
+    private void ForgetStored()
+    {
+        Queue = null;
+        _hasForgotten = true;
+        MoveTo(Home.Unread, null);
+    }
+
     private void Measure() => Memory.Count(
         Resident,
         State,
@@ -385,7 +418,7 @@ internal sealed partial class DurableWork(BucketOwner owner) : IStoredWork
     }
 
     private void Report(WorkFailureKind kind, WorkItem item, Exception? exception) =>
-        owner.Context.WorkLog.Write(new(kind, RuleId, Resident.Key, item, exception));
+        queues.Log.Write(new(kind, RuleId, Resident.Key, item, exception));
 
     /// <summary>Leaves memory for other queues, unless the queue has changed since it was chosen, or something would be lost.</summary>
     private void GiveWay(QueueState chosen)

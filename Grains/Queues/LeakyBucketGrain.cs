@@ -3,11 +3,11 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
+using Throttle.Grains.Buckets;
 using Throttle.Grains.Interfaces;
-using Throttle.Grains.Queues;
 using Throttle.Grains.Storage;
 
-namespace Throttle.Grains.Buckets;
+namespace Throttle.Grains.Queues;
 
 /// <summary>
 /// Holds the queued work of one client key under a <c>queue</c> rule, and drains it at the rule's rate. Each item gets a slot, an instant at
@@ -19,6 +19,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
     // The longest wait for a current delivery at the end of the activation. It is real time, because the delivery runs code of the user.
     private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(5));
 
+    private readonly QueueContext _queues;
     private readonly DurableWork _work;
     private readonly WorkSlots _slots;
     private readonly QueueMigration _migration;
@@ -30,12 +31,13 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
     // Whether an item has expired since the last delivery began.
     private bool _hasExpiry;
 
-    public LeakyBucketGrain(BucketContext context)
-        : base(context, isQueue: true)
+    public LeakyBucketGrain(BucketContext context, QueueContext queues)
+        : base(context, owner => new DurableWork(owner, queues))
     {
-        _work = Owner.Work!;
-        _slots = new(Owner);
-        _migration = new(Owner);
+        _queues = queues;
+        _work = (DurableWork)Owner.Work!;
+        _slots = new(Owner, _work);
+        _migration = new(Owner, _work, queues);
     }
 
     private long Now => Owner.Now;
@@ -51,13 +53,13 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
 
         async Task<WorkReply> EnqueueAsync(WorkQueue queue)
         {
-            if (Owner.Key.Rule is { } rule && !Context.Attempt.CanProcess(rule))
+            if (Owner.Key.Rule is { } rule && !_queues.Attempt.CanProcess(rule))
             {
                 return Reply(WorkOutcome.NoProcessor, WorkQueueException.NoProcessor(rule).Message);
             }
 
             // The item takes the next free slot. It counts as accepted only when storage has it, if the rule is persisted.
-            var answer = queue.Enqueue(item, _slots, Now, Context.Queues.RefusalOf(_work.Resident.Rule, item.Payload.Length));
+            var answer = queue.Enqueue(item, _slots, Now, _queues.Memory.RefusalOf(_work.Resident.Rule, item.Payload.Length));
             _work.Changed();
             if (answer.Status != WorkAnswerStatus.Full && await StoreAsync(queue, item.Id, isNew: answer.Status == WorkAnswerStatus.Queued) is { } error)
             {
@@ -132,7 +134,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
             return await UseAsync(rulesVersion, ResumeAsync, cancellationToken);
         }
 
-        var reply = await Context.Queues.TryWakeAsync(_work.Resident.Rule, () => UseAsync(rulesVersion, ResumeAsync, cancellationToken), cancellationToken);
+        var reply = await _queues.Memory.TryWakeAsync(_work.Resident.Rule, () => UseAsync(rulesVersion, ResumeAsync, cancellationToken), cancellationToken);
         if (reply is null && _work.State == QueueState.Absent && Owner.OpenCalls == 0)
         {
             _work.Sleep();
@@ -204,7 +206,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
             return;
         }
 
-        if (Context.Attempt.End(queue, rule, item, result, Now))
+        if (_queues.Attempt.End(queue, rule, item, result, Now))
         {
             _work.Changed();
             await SaveAndDrainAsync();
@@ -230,7 +232,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
     {
         using (ExecutionContext.SuppressFlow())
         {
-            return Task.Run(() => Context.Attempt.MakeAsync(rule, _work.Resident.Key, item, _stopping.Token).AsTask(), CancellationToken.None);
+            return Task.Run(() => _queues.Attempt.MakeAsync(rule, _work.Resident.Key, item, _stopping.Token).AsTask(), CancellationToken.None);
         }
     }
 

@@ -3,11 +3,12 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Time;
+using Throttle.Grains.Buckets;
 
-namespace Throttle.Grains.Buckets;
+namespace Throttle.Grains.Queues;
 
 /// <summary>Gives queued work its slots, in the same line as the callers that ask the queue's bucket for permits.</summary>
-internal sealed class WorkSlots(BucketOwner owner) : IWorkSlots
+internal sealed class WorkSlots(BucketOwner owner, DurableWork work) : IWorkSlots
 {
     public LimiterDecision Take(long now) => Change(now).Acquire(1, now, Ticks.Never);
 
@@ -20,7 +21,7 @@ internal sealed class WorkSlots(BucketOwner owner) : IWorkSlots
     /// <summary>Returns the bucket, and marks both records for writing.</summary>
     private Bucket Change(long now)
     {
-        owner.Work!.Touch();
+        work.Touch();
         owner.Durable.Storage?.Touch(now);
         return owner.Durable.Bucket!;
     }
