@@ -28,6 +28,9 @@ internal sealed partial class ClusterFormat(
     /// <summary>From this format on, hosts find and open shards without the shards' grains.</summary>
     public const int GrainlessShards = 4;
 
+    /// <summary>From this format on, older dead letters lie on pages, and queues have bulk calls.</summary>
+    public const int LetterPages = 4;
+
     /// <summary>The property of the rule grain in which a silo names its format.</summary>
     public const string Property = "throttle-format";
 

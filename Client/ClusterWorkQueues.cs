@@ -10,8 +10,12 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>Work queues in a cluster, where each queue is a grain. The processors of the owner's silo do the work.</summary>
-internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules rules, IGrainFactory grains) : IWorkQueues
+internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules rules, IGrainFactory grains, ClusterFormat format)
+    : IWorkQueues
 {
+    // The keys that an edit of a whole rule changes at a time. Each one takes its queue to memory.
+    private const int KeysAtOnce = 8;
+
     private readonly ClusterBuckets _buckets = throttle.Buckets;
     private readonly StartingThrottle _starting = throttle.Starting;
 
@@ -35,28 +39,61 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
         (await LookAsync(ruleId, key, (grain, version, token) => grain.InspectQueueAsync(version, token), cancellationToken).ConfigureAwait(false))
         .ToStatus();
 
-    public async ValueTask<IReadOnlyList<WorkItem>> ListFailedAsync(string ruleId, string key, CancellationToken cancellationToken = default)
+    public async ValueTask<IReadOnlyList<WorkItem>> ListFailedAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        await ReadDeadLettersAsync(ruleId, key, 0, cancellationToken).ToArrayAsync(cancellationToken).ConfigureAwait(false);
+
+    public async IAsyncEnumerable<WorkItem> ReadDeadLettersAsync(
+        string ruleId, string key, long failedAfter = 0, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        // The newest letters are usually all, and a silo of any version answers this call.
         var reply = await LookAsync(
             ruleId, key, (grain, version, token) => grain.ListFailedAsync(version, token), cancellationToken).ConfigureAwait(false);
-        return Array.ConvertAll(reply.FailedItems, item => item.ToItem());
+        var newest = reply.FailedItems;
+
+        // The list ends with those. Otherwise it could go on forever, if its reader puts letters back that fail again.
+        var end = newest.Length < reply.Failed ? newest[0].FailedAtTicks : 0;
+        for (var after = failedAfter; after < end;)
+        {
+            var older = await ReadFailedAsync(ruleId, key, after, cancellationToken).ConfigureAwait(false);
+            after = older.FailedItems is [.., var last] ? last.FailedAtTicks : end;
+            foreach (var letter in older.FailedItems.Where(letter => letter.FailedAtTicks < end))
+            {
+                yield return letter.ToItem();
+            }
+        }
+
+        foreach (var letter in newest.Where(letter => letter.FailedAtTicks > failedAfter))
+        {
+            yield return letter.ToItem();
+        }
     }
 
     public async IAsyncEnumerable<DeadLetter> ListDeadLettersAsync(
         string ruleId, string? afterKey = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        for (string[]? keys = null; keys is null or { Length: IDeadLetterGrain.PageKeys };)
+        await foreach (var key in ListAllKeysAsync(ruleId, afterKey, cancellationToken).ConfigureAwait(false))
         {
-            keys = await ListKeysAsync(ruleId, keys?[^1] ?? afterKey, cancellationToken).ConfigureAwait(false);
-            foreach (var key in keys)
+            await foreach (var item in ReadDeadLettersAsync(ruleId, key, 0, cancellationToken).ConfigureAwait(false))
             {
-                foreach (var item in await ListFailedAsync(ruleId, key, cancellationToken).ConfigureAwait(false))
-                {
-                    yield return new(key, item);
-                }
+                yield return new(key, item);
             }
         }
     }
+
+    public ValueTask<long> RetryDeadLettersAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        new(EditKeyAsync(ruleId, key, BulkEdit.RetryDeadLetters, cancellationToken));
+
+    public ValueTask<long> RetryDeadLettersAsync(string ruleId, CancellationToken cancellationToken = default) =>
+        EditRuleAsync(ruleId, BulkEdit.RetryDeadLetters, cancellationToken);
+
+    public ValueTask<long> RemoveDeadLettersAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        new(EditKeyAsync(ruleId, key, BulkEdit.RemoveDeadLetters, cancellationToken));
+
+    public ValueTask<long> RemoveDeadLettersAsync(string ruleId, CancellationToken cancellationToken = default) =>
+        EditRuleAsync(ruleId, BulkEdit.RemoveDeadLetters, cancellationToken);
+
+    public ValueTask<long> ClearAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        new(EditKeyAsync(ruleId, key, BulkEdit.Clear, cancellationToken));
 
     public ValueTask<WorkEdit> CancelAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default) =>
         EditAsync(ruleId, key, id, (grain, version, token) => grain.CancelAsync(id, version, token), cancellationToken);
@@ -66,6 +103,51 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
 
     public ValueTask<WorkEdit> RemoveFailedAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default) =>
         EditAsync(ruleId, key, id, (grain, version, token) => grain.RemoveFailedAsync(id, version, token), cancellationToken);
+
+    private IBulkWorkGrain BulkOf(ILeakyBucketGrain grain) => grains.GetGrain<IBulkWorkGrain>(grain.GetPrimaryKeyString());
+
+    private ValueTask<QueueReply> ReadFailedAsync(string ruleId, string key, long after, CancellationToken cancellationToken) =>
+        LookAsync(ruleId, key, (grain, version, token) => BulkOf(grain).ReadFailedAsync(after, version, token), cancellationToken);
+
+    private async Task<long> EditKeyAsync(string ruleId, string key, BulkEdit edit, CancellationToken cancellationToken)
+    {
+        await RequireConnectionAsync(cancellationToken).ConfigureAwait(false);
+        if (!format.Has(ClusterFormat.LetterPages))
+        {
+            throw WorkQueueException.Unavailable(Failure.Of(FailureReason.Upgrading));
+        }
+
+        var reply = await LookAsync(ruleId, key, SendAsync, cancellationToken).ConfigureAwait(false);
+        return reply.Length;
+
+        ValueTask<QueueReply> SendAsync(ILeakyBucketGrain grain, long version, CancellationToken token) =>
+            BulkOf(grain).EditAllAsync((int)edit, version, token);
+    }
+
+    private async ValueTask<long> EditRuleAsync(string ruleId, BulkEdit edit, CancellationToken cancellationToken)
+    {
+        var count = 0L;
+        await foreach (var keys in ListAllKeysAsync(ruleId, null, cancellationToken).Chunk(KeysAtOnce).ConfigureAwait(false))
+        {
+            var counts = await Task.WhenAll(keys.Select(key => EditKeyAsync(ruleId, key, edit, cancellationToken))).ConfigureAwait(false);
+            count += counts.Sum();
+        }
+
+        return count;
+    }
+
+    /// <summary>Lists the keys that may have dead letters.</summary>
+    private async IAsyncEnumerable<string> ListAllKeysAsync(string ruleId, string? after, [EnumeratorCancellation] CancellationToken token)
+    {
+        for (string[]? keys = null; keys is null or { Length: IDeadLetterGrain.PageKeys };)
+        {
+            keys = await ListKeysAsync(ruleId, keys?[^1] ?? after, token).ConfigureAwait(false);
+            foreach (var key in keys)
+            {
+                yield return key;
+            }
+        }
+    }
 
     private async Task<string[]> ListKeysAsync(string ruleId, string? after, CancellationToken cancellationToken)
     {

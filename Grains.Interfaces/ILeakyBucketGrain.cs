@@ -7,8 +7,8 @@ namespace Throttle.Grains.Interfaces;
 /// each item to the silo's <see cref="Core.Queues.IWorkProcessor"/> when it is due.
 /// </summary>
 /// <remarks>
-/// <para>Work is stored before it is confirmed, unless the rule's durability is memory. It is delivered at least once, in order, and one
-/// item at a time. Adding work with a known id has no effect, but a crash can cause a second delivery.</para>
+/// <para>Work is stored before it is confirmed, unless the rule's durability is memory. It is delivered at least once, in order, and by
+/// default one item at a time. Adding work with a known id has no effect, but a crash can cause a second delivery.</para>
 /// <para>All calls about work can safely be repeated.</para>
 /// </remarks>
 [Alias("throttle.ILeakyBucketGrain")]
@@ -33,7 +33,7 @@ public interface ILeakyBucketGrain : IBucketGrain
     [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<QueueReply> InspectQueueAsync(long rulesVersion = 0, CancellationToken cancellationToken = default);
 
-    /// <summary>Lists the permanently failed items, the oldest first.</summary>
+    /// <summary>Lists at most the newest 100 dead letters, the oldest first. <see cref="Core.Queues.IWorkQueues"/> lists all.</summary>
     [Alias("ListFailed")]
     [EditorBrowsable(EditorBrowsableState.Never)]
     ValueTask<QueueReply> ListFailedAsync(long rulesVersion = 0, CancellationToken cancellationToken = default);

@@ -65,6 +65,18 @@ public sealed record QueueReply
     [Id(12)]
     public long RulesVersion { get; init; }
 
+    /// <summary>The number of dead letters that wait for room in the queue after a retry of all.</summary>
+    [Id(13)]
+    public int Retrying { get; init; }
+
+    /// <summary>The number of items that are being delivered.</summary>
+    [Id(14)]
+    public int Delivering { get; init; }
+
+    /// <summary>Tells why the queue does not reach its drain; null if it does.</summary>
+    [Id(15)]
+    public string? Warning { get; init; }
+
     /// <summary>Creates the reply from the state of a queue.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static QueueReply From(in WorkStatus status, long rulesVersion) => new()
@@ -79,6 +91,9 @@ public sealed record QueueReply
         IsDelivering = status.IsDelivering,
         NextDeliveryTicks = status.NextDeliveryTicks,
         Failed = status.Failed,
+        Retrying = status.Retrying,
+        Delivering = status.Delivering,
+        Warning = status.Warning,
         RulesVersion = rulesVersion,
     };
 
@@ -104,5 +119,8 @@ public sealed record QueueReply
         IsDelivering = IsDelivering,
         NextDeliveryTicks = NextDeliveryTicks,
         Failed = Failed,
+        Retrying = Retrying,
+        Delivering = Delivering,
+        Warning = Warning,
     };
 }

@@ -50,8 +50,40 @@ internal struct Ring<T>
         Shrink();
     }
 
+    public void Prepend(IEnumerable<T> items)
+    {
+        var present = ToArray();
+        this = default;
+        foreach (var item in items.Concat(present))
+        {
+            Add(item);
+        }
+    }
+
+    public readonly T[] ToArray()
+    {
+        var items = new T[Count];
+        for (var i = 0; i < Count; i++)
+        {
+            items[i] = this[i];
+        }
+
+        return items;
+    }
+
     public void RemoveAt(int index)
     {
+        if (index < Count / 2)
+        {
+            for (var i = index; i > 0; i--)
+            {
+                this[i] = this[i - 1];
+            }
+
+            RemoveFirst();
+            return;
+        }
+
         for (var i = index; i < Count - 1; i++)
         {
             this[i] = this[i + 1];

@@ -6,6 +6,7 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
+using Throttle.Core.Queues;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Core.Tables;
@@ -62,6 +63,9 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         _rules.Overrides.Changed += OnOverrideChanged;
         Apply();
     }
+
+    /// <summary>Raised after the reset of a bucket, so that its queue, if it has one, ends a pause.</summary>
+    public event Action<QueueName>? QueueReset;
 
     public MonotonicClock Clock => _context.Clock;
 
@@ -142,8 +146,17 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
             : new(map.Acquire(call, now, maxWaitTicks));
     }
 
-    public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
-        new(Run(call, op));
+    public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        var answer = Run(call, op);
+        var isFirstReset = op is ResetOp || (op is ResetOnceOp && answer.Value is ValueTuple<bool, bool> { Item2: false });
+        if (isFirstReset && answer.IsAnswered)
+        {
+            QueueReset?.Invoke(new(call.Rule.BucketsId, call.Key));
+        }
+
+        return new(answer);
+    }
 
     /// <summary>Runs an operation under the current rules. The caller may hold permits, and cannot ask again with other rules.</summary>
     public Answer<TResult> Run<TResult>(in BucketCall call, IBucketOp<TResult> op) =>

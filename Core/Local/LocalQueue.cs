@@ -16,6 +16,9 @@ internal sealed class LocalQueue(QueueName name, QueueSpec spec, LocalWorkSlots 
     /// <summary>The timer for the next delivery; null while the queue is empty.</summary>
     public ITimer? Timer { get; set; }
 
+    /// <summary>Cancels the start that is being prepared; null if there is none.</summary>
+    public CancellationTokenSource? Preparing { get; set; }
+
     /// <summary>Whether the queue was removed. Another one may have taken its place.</summary>
     public bool IsGone { get; set; }
 
@@ -32,6 +35,14 @@ internal sealed class LocalQueue(QueueName name, QueueSpec spec, LocalWorkSlots 
         {
             return IsGone ? [] : Work.ListFailed();
         }
+    }
+
+    /// <summary>Stops the timer, and the start that is being prepared.</summary>
+    public void Stop()
+    {
+        Timer?.Dispose();
+        Timer = null;
+        _ = Preparing?.CancelAsync();
     }
 
     public LimiterDecision Take(long now) => slots.Take(Name);

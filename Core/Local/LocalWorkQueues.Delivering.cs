@@ -16,61 +16,113 @@ public sealed partial class LocalWorkQueues
         }
     }
 
+    private void OnReset(QueueName name)
+    {
+        if (_queues.TryGetValue(name, out var queue))
+        {
+            lock (queue.Lock)
+            {
+                queue.Work.Resume();
+            }
+
+            Wake(queue);
+        }
+    }
+
     /// <summary>Checks a queue. Work that is due is delivered on another thread, so that the caller does not have to wait for it.</summary>
     private void Wake(LocalQueue queue)
     {
-        if (StartNext(queue) is var (rule, item))
+        if (TryPrepare(queue) is { } rule)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(_ => _ = DeliverAsync(queue, rule, item), null);
+            ThreadPool.UnsafeQueueUserWorkItem(_ => _ = DeliverAsync(queue, rule), null);
         }
     }
 
-    private void OnTimer(LocalQueue queue)
-    {
-        if (StartNext(queue) is var (rule, item))
-        {
-            _ = DeliverAsync(queue, rule, item);
-        }
-    }
+    private void OnTimer(LocalQueue queue) => _ = DeliverAsync(queue, TryPrepare(queue));
 
     /// <summary>Delivers one item after the other while any is due.</summary>
-    private async Task DeliverAsync(LocalQueue queue, Rule rule, WorkItem item)
+    private async Task DeliverAsync(LocalQueue queue, Rule? rule)
     {
-        for ((Rule Rule, WorkItem Item)? due = (rule, item); due is var (present, next);)
+        while (rule is not null)
         {
-            var result = await _attempt.MakeAsync(present, queue.Name.Key, next, _stopping.Token).ConfigureAwait(false);
+            var attempt = await _attempt.PrepareAsync(rule, queue.Name.Key, queue.Preparing!.Token).ConfigureAwait(false);
+            var startedAt = _clock.Now;
+            if (Start(queue, isReady: attempt is not null) is not { } item)
+            {
+                await (attempt?.GiveUpAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+                return;
+            }
 
-            // Both in one lock: a thread that sees no running delivery must find the timer set.
+            var result = await attempt!.RunAsync(item, _stopping.Token).ConfigureAwait(false);
+
+            // All in one lock: a thread that sees no running delivery must find the timer set.
             lock (queue.Lock)
             {
-                _attempt.End(queue.Work, present, next, result, _clock.Now);
+                var now = _clock.Now;
+                _attempt.Report(queue.Work, rule, item, result, now);
+                queue.Work.FreePlace(result is { Kind: WorkResultKind.Done } ? now - startedAt : null);
                 Count(queue);
-                due = StartNext(queue);
+                rule = TryPrepare(queue);
             }
         }
     }
 
-    private (Rule Rule, WorkItem Item)? StartNext(LocalQueue queue)
+    /// <summary>Does all that is due.</summary>
+    /// <returns>The rule, if the caller must prepare a start; otherwise null.</returns>
+    private Rule? TryPrepare(LocalQueue queue)
     {
         lock (queue.Lock)
         {
-            if (_stopping.IsCancellationRequested || queue.IsGone || RuleOf(queue.Name.RuleId) is not { } rule)
+            var rule = FollowRule(queue);
+            if (rule is null)
             {
+                _ = queue.Preparing?.CancelAsync();
                 return null;
             }
 
-            // The bucket follows the numbers of a rule that is off, too.
-            queue.Work.Change((QueueSpec)rule.Limit);
-            if (rule.Mode == RuleMode.Off)
+            var now = _clock.Now;
+            var isDue = queue.Work.TryPrepare(queue, now);
+            if (isDue)
             {
-                return null;
+                queue.Preparing = new();
+            }
+            else if (queue.Work.IsPreparedInVain(now))
+            {
+                _ = queue.Preparing!.CancelAsync();
             }
 
-            var item = queue.Work.Next(queue, _clock.Now);
             Count(queue);
             Arm(queue);
-            return item is null ? null : (rule, item);
+            return isDue ? rule : null;
         }
+    }
+
+    /// <summary>Ends a preparation, and lets the next one begin.</summary>
+    /// <returns>The item to deliver; null if none may go any more.</returns>
+    private WorkItem? Start(LocalQueue queue, bool isReady)
+    {
+        lock (queue.Lock)
+        {
+            var now = _clock.Now;
+            var item = isReady && FollowRule(queue) is not null ? queue.Work.Start(now) : null;
+            queue.Work.EndPreparation(now);
+            queue.Preparing = null;
+            Wake(queue);
+            return item;
+        }
+    }
+
+    /// <returns>The rule, if the queue may deliver; otherwise null.</returns>
+    private Rule? FollowRule(LocalQueue queue)
+    {
+        if (_stopping.IsCancellationRequested || queue.IsGone || RuleOf(queue.Name.RuleId) is not { } rule)
+        {
+            return null;
+        }
+
+        // The bucket follows the numbers of a rule that is off, too.
+        _attempt.Inform(queue.Work, rule, queue.Name.Key);
+        return rule.Mode == RuleMode.Off ? null : rule;
     }
 
     private Rule? RuleOf(string ruleId)
@@ -81,7 +133,7 @@ public sealed partial class LocalWorkQueues
 
     private void Arm(LocalQueue queue)
     {
-        if (queue.Work.Length == 0)
+        if (queue.Work is { Length: 0, WakeAt: Ticks.Never })
         {
             queue.Timer?.Dispose();
             queue.Timer = null;
@@ -119,7 +171,7 @@ public sealed partial class LocalWorkQueues
         {
             lock (queue.Lock)
             {
-                queue.IsGone |= queue.Work.IsEmpty(now) && !queue.Work.IsDelivering;
+                queue.IsGone |= queue.Work.IsEmpty(now) && !queue.Work.IsBusy;
                 if (queue.IsGone)
                 {
                     _queues.TryRemove(new(name, queue));

@@ -14,7 +14,7 @@ public sealed partial class LocalWorkQueues
             lock (queue.Lock)
             {
                 queue.IsGone = true;
-                queue.Timer?.Dispose();
+                queue.Stop();
                 _queues.TryRemove(new(queue.Name, queue));
                 Count(queue);
             }

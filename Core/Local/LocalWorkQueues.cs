@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Security.Cryptography;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
@@ -51,9 +50,11 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         ArgumentNullException.ThrowIfNull(throttle);
         (_throttle, _time, _clock) = (throttle, throttle.Time, throttle.Buckets.Clock);
         _turns = new(throttle);
-        _attempt = new(processors, _time, RandomNumberGenerator.GetInt32(int.MaxValue));
+        var seed = RandomNumberGenerator.GetInt32(int.MaxValue);
+        _attempt = new(processors, _time, seed) { Gate = new(() => throttle, throttle.Rules, _time, _clock, seed) };
         _sweepTimer = _time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         throttle.Rules.Changed += OnRulesChanged;
+        throttle.Buckets.QueueReset += OnReset;
     }
 
     /// <summary>
@@ -64,6 +65,9 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
 
     /// <summary>The number of queues in memory.</summary>
     public int QueueCount => _queues.Count;
+
+    /// <summary>Learns the id of a rule that does not reach its drain, and the reason. It must not throw.</summary>
+    internal Action<string, string>? OnSlow { get; init; }
 
     /// <summary>The bound on the memory of queues with work or dead letters.</summary>
     internal WorkBudget Budget { get; init; } = new(WorkBudget.ProcessBytes / 4);
@@ -76,7 +80,7 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
     {
         lock (queue.Lock)
         {
-            return queue.Work.IsDelivering;
+            return queue.Work.IsBusy;
         }
     });
 
@@ -91,7 +95,7 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         }
 
         var noRoom = Volatile.Read(ref _bytes) + work.Payload.Length > MaxBytes
-            ? string.Create(CultureInfo.InvariantCulture, $"All queues together hold {Volatile.Read(ref _bytes)} bytes; at most {MaxBytes} may be.")
+            ? $"All queues together hold {Volatile.Read(ref _bytes)} bytes; at most {MaxBytes} may be. {WorkBudget.Remedy}"
             : Budget.HasRoom(rule.BucketsId, work.Payload.Length) ? null : Budget.FullReason;
         key = rule.NormalizeKey(key);
         if (noRoom is not null && !_queues.ContainsKey(new(rule.BucketsId, key)))
@@ -135,18 +139,38 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
     public ValueTask<WorkEdit> RemoveFailedAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default) =>
         EditAsync(ruleId, key, id, cancellationToken, (queue, now) => queue.Work.RemoveFailed(id, now));
 
+    /// <inheritdoc/>
+    public ValueTask<long> RetryDeadLettersAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        new(EditKey(CheckRule(ruleId, key, cancellationToken), key, BulkEdit.RetryDeadLetters));
+
+    /// <inheritdoc/>
+    public ValueTask<long> RetryDeadLettersAsync(string ruleId, CancellationToken cancellationToken = default) =>
+        new(EditRule(CheckRule(ruleId, "", cancellationToken), BulkEdit.RetryDeadLetters));
+
+    /// <inheritdoc/>
+    public ValueTask<long> RemoveDeadLettersAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        new(EditKey(CheckRule(ruleId, key, cancellationToken), key, BulkEdit.RemoveDeadLetters));
+
+    /// <inheritdoc/>
+    public ValueTask<long> RemoveDeadLettersAsync(string ruleId, CancellationToken cancellationToken = default) =>
+        new(EditRule(CheckRule(ruleId, "", cancellationToken), BulkEdit.RemoveDeadLetters));
+
+    /// <inheritdoc/>
+    public ValueTask<long> ClearAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        new(EditKey(CheckRule(ruleId, key, cancellationToken), key, BulkEdit.Clear));
+
     /// <summary>Stops all deliveries. Queued work is lost. Later calls get an <see cref="ObjectDisposedException"/>.</summary>
     public void Dispose()
     {
         _throttle.Rules.Changed -= OnRulesChanged;
+        _throttle.Buckets.QueueReset -= OnReset;
         _stopping.Cancel();
         _sweepTimer.Dispose();
         foreach (var queue in _queues.Values)
         {
             lock (queue.Lock)
             {
-                queue.Timer?.Dispose();
-                queue.Timer = null;
+                queue.Stop();
             }
         }
     }
@@ -168,6 +192,16 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         return new(_queues.ContainsKey(new(rule.BucketsId, key)) ? Use(rule, key, edit) : WorkEdit.Unknown);
     }
 
+    private long EditKey(Rule rule, string key, BulkEdit edit)
+    {
+        key = rule.NormalizeKey(key);
+        return _queues.ContainsKey(new(rule.BucketsId, key)) ? Use(rule, key, (queue, now) => queue.Work.Apply(edit, queue, now)) : 0;
+    }
+
+    private long EditRule(Rule rule, BulkEdit edit) => _queues.Keys
+        .Where(name => name.RuleId == rule.BucketsId)
+        .Sum(name => (long)Use(rule, name.Key, (queue, now) => queue.Work.Apply(edit, queue, now)));
+
     private T? Look<T>(string ruleId, string key, CancellationToken cancellationToken, Func<WorkQueue, T> look)
     {
         var rule = CheckRule(ruleId, key, cancellationToken);
@@ -178,6 +212,7 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
 
         lock (queue.Lock)
         {
+            FollowRule(queue);
             return look(queue.Work);
         }
     }
@@ -196,7 +231,7 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
                     continue;
                 }
 
-                queue.Work.Change((QueueSpec)rule.Limit);
+                _attempt.Inform(queue.Work, rule, key);
                 result = use(queue, _clock.Now);
                 Count(queue);
             }
@@ -209,8 +244,14 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
 
     private LocalQueue Make(QueueName name, QueueSpec spec) => new(name, spec, _turns)
     {
-        Work = { OnFailure = (kind, item, exception) => Report(new(kind, _throttle.Rules.Current.RuleIdOf(name.RuleId), name.Key, item, exception)) },
+        Work =
+        {
+            OnFailure = (kind, item, exception) => Report(new(kind, RuleIdOf(name), name.Key, item, exception)),
+            OnSlow = reason => OnSlow?.Invoke(RuleIdOf(name), reason),
+        },
     };
+
+    private string RuleIdOf(QueueName name) => _throttle.Rules.Current.RuleIdOf(name.RuleId);
 
     private void Report(WorkFailure failure)
     {
@@ -229,7 +270,7 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
         var counts = queue.Work.TakeCounts();
         if (!counts.IsEmpty)
         {
-            _throttle.Instruments.Count(_throttle.Rules.Current.RuleIdOf(queue.Name.RuleId), counts);
+            _throttle.Instruments.Count(RuleIdOf(queue.Name), counts);
         }
 
         var bytes = queue.IsGone ? 0 : queue.Work.Bytes + queue.Work.FailedBytes;

@@ -5,8 +5,9 @@ namespace Throttle.Core.Queues;
 /// <summary>Does queued work. A host can register several processors; the first one that accepts a rule is used.</summary>
 /// <remarks>
 /// Each item is delivered at least once, unless it expires or is cancelled first.
-/// After a crash or a lost answer, it is delivered again with the same id. The items of one key are
-/// delivered in order, one at a time. Items of different keys are delivered concurrently.
+/// After a crash or a lost answer, it is delivered again with the same id. The items of one key start
+/// in order, and one at a time unless the rule has a <see cref="Delivery.Concurrency"/>.
+/// Items of different keys are delivered concurrently.
 /// </remarks>
 public interface IWorkProcessor
 {
@@ -18,7 +19,7 @@ public interface IWorkProcessor
     /// default there is no wait.
     /// </summary>
     /// <param name="rule">A rule that the processor accepts.</param>
-    /// <param name="stopping">Cancelled when the process stops.</param>
+    /// <param name="stopping">Cancelled when the process stops, or the attempt is no longer needed.</param>
     /// <returns>An object that is disposed when the attempt has ended, or null.</returns>
     ValueTask<IDisposable?> EnterAsync(Rule rule, CancellationToken stopping) => default;
 

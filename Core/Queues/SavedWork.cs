@@ -20,4 +20,16 @@ public sealed record SavedWork
 
     /// <summary>The interval of the drain under which the slots were granted; 0 if it is not known.</summary>
     internal long IntervalTicks { get; init; }
+
+    /// <summary>The end of the receiver's pause; 0 for none.</summary>
+    internal long PausedUntil { get; init; }
+
+    /// <inheritdoc cref="DeadLetters.RetryThrough"/>
+    internal long RetryThrough { get; init; }
+
+    /// <inheritdoc cref="DeadLetters.Retrying"/>
+    internal int Retrying { get; init; }
+
+    /// <summary>The dead letters before <see cref="Failed"/>, which stay in their store; null if this state was not read from one.</summary>
+    internal IOlderLetters? OlderLetters { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -13,6 +14,9 @@ public sealed class WorkAttempt
     private readonly TimeProvider _time;
     private readonly Backoff _backoff;
 
+    // An edit of a rule may have changed its receiver, so its times begin anew.
+    private readonly ConditionalWeakTable<Rule, RecentTimes> _times = [];
+
     /// <summary>Uses the same processors for every attempt.</summary>
     public WorkAttempt(IEnumerable<IWorkProcessor> processors, TimeProvider time, int seed)
         : this(FixedProcessors.Of(processors), time, seed)
@@ -21,13 +25,16 @@ public sealed class WorkAttempt
 
     internal WorkAttempt(Func<IProcessorScope> openScope, TimeProvider time, int seed) => (_openScope, _time, _backoff) = (openScope, time, new(seed));
 
+    /// <summary>Applies <see cref="Delivery.CountsAgainst"/>; null outside of an engine.</summary>
+    internal AttemptGate? Gate { get; init; }
+
     /// <summary>Whether any processor does the work of a rule.</summary>
     public bool CanProcess(Rule rule)
     {
         var scope = _openScope();
         try
         {
-            return Find(scope, rule) is not null;
+            return scope.Find(rule) is not null;
         }
         finally
         {
@@ -40,48 +47,37 @@ public sealed class WorkAttempt
     /// <returns>The result, or null when the process is stopping, which does not count as a failure of the work.</returns>
     public async ValueTask<WorkResult?> MakeAsync(Rule rule, string key, WorkItem item, CancellationToken stopping)
     {
-        using var span = DeliverySpan.Start(rule.Id, item.Attempts, item.TraceParent);
-        WorkResult result;
-        try
-        {
-            var scope = _openScope();
-            await using (scope.ConfigureAwait(false))
-            {
-                var processor = Find(scope, rule) ?? throw WorkQueueException.NoProcessor(rule);
-                using var place = await processor.EnterAsync(rule, stopping).ConfigureAwait(false);
-                result = await MakeAsync(processor, rule, key, item, stopping).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            return null;
-        }
-        catch (Exception e)
-        {
-            result = WorkResult.Retry($"{e.GetType().Name}: {e.Message}") with { Exception = e };
-        }
-
-        span.SetStatus(result.Kind == WorkResultKind.Done ? span.Status : ActivityStatusCode.Error);
-        return result;
+        var attempt = await PrepareAsync(rule, key, stopping).ConfigureAwait(false);
+        return attempt is null ? null : await attempt.RunAsync(item, stopping).ConfigureAwait(false);
     }
 
-    private static IWorkProcessor? Find(IProcessorScope scope, Rule rule) => scope.Processors.FirstOrDefault(processor => processor.CanProcess(rule));
-
-    private async ValueTask<WorkResult> MakeAsync(IWorkProcessor processor, Rule rule, string key, WorkItem item, CancellationToken stopping)
+    /// <summary>Gives a queue its rule, and all that this process knows about the rule's deliveries.</summary>
+    internal void Inform(WorkQueue queue, Rule rule, string key)
     {
-        var timeout = (rule.Deliver ?? Delivery.Default).TimeoutTicks;
-        using var patience = new CancellationTokenSource(Ticks.ToTimeSpan(timeout), _time);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stopping);
+        queue.Follow(rule);
+        queue.Pace.OfRule = _times.GetValue(rule, static _ => new());
+        queue.GateClosedUntil = GateOf(rule)?.ClosedUntil(rule, key) ?? 0;
+    }
+
+    /// <summary>Waits until an attempt can start at once. It does not throw.</summary>
+    /// <returns>Null if the wait was cancelled or given up.</returns>
+    internal async Task<PreparedAttempt?> PrepareAsync(Rule rule, string key, CancellationToken cancellationToken)
+    {
+        var attempt = new PreparedAttempt(rule, key, _openScope, _time);
         try
         {
-            var work = new Work(item.Id, item.Payload, item.ContentType) { TraceParent = item.TraceParent };
-            return await processor
-                .ProcessAsync(new(rule, key, work, item.Attempts, Ticks.ToInstant(item.EnqueuedAt)), ending.Token)
-                .ConfigureAwait(false);
+            if (GateOf(rule) is { } gate)
+            {
+                return await gate.PassAsync(rule, key, attempt, cancellationToken).ConfigureAwait(false) ? attempt : null;
+            }
+
+            await attempt.EnterAsync(cancellationToken).ConfigureAwait(false);
+            return attempt;
         }
-        catch (OperationCanceledException e) when (patience.IsCancellationRequested && !stopping.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
-            return WorkResult.Retry($"It took longer than {Durations.Format(timeout)}.") with { Exception = e };
+            await attempt.GiveUpAsync().ConfigureAwait(false);
+            return null;
         }
     }
 
@@ -98,6 +94,21 @@ public sealed class WorkAttempt
         queue.End(ended, (rule.Deliver ?? Delivery.Default).Attempts, PauseAfter(rule, item, ended), now);
         return true;
     }
+
+    /// <summary>Like <see cref="End"/>, for one of several attempts. The caller frees its place.</summary>
+    internal void Report(WorkQueue queue, Rule rule, WorkItem item, WorkResult? result, long now)
+    {
+        if (result is { } ended)
+        {
+            queue.EndAttempt(item, ended, (rule.Deliver ?? Delivery.Default).Attempts, PauseAfter(rule, item, ended), now);
+        }
+        else
+        {
+            queue.AbandonAttempt(item);
+        }
+    }
+
+    private AttemptGate? GateOf(Rule rule) => rule.Deliver?.CountsAgainst is null ? null : Gate;
 
     /// <summary>Returns the time before the next attempt, in ticks.</summary>
     private long PauseAfter(Rule rule, WorkItem item, in WorkResult result) =>

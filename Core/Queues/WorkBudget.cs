@@ -9,6 +9,9 @@ namespace Throttle.Core.Queues;
 /// <param name="maxBytes">The bound, in the bytes of <see cref="WorkQueue.MemoryBytes"/>.</param>
 internal sealed class WorkBudget(long maxBytes)
 {
+    /// <summary>The way out of a refusal that draining does not end.</summary>
+    public const string Remedy = "Dead letters without a store count, too; retry or remove them.";
+
     private const int SmallShare = 32;
 
     private readonly Lock _lock = new();
@@ -24,7 +27,8 @@ internal sealed class WorkBudget(long maxBytes)
     public bool IsExhausted => Volatile.Read(ref _bytes) > maxBytes + (maxBytes / 2);
 
     /// <summary>The reason for a refusal.</summary>
-    public string FullReason => string.Create(CultureInfo.InvariantCulture, $"Queued work has used up its share of the memory, {maxBytes} bytes.");
+    public string FullReason =>
+        string.Create(CultureInfo.InvariantCulture, $"Queued work has used up its share of the memory, {maxBytes} bytes. {Remedy}");
 
     /// <summary>Counts more or fewer bytes for a rule.</summary>
     public void Add(string rule, long bytes)

@@ -27,7 +27,7 @@ public record struct WorkCounts
     /// <summary>Items that somebody cancelled.</summary>
     public int Cancelled { get; set; }
 
-    /// <summary>Dead letters that were dropped to make room for newer ones.</summary>
+    /// <summary>Dead letters that were dropped after their retention time.</summary>
     public int Dropped { get; set; }
 
     /// <summary>Whether all counts are zero.</summary>

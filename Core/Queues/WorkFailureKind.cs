@@ -12,6 +12,6 @@ public enum WorkFailureKind
     /// <summary>The item has exceeded the rule's <c>max-age</c>, so it is a dead letter.</summary>
     Expired = 2,
 
-    /// <summary>The dead letter was deleted to make room for newer ones of its key.</summary>
+    /// <summary>The dead letter was deleted after its retention time.</summary>
     Dropped = 3,
 }

@@ -25,12 +25,10 @@ public static class WorkLimits
     /// </summary>
     public const int MaxBytes = 1024 * 1024;
 
-    /// <summary>The number of dead letters of one key. When another item fails or expires, the oldest is dropped, counted and logged.</summary>
+    /// <summary>The number of the newest dead letters of one key that are kept beyond the rule's retention time.</summary>
     public const int MaxFailed = 100;
 
-    /// <summary>
-    /// The size of the permanently failed items of one key in bytes: 512 KiB. Beyond it, the oldest items are dropped and counted.
-    /// </summary>
+    /// <summary>The size of those dead letters in bytes: 512 KiB.</summary>
     public const int MaxFailedBytes = 512 * 1024;
 
     /// <summary>The number of ids of completed work that are remembered for one key.</summary>

@@ -1,16 +1,28 @@
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Queues;
 
-/// <content>Deliveries.</content>
+/// <content>
+/// Deliveries. An engine calls <see cref="TryPrepare"/>, gets a connection and other permits, and then calls <see cref="Start"/> and
+/// <see cref="EndPreparation"/>. Only one start is prepared at a time, so starts keep their order and their pace, however long each waits.
+/// </content>
 public sealed partial class WorkQueue
 {
-    // The work and its bucket are two records, so a failed write can leave the bucket a little behind. If it lacks more slots, it may have been
-    // reset, and may have granted the earlier ones to callers.
-    private const int MostUnstoredSlots = 2;
+    // An item whose slot came in time must not expire in the moment that its start takes.
+    private const long PreparationLeeway = Ticks.PerSecond;
 
-    // A slot and its interval are each rounded up to a tick.
-    private const long RoundingTicks = 2;
+    private Preparation? _preparation;
+
+    // The attempts that run, or whose end is not stored yet. A crash repeats no more than these.
+    private int _places;
+    private bool _hasReportedSlowness;
+
+    /// <summary>Whether a start is being prepared, or an attempt has not freed its place.</summary>
+    internal bool IsBusy => _preparation is not null || _places > 0;
+
+    /// <summary>Whether an attempt has not freed its place.</summary>
+    internal bool HasOpenAttempts => _places > 0;
 
     /// <summary>Starts the next attempt, if one is due. Call <see cref="End"/> when it has ended.</summary>
     /// <param name="slots">Provides new delivery slots for lost ones.</param>
@@ -19,33 +31,16 @@ public sealed partial class WorkQueue
     public WorkItem? Next(IWorkSlots slots, long now)
     {
         ArgumentNullException.ThrowIfNull(slots);
-        WakeAt = Ticks.Never;
-        ExpireOld(now);
-        FollowBucket(slots, now);
-        if (_isDelivering)
+        if (!TryPrepare(slots, now))
         {
             return null;
         }
 
-        while (_items.Count > 0)
-        {
-            if (SlotOfHead(slots, now) is not { } slot)
-            {
-                break;
-            }
-
-            if (slot <= _items[0].LatestSlot(_spec.MaxAgeTicks))
-            {
-                _slots.RemoveFirst();
-                return StartAttempt();
-            }
-
-            Expire(0, now);
-        }
-
-        GiveBackSurplus(slots, now);
-        WakeForTheOldest();
-        return null;
+        var item = Start(now);
+        EndPreparation(now);
+        WakeAt = Ticks.Never;
+        PlanExpiries(now);
+        return item;
     }
 
     /// <summary>Reports the end of the current attempt.</summary>
@@ -56,189 +51,250 @@ public sealed partial class WorkQueue
     /// <exception cref="InvalidOperationException">There is no current attempt.</exception>
     public void End(in WorkResult result, int attempts, long backoffTicks, long now)
     {
-        if (!_isDelivering)
+        if (!IsDelivering)
         {
             throw new InvalidOperationException("No attempt is under way.");
         }
 
-        _isDelivering = false;
-        var head = _items[0];
-        if (result.Kind == WorkResultKind.Done)
-        {
-            Remove(0);
-            Remember(head.Id, now);
-            _counts.Delivered++;
-        }
-        else if (result.Kind == WorkResultKind.Retry && head.Attempts < attempts)
-        {
-            Replace(head with { NotBefore = Ticks.Add(now, backoffTicks), LastError = Cut(result.Reason) });
-            _counts.Retried++;
-            OnFailure?.Invoke(WorkFailureKind.Retried, _items[0], result.Exception);
-        }
-        else
-        {
-            // The receiver's Retry-After also holds for the next item. Otherwise a whole backlog could fail against it.
-            var pauseEnd = result.RetryAfter > TimeSpan.Zero ? Ticks.Add(now, Math.Min(result.RetryAfter.Ticks, _spec.MaxAgeTicks ?? Ticks.Never)) : 0;
-            Remove(0);
-            head = head with { FailedAt = now, LastError = Cut(result.Reason), NotBefore = _items.Count == 0 ? pauseEnd : 0 };
-            KeepFailed(WorkFailureKind.Failed, head, result.Exception);
-            _counts.Failed++;
-            if (_items.Count > 0)
-            {
-                Replace(_items[0] with { NotBefore = pauseEnd });
-            }
-        }
+        EndAttempt(Line[0], result, attempts, backoffTicks, now);
+        FreePlace();
     }
 
     /// <summary>Cancels the current attempt for a reason outside of the work, so that it does not count.</summary>
     public void Abandon()
     {
-        if (_isDelivering)
+        if (IsDelivering)
         {
-            _isDelivering = false;
-            Replace(_items[0] with { Attempts = _items[0].Attempts - 1 });
+            AbandonAttempt(Line[0]);
+            FreePlace();
         }
     }
 
-    /// <summary>Drops the slots that have come while the current attempt was held back. Beside its late start, they would exceed the rate.</summary>
-    internal void DropDueSlots(long now)
+    /// <summary>Does all that is due, and sets <see cref="WakeAt"/>.</summary>
+    /// <returns>Whether a slot was used for a start, which the caller must prepare now.</returns>
+    internal bool TryPrepare(IWorkSlots slots, long now)
     {
-        while (_slots.Count > 0 && _slots.First < now)
+        WakeAt = Ticks.Never;
+        ExpireOld(now);
+        Slots.Follow(slots, WantedSlots, now);
+        var isDue = TryUseSlot(slots, now);
+        Slots.GiveBackSurplus(slots, WantedSlots, now);
+        PlanExpiries(now);
+        return isDue;
+    }
+
+    /// <summary>Whether the start that is being prepared has become useless, as after a cancellation, a pause or an edit.</summary>
+    internal bool IsPreparedInVain(long now) =>
+        _preparation is { HasItem: false } preparation && (preparation.Delivery != _delivery || FindNext(now).At > now);
+
+    /// <summary>Gives the prepared start to the first item that may go; null if there is none any more.</summary>
+    internal WorkItem? Start(long now)
+    {
+        ExpireOld(now);
+        if (IsPreparedInVain(now))
         {
-            _slots.RemoveFirst();
+            return null;
+        }
+
+        var place = FindNext(now).Place;
+        var item = Line[place] with { Attempts = Line[place].Attempts + 1 };
+        Line[place] = item;
+        _ledger.Move(item, WorkState.Delivering);
+        _preparation = _preparation!.Value with { HasItem = true };
+        _places++;
+        return item;
+    }
+
+    /// <summary>Notes that the prepared attempt runs from now on, or was given up.</summary>
+    internal void EndPreparation(long now)
+    {
+        if (_preparation is { HasItem: true } preparation)
+        {
+            Slots.NoteStart(now);
+            Pace.AddPreparation(now - preparation.Since);
+        }
+
+        _preparation = null;
+    }
+
+    /// <summary>Reports the end of an attempt. Call <see cref="FreePlace"/> when that is stored.</summary>
+    internal void EndAttempt(WorkItem item, in WorkResult result, int attempts, long backoffTicks, long now)
+    {
+        var place = Line.PlaceOf(item.Id);
+        var pauseTicks = result is { IsRateLimited: true, RetryAfter.Ticks: 0 } ? backoffTicks : result.RetryAfter.Ticks;
+        if (result.Kind == WorkResultKind.Done)
+        {
+            _ledger.Deliver(Line.RemoveAt(place), now);
+            _counts.Delivered++;
+        }
+        else if (result.Kind == WorkResultKind.Retry && item.Attempts < attempts)
+        {
+            Line[place] = item with { NotBefore = Ticks.Add(now, backoffTicks), LastError = Cut(result.Reason) };
+            _ledger.Move(item, WorkState.Waiting);
+            _counts.Retried++;
+            Pause(Math.Min(pauseTicks, backoffTicks), now);
+            OnFailure?.Invoke(WorkFailureKind.Retried, Line[place], result.Exception);
+        }
+        else
+        {
+            // The receiver's pause also holds for the next item. Otherwise a whole backlog could fail against it.
+            Pause(Math.Min(pauseTicks, _spec.MaxAgeTicks ?? Ticks.Never), now);
+            KeepFailed(WorkFailureKind.Failed, Line.RemoveAt(place), result.Reason, result.Exception, now);
+            _counts.Failed++;
+        }
+    }
+
+    /// <summary>Takes an interrupted attempt back. <see cref="FreePlace"/> must follow.</summary>
+    internal void AbandonAttempt(WorkItem item)
+    {
+        Line[Line.PlaceOf(item.Id)] = item with { Attempts = item.Attempts - 1 };
+        _ledger.Move(item, WorkState.Waiting);
+    }
+
+    /// <summary>Lets another attempt start in the place of one that has ended.</summary>
+    /// <param name="deliveredInTicks">The time for which a successful attempt has held the place; null for any other.</param>
+    internal void FreePlace(long? deliveredInTicks = null)
+    {
+        _places--;
+        if (deliveredInTicks is { } ticks)
+        {
+            Pace.AddDelivery(ticks);
+            ReportSlowness();
+        }
+    }
+
+    /// <summary>Ends the receiver's pause, and the backoff of each item.</summary>
+    internal void Resume()
+    {
+        _pausedUntil = 0;
+        for (var place = 0; place < Line.Front; place++)
+        {
+            Line[place] = Line[place] with { NotBefore = 0 };
         }
     }
 
     private static string? Cut(string? reason) => reason is null ? null : ShownText.Cut(reason, 500);
 
-    private WorkItem StartAttempt()
+    private bool TryUseSlot(IWorkSlots slots, long now)
     {
-        var head = _items[0] with { Attempts = _items[0].Attempts + 1 };
-        Replace(head);
-        _isDelivering = true;
-        WakeForTheOldest();
-        return head;
-    }
-
-    /// <summary>
-    /// Returns the slot that the first item may use now. If there is none yet, returns null and sets <see cref="WakeAt"/>.
-    /// </summary>
-    private long? SlotOfHead(IWorkSlots slots, long now)
-    {
-        if (_items[0].NotBefore > now)
+        while (true)
         {
-            WakeAt = _items[0].NotBefore;
-            return null;
-        }
-
-        var wait = RefreshSlots(slots, now);
-        if (_slots.Count > 0 && _slots.First <= now)
-        {
-            return _slots.First;
-        }
-
-        WakeAt = _slots.Count > 0 ? _slots.First : Ticks.Add(now, wait);
-        return null;
-    }
-
-    /// <summary>Replaces the slots that were granted under another drain, or that the bucket has forgotten, as after a reset.</summary>
-    private void FollowBucket(IWorkSlots slots, long now)
-    {
-        (var isOtherDrain, _hasDrainChanged) = (_hasDrainChanged || _slots.IntervalTicks != _spec.IntervalTicks, false);
-        var unknown = isOtherDrain ? _slots.Count : CountUnknownSlots(slots, now);
-        if (!isOtherDrain && unknown == 0)
-        {
-            return;
-        }
-
-        if (isOtherDrain && _slots.Count > 0)
-        {
-            slots.Release([.. _slots.All], now);
-        }
-
-        if (isOtherDrain || unknown > MostUnstoredSlots)
-        {
-            _slots = new(_spec.IntervalTicks);
-        }
-
-        for (; unknown > 0 && _slots.Count > 0; unknown--)
-        {
-            _slots.RemoveLast();
-        }
-
-        // At once, so that no later caller gets ahead of the queued work.
-        RefreshSlots(slots, now);
-    }
-
-    /// <summary>Returns the number of slots whose intervals the bucket would grant again.</summary>
-    private int CountUnknownSlots(IWorkSlots slots, long now)
-    {
-        if (_slots.Count == 0)
-        {
-            return 0;
-        }
-
-        var next = slots.Peek(now);
-        var firstUnknown = (next.IsAllowed ? next.Grant.ValidAt : Ticks.Add(now, next.ResetAfterTicks)) - _spec.IntervalTicks + RoundingTicks;
-        return _slots.Last < firstUnknown ? 0 : _slots.Count - _slots.CountBefore(firstUnknown);
-    }
-
-    /// <summary>Drops slots that are too old, and takes new ones until every waiting item has one.</summary>
-    /// <returns>The time until the next slot is available, if one could not be taken.</returns>
-    private long RefreshSlots(IWorkSlots slots, long now)
-    {
-        while (_slots.Count > 0 && Ticks.Add(_slots.First, _spec.IntervalTicks) < now)
-        {
-            _slots.RemoveFirst();
-        }
-
-        while (_slots.Count < Waiting)
-        {
-            var decision = slots.Take(now);
-            if (!decision.IsAllowed)
+            ReturnLetters(slots, now);
+            if (_preparation is not null || _places >= _delivery.Concurrency)
             {
-                return Math.Max(1, decision.RetryAfterTicks);
+                return false;
             }
 
-            _slots.Add(decision.Grant.ValidAt);
+            var (place, mayGoAt) = FindNext(now);
+            var goesAt = mayGoAt > now ? mayGoAt : Slots.NextAt(slots, WantedSlots, now);
+            if (goesAt > now)
+            {
+                WakeBy(goesAt);
+                return false;
+            }
+
+            if (Slots.Line.First <= Line[place].LatestSlot(_spec.MaxAgeTicks))
+            {
+                Slots.UseFirst();
+                _preparation = new(now, _delivery, HasItem: false);
+                return true;
+            }
+
+            Expire(place, now);
+        }
+    }
+
+    /// <summary>Returns the item that goes next, and the earliest instant for that; <see cref="Ticks.Never"/> if none may go.</summary>
+    private (int Place, long At) FindNext(long now)
+    {
+        var next = (Place: -1, At: Ticks.Never);
+        var candidates = _delivery.Concurrency == 1 ? Math.Min(1, Length) : Length;
+        for (var place = 0; place < candidates && next.At > now && !_delivery.Paused; place++)
+        {
+            if (Line[place].NotBefore < next.At && !IsDeliveringAt(place))
+            {
+                next = (place, Line[place].NotBefore);
+            }
         }
 
-        return 0;
+        return (next.Place, Math.Max(next.At, _pausedUntil));
+    }
+
+    private bool IsDeliveringAt(int place) => place < Line.Front && _ledger.StateOf(Line[place].Id) == WorkState.Delivering;
+
+    /// <summary>Returns the place of the oldest item that is not being delivered. There must be one.</summary>
+    private int FirstWaiting()
+    {
+        var place = 0;
+        while (IsDeliveringAt(place))
+        {
+            place++;
+        }
+
+        return place;
+    }
+
+    private void Pause(long ticks, long now)
+    {
+        if (ticks > 0)
+        {
+            _pausedUntil = Math.Max(_pausedUntil, Ticks.Add(now, ticks));
+        }
+    }
+
+    private void ReportSlowness()
+    {
+        var isBehind = Pace.WaitBehind(Waiting, 0, _delivery.Concurrency) - ((Int128)Waiting * _spec.IntervalTicks) > Ticks.PerSecond;
+        if (isBehind && !_hasReportedSlowness && Pace.ExplainConcurrency(_spec, _delivery) is { } reason)
+        {
+            _hasReportedSlowness = true;
+            OnSlow?.Invoke(reason);
+        }
+
+        _hasReportedSlowness &= Waiting > 0;
     }
 
     /// <summary>Moves the items that are too old for every slot that can still come to the dead letters.</summary>
     private void ExpireOld(long now)
     {
-        if (_spec.MaxAgeTicks is null)
+        while (NextExpiry() <= now)
         {
-            return;
-        }
-
-        var first = _isDelivering ? 1 : 0;
-        while (_items.Count > first && ExpiresAt(first) <= now)
-        {
-            Expire(first, now);
+            Expire(FirstWaiting(), now);
         }
     }
 
-    private long ExpiresAt(int place) => Ticks.Add(Ticks.Add(_items[place].LatestSlot(_spec.MaxAgeTicks), _spec.IntervalTicks), 1);
+    private long NextExpiry()
+    {
+        if (_spec.MaxAgeTicks is null || Waiting == 0)
+        {
+            return Ticks.Never;
+        }
+
+        var leeway = _preparation is { HasItem: false } ? PreparationLeeway : 0;
+        return Ticks.Add(Line[FirstWaiting()].LatestSlot(_spec.MaxAgeTicks), _spec.IntervalTicks + leeway + 1);
+    }
 
     private void Expire(int place, long now)
     {
-        var item = _items[place];
+        var item = RemoveWaiting(place);
         var reason = $"It was not delivered within the max-age of {Durations.Format(_spec.MaxAgeTicks!.Value)}.";
-        Remove(place);
-        item = item with { FailedAt = now, LastError = item.LastError is null ? reason : Cut($"{reason} Last attempt: {item.LastError}"), NotBefore = 0 };
-        KeepFailed(WorkFailureKind.Expired, item, null);
+        reason = item.LastError is null ? reason : $"{reason} Last attempt: {item.LastError}";
+        KeepFailed(WorkFailureKind.Expired, item, reason, null, now);
         _counts.Expired++;
     }
 
-    /// <summary>Makes sure that the owner is called when the oldest item expires, even if nothing else is due.</summary>
-    private void WakeForTheOldest()
+    /// <summary>Makes sure that the owner is called when an item or a dead letter is too old, even if nothing else is due.</summary>
+    private void PlanExpiries(long now)
     {
-        if (Waiting > 0 && _spec.MaxAgeTicks is not null)
-        {
-            WakeAt = Math.Min(WakeAt, ExpiresAt(_isDelivering ? 1 : 0));
-        }
+        DropOldLetters(now);
+        WakeBy(NextExpiry());
     }
+
+    private void WakeBy(long instant) => WakeAt = Math.Min(WakeAt, instant);
+
+    /// <summary>A start whose slot was used, and that does not run yet.</summary>
+    /// <param name="Since">The instant at which the slot was used.</param>
+    /// <param name="Delivery">The settings at that instant.</param>
+    /// <param name="HasItem">Whether its item is chosen.</param>
+    private readonly record struct Preparation(long Since, Delivery Delivery, bool HasItem);
 }

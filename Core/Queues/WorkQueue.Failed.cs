@@ -1,86 +1,141 @@
+using Throttle.Core.Time;
+
 namespace Throttle.Core.Queues;
 
 /// <content>Dead letters: items that have failed permanently, or have exceeded the maximum age.</content>
 public sealed partial class WorkQueue
 {
-    /// <summary>Lists the permanently failed items, the oldest first.</summary>
-    public IReadOnlyList<WorkItem> ListFailed()
-    {
-        var list = new WorkItem[_failed.Count];
-        for (var i = 0; i < list.Length; i++)
-        {
-            list[i] = _failed[i];
-        }
+    // Under a max-age, only this many letters of a retry wait in the queue at a time.
+    private const int MostReturned = 4;
 
-        return list;
-    }
+    /// <summary>Lists the dead letters that are in memory, the oldest first.</summary>
+    public IReadOnlyList<WorkItem> ListFailed() => Letters.ListRecent();
 
     /// <summary>Moves a permanently failed item to the end of the queue, as if it had never been tried.</summary>
     public WorkEdit PutBack(string id, IWorkSlots slots, long now)
     {
         ArgumentNullException.ThrowIfNull(slots);
-        var place = FailedPlace(id);
-        if (place < 0)
+        if (Letters.Find(id) is not { } letter)
         {
             return WorkEdit.Unknown;
         }
 
-        var again = _failed[place] with { EnqueuedAt = now, Attempts = 0, FailedAt = 0, LastError = null, NotBefore = 0 };
-        if (Join(again, slots, now, out _) is null)
+        if (Length == 0)
         {
-            return WorkEdit.Full;
+            _pausedUntil = 0;
         }
 
-        RemoveFailedAt(place);
-        EndLeftPause();
-        return WorkEdit.Done;
+        if (Return(letter, WorkState.Waiting, slots, now).IsAccepted)
+        {
+            return WorkEdit.Done;
+        }
+
+        _counts.Refused++;
+        return WorkEdit.Full;
     }
 
     /// <summary>Deletes a permanently failed item. Its id then counts as new.</summary>
     public WorkEdit RemoveFailed(string id, long now)
     {
-        var place = FailedPlace(id);
-        if (place < 0)
+        if (Letters.Find(id) is not { } letter)
         {
             return WorkEdit.Unknown;
         }
 
-        RemoveFailedAt(place);
-        _known.Remove(id);
+        if (Length == 0 && letter.FailedAt == Letters.NewestAt)
+        {
+            _pausedUntil = 0;
+        }
+
+        Letters.Remove(letter);
         _counts.Cancelled++;
         return WorkEdit.Done;
     }
 
-    /// <summary>The end of the pause that the newest dead letter has left for the next item, because the queue was empty; 0 for none.</summary>
-    private long LeftPause => _failed.Count > 0 ? _failed[_failed.Count - 1].NotBefore : 0;
+    /// <summary>Whether the first dead letter has to return or to be dropped, and its page must be read for that.</summary>
+    internal bool NeedsOldestLetter(long now) =>
+        Letters.Oldest is null && (Letters.Retrying > 0 || Letters.DropAt(_delivery.Retention) <= now);
 
-    private void EndLeftPause()
+    /// <summary>Lets all dead letters return to the queue as it has room, and returns their number.</summary>
+    private int RetryAllFailed()
     {
-        if (LeftPause > 0)
+        Letters.RetryAll();
+        return Letters.Count;
+    }
+
+    /// <summary>Deletes all dead letters, and returns their number.</summary>
+    private int RemoveAllFailed()
+    {
+        var count = Letters.Count;
+        Letters.Clear();
+        _counts.Cancelled += count;
+        return count;
+    }
+
+    private WorkAnswer Return(WorkItem letter, WorkState state, IWorkSlots slots, long now)
+    {
+        // A queue that began in memory may have accepted the same id again, before it found its stored letters.
+        if (Letters.IsStored(letter) && _ledger.StateOf(letter.Id) != WorkState.Absent)
         {
-            _failed[_failed.Count - 1] = _failed[_failed.Count - 1] with { NotBefore = 0 };
+            Letters.Remove(letter);
+            _counts.Cancelled++;
+            return WorkAnswer.Duplicate(letter.Receipt);
+        }
+
+        var answer = Join(letter with { EnqueuedAt = now, Attempts = 0, FailedAt = 0, LastError = null }, state, slots, now);
+        if (answer.IsAccepted)
+        {
+            Letters.Remove(letter);
+        }
+
+        return answer;
+    }
+
+    /// <summary>Continues a retry of all dead letters.</summary>
+    private void ReturnLetters(IWorkSlots slots, long now)
+    {
+        while (Letters.Retrying > 0 && HasRoomForLetter() && Letters.Oldest is { } letter)
+        {
+            // In the queue, the letter could only expire again.
+            if (_spec.MaxAgeTicks is not null && (_delivery.Paused || HeldUntil > now))
+            {
+                WakeBy(_delivery.Paused ? Ticks.Never : Math.Max(_pausedUntil, now + Ticks.PerSecond));
+                return;
+            }
+
+            var answer = Return(letter, WorkState.Returned, slots, now);
+            if (!answer.IsAccepted)
+            {
+                WakeBy(Length == 0 ? Ticks.Add(now, answer.RetryAfterTicks) : Ticks.Never);
+                return;
+            }
         }
     }
 
-    private int FailedPlace(string id) => _failed.FindIndex(item => string.Equals(item.Id, id, StringComparison.Ordinal));
-
-    private void RemoveFailedAt(int place)
+    /// <summary>Returning letters leave half of the queue to new work, and new work cannot keep them out.</summary>
+    private bool HasRoomForLetter()
     {
-        FailedBytes -= _failed[place].Bytes;
-        _failed.RemoveAt(place);
+        var returned = _ledger.CountOf(WorkState.Returned);
+        var isHalfEmpty = Length < MostItems / 2 && Bytes < WorkLimits.MaxBytes / 2;
+        return returned == 0 || (isHalfEmpty && (_spec.MaxAgeTicks is null || returned < MostReturned));
     }
 
-    private void KeepFailed(WorkFailureKind kind, WorkItem failed, Exception? exception)
+    private void DropOldLetters(long now)
     {
-        OnFailure?.Invoke(kind, failed, exception);
-        _failed.Add(failed);
-        FailedBytes += failed.Bytes;
-        while (_failed.Count > WorkLimits.MaxFailed || FailedBytes > WorkLimits.MaxFailedBytes)
+        while (Letters.DropAt(_delivery.Retention) <= now && Letters.Oldest is { } letter)
         {
-            OnFailure?.Invoke(WorkFailureKind.Dropped, _failed[0], null);
-            _known.Remove(_failed[0].Id);
-            RemoveFailedAt(0);
+            Letters.Remove(letter);
             _counts.Dropped++;
+            OnFailure?.Invoke(WorkFailureKind.Dropped, letter, null);
         }
+
+        var next = Letters.DropAt(_delivery.Retention);
+        WakeBy(next > now ? next : Ticks.Never);
+    }
+
+    private void KeepFailed(WorkFailureKind kind, WorkItem item, string? reason, Exception? exception, long now)
+    {
+        var letter = Letters.Add(item, Cut(reason), now);
+        OnFailure?.Invoke(kind, letter, exception);
     }
 }

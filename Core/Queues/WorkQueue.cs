@@ -1,6 +1,6 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Queues;
@@ -10,11 +10,9 @@ namespace Throttle.Core.Queues;
 /// no lock. Its owner makes one call at a time, and calls <see cref="Next"/> at <see cref="WakeAt"/> and after each attempt.
 /// </summary>
 /// <remarks>
-/// <para><b>Order.</b> Items are delivered in order, one at a time. A failed item keeps its place. The items behind it wait until it is
-/// done or has failed permanently.</para>
-/// <para><b>Slots</b> come from the bucket, one for each attempt. They are not assigned to items: the first item uses the first slot. A
-/// slot that is used more than a drain interval late could exceed the rate, so it is dropped and another one is taken. In any interval of
-/// length T there are at most drain × T + 2 deliveries, one more than there are slots.</para>
+/// <para><b>Order.</b> Items start in order, and by default one at a time. A failed item then keeps its place, and the items behind it wait
+/// until it is done or has failed permanently. With a larger <see cref="Delivery.Concurrency"/>, they pass it.</para>
+/// <para><b>Slots</b> come from the bucket, one for each attempt. They are not assigned to items: the next item uses the first slot.</para>
 /// <para><b>Ends.</b> An item is delivered, is cancelled, or becomes a dead letter: it has failed permanently, or has exceeded the maximum age.</para>
 /// <para><b>Ids</b> are known while their work is queued or a dead letter. After a delivery, they are remembered for as long as
 /// <see cref="WorkLimits"/> says. Any other id counts as new, so that no repeat is confirmed and then never delivered.</para>
@@ -26,36 +24,34 @@ public sealed partial class WorkQueue
     private const int ItemOverhead = 500;
     private const int RememberedIdBytes = 250;
 
-    private readonly Dictionary<string, WorkReceipt> _known = new(StringComparer.Ordinal);
-    private Ring<WorkItem> _items;
-    private SlotLine _slots;
-    private Ring<WorkItem> _failed;
-    private Ring<EndedWork> _ended;
+    private readonly WorkLedger _ledger = new();
     private QueueSpec _spec;
+    private Delivery _delivery = Delivery.Default;
     private WorkCounts _counts;
-    private bool _isDelivering;
 
-    // The bucket follows each drain, so the slots no longer fit it even if a second edit has restored theirs.
-    private bool _hasDrainChanged;
+    // The end of the pause that the receiver has asked for.
+    private long _pausedUntil;
 
     /// <summary>Creates an empty queue.</summary>
     public WorkQueue(QueueSpec spec)
     {
         ArgumentNullException.ThrowIfNull(spec);
-        (_spec, _slots) = (spec, new(spec.IntervalTicks));
+        _spec = spec;
+        Slots = new(spec.IntervalTicks);
+        Letters = new(_ledger);
     }
 
     /// <summary>The number of queued items, including the one being delivered.</summary>
-    public int Length => _items.Count;
+    public int Length => Line.Count;
 
     /// <summary>The size of the queued items, which counts towards <see cref="WorkLimits.MaxBytes"/>.</summary>
-    public long Bytes { get; private set; }
+    public long Bytes => Line.Bytes;
 
     /// <summary>The number of permanently failed items.</summary>
-    public int FailedCount => _failed.Count;
+    public int FailedCount => Letters.Count;
 
-    /// <summary>The size of the permanently failed items, which counts towards <see cref="WorkLimits.MaxFailedBytes"/>.</summary>
-    public long FailedBytes { get; private set; }
+    /// <summary>The size of the permanently failed items.</summary>
+    public long FailedBytes => Letters.Bytes;
 
     /// <summary>
     /// The instant at which to call <see cref="Next"/> again, as of its last call. It is <see cref="Ticks.Never"/> when there is nothing to
@@ -64,15 +60,43 @@ public sealed partial class WorkQueue
     public long WakeAt { get; private set; } = Ticks.Never;
 
     /// <summary>Whether an item is being delivered.</summary>
-    public bool IsDelivering => _isDelivering;
+    public bool IsDelivering => Delivering > 0;
 
     /// <summary>An estimate of the memory that the items, the dead letters and the remembered ids take.</summary>
-    internal long MemoryBytes => Bytes + FailedBytes + ((long)(_items.Count + _failed.Count) * ItemOverhead) + ((long)_ended.Count * RememberedIdBytes);
+    internal long MemoryBytes =>
+        Bytes + Letters.RecentBytes + (Letters.Older?.MemoryBytes ?? 0)
+        + ((long)(Length + Letters.RecentCount) * ItemOverhead)
+        + ((long)_ledger.CountOf(WorkState.Delivered) * RememberedIdBytes);
+
+    /// <summary>Whether items are queued, or dead letters have to return.</summary>
+    internal bool HasWork => Length > 0 || Letters.Retrying > 0;
+
+    internal WorkLine Line { get; } = new();
+
+    internal DeliverySlots Slots { get; }
+
+    internal DeadLetters Letters { get; }
+
+    internal DeliveryPace Pace { get; private set; } = new();
+
+    /// <summary>The instant before which the rule of <see cref="Delivery.CountsAgainst"/> refuses; 0 if none is known.</summary>
+    internal long GateClosedUntil { get; set; }
+
+    /// <summary>Learns why a backlog does not reach the drain, under the same conditions as <see cref="OnFailure"/>.</summary>
+    internal Action<string>? OnSlow { get; set; }
 
     /// <summary>Learns of each failure, in the middle of a call of the queue. It must not use the queue, and must not throw.</summary>
     internal Action<WorkFailureKind, WorkItem, Exception?>? OnFailure { get; set; }
 
-    private int Waiting => _items.Count - (_isDelivering ? 1 : 0);
+    private int Delivering => _ledger.CountOf(WorkState.Delivering);
+
+    private int Waiting => Length - Delivering;
+
+    private int WantedSlots => _preparation is { HasItem: false } ? Math.Max(0, Waiting - 1) : Waiting;
+
+    private long MostItems => Math.Min(_spec.Capacity, WorkLimits.MaxItems);
+
+    private long HeldUntil => Math.Max(_pausedUntil, GateClosedUntil);
 
     /// <summary>Adds work to the queue.</summary>
     /// <param name="work">The work, after <see cref="Work.Check"/>.</param>
@@ -84,27 +108,27 @@ public sealed partial class WorkQueue
     internal WorkAnswer Enqueue(in Work work, IWorkSlots slots, long now, string? noRoom)
     {
         ArgumentNullException.ThrowIfNull(slots);
-        Forget(now);
-        if (_known.TryGetValue(work.Id, out var receipt))
+        if (AnswerRepeat(work.Id, now) is { } repeat)
         {
-            return FailedPlace(work.Id) < 0 ? WorkAnswer.Duplicate(receipt) : WorkAnswer.DeadLetter(receipt);
+            return repeat;
         }
 
-        if (noRoom is not null)
+        var item = new WorkItem
+        {
+            Id = work.Id,
+            Payload = work.Payload,
+            ContentType = work.ContentType,
+            TraceParent = work.TraceParent,
+            EnqueuedAt = now,
+        };
+        var refusal = Letters.FullReason ?? noRoom;
+        var answer = refusal is null ? Join(item, WorkState.Waiting, slots, now) : WorkAnswer.Full(refusal, Ticks.PerSecond);
+        if (!answer.IsAccepted)
         {
             _counts.Refused++;
-            return WorkAnswer.Full(noRoom, Ticks.PerSecond);
         }
 
-        var item = new WorkItem { Id = work.Id, Payload = work.Payload, ContentType = work.ContentType, TraceParent = work.TraceParent, EnqueuedAt = now };
-        if (Join(item with { NotBefore = LeftPause }, slots, now, out var full) is not { } joined)
-        {
-            return full;
-        }
-
-        EndLeftPause();
-        _known.Add(joined.Id, joined.Receipt);
-        return WorkAnswer.Queued(joined.Receipt);
+        return answer;
     }
 
     /// <summary>
@@ -114,47 +138,69 @@ public sealed partial class WorkQueue
     public void Change(QueueSpec spec)
     {
         ArgumentNullException.ThrowIfNull(spec);
-        _hasDrainChanged |= spec.IntervalTicks != _spec.IntervalTicks;
         _spec = spec;
+        Slots.Change(spec.IntervalTicks, mayCatchUp: _delivery.Concurrency > 1);
+    }
+
+    /// <summary>Takes over the numbers and the delivery settings of a <c>queue</c> rule.</summary>
+    internal void Follow(Rule rule)
+    {
+        var delivery = rule.Deliver ?? Delivery.Default;
+        if (delivery.Url != _delivery.Url || delivery.CountsAgainst != _delivery.CountsAgainst)
+        {
+            Pace = new();
+        }
+
+        _delivery = delivery;
+        Change((QueueSpec)rule.Limit);
     }
 
     /// <summary>Removes an item from the queue. The items behind it move up.</summary>
     public WorkEdit Cancel(string id, IWorkSlots slots, long now)
     {
-        var place = _items.FindIndex(item => string.Equals(item.Id, id, StringComparison.Ordinal));
+        var place = Line.PlaceOf(id);
         if (place < 0)
         {
             return WorkEdit.Unknown;
         }
 
-        if (place == 0 && _isDelivering)
+        if (IsDeliveringAt(place))
         {
             return WorkEdit.BeingDelivered;
         }
 
-        FollowBucket(slots, now);
-        _known.Remove(id);
-        Remove(place);
-        _counts.Cancelled++;
-        GiveBackSurplus(slots, now);
+        CancelAt([place], slots, now);
         return WorkEdit.Done;
     }
+
+    /// <summary>Makes a change, and returns the number of items or dead letters that it concerns.</summary>
+    internal int Apply(BulkEdit edit, IWorkSlots slots, long now) => edit switch
+    {
+        BulkEdit.RetryDeadLetters => RetryAllFailed(),
+        BulkEdit.RemoveDeadLetters => RemoveAllFailed(),
+        BulkEdit.Clear => Clear(slots, now),
+        _ => throw new ArgumentOutOfRangeException(nameof(edit)),
+    };
 
     /// <summary>Returns the current state of the queue.</summary>
     public WorkStatus Inspect(long now)
     {
-        var head = _items.Count > 0 ? _items[0] : null;
+        var head = Length > 0 ? Line[0] : null;
+        var isNextKnown = Waiting > 0 && !_delivery.Paused && Delivering < _delivery.Concurrency;
         return new()
         {
-            Length = _items.Count,
+            Length = Length,
             Bytes = Bytes,
             HeadAgeTicks = head is null ? 0 : Math.Max(0, now - head.EnqueuedAt),
             HeadId = head?.Id,
             HeadAttempts = head?.Attempts ?? 0,
             HeadError = head?.LastError,
-            IsDelivering = _isDelivering,
-            NextDeliveryTicks = head is null || _isDelivering ? null : Math.Max(0, HeadGoesAt(now) - now),
-            Failed = _failed.Count,
+            IsDelivering = IsDeliveringAt(0),
+            Delivering = Delivering,
+            NextDeliveryTicks = isNextKnown ? NextGoesAt(now) - now : null,
+            Failed = FailedCount,
+            Retrying = Letters.Retrying,
+            Warning = Letters.FullReason ?? ExplainDelay(now),
         };
     }
 
@@ -169,117 +215,142 @@ public sealed partial class WorkQueue
     /// <summary>Whether there is nothing to keep, not even remembered ids.</summary>
     public bool IsEmpty(long now)
     {
-        Forget(now);
-        return _items.Count == 0 && _failed.Count == 0 && _ended.Count == 0;
+        _ledger.ForgetDelivered(now);
+        return Length == 0 && FailedCount == 0 && _ledger.CountOf(WorkState.Delivered) == 0;
+    }
+
+    /// <summary>Returns the answer to work whose id is known; null if it is new.</summary>
+    private WorkAnswer? AnswerRepeat(string id, long now)
+    {
+        _ledger.ForgetDelivered(now);
+        return _ledger.StateOf(id) switch
+        {
+            WorkState.Absent => Letters.Find(id) is { } stored ? WorkAnswer.DeadLetter(stored.Receipt) : null,
+            WorkState.DeadLetter => WorkAnswer.DeadLetter(_ledger.ReceiptOf(id)),
+            _ => WorkAnswer.Duplicate(_ledger.ReceiptOf(id)),
+        };
     }
 
     /// <summary>Adds an item to the end of the queue, if there is room and if it can be delivered in time.</summary>
-    private WorkItem? Join(WorkItem item, IWorkSlots slots, long now, out WorkAnswer full)
+    private WorkAnswer Join(WorkItem item, WorkState state, IWorkSlots slots, long now)
     {
-        FollowBucket(slots, now);
+        Slots.Follow(slots, WantedSlots, now);
         if (FullReason(item) is { } reason)
         {
-            var first = _isDelivering ? _spec.IntervalTicks : HeadGoesAt(now) - now;
-            return Refuse(reason, Math.Max(first, slots.Peek(now).RetryAfterTicks), out full);
+            var first = IsBusy ? Math.Max(_spec.IntervalTicks, HeldUntil - now) : NextGoesAt(now) - now;
+            return Refuse(reason, Math.Max(first, slots.Peek(now).RetryAfterTicks), now);
         }
 
         var decision = slots.Take(now);
         if (!decision.IsAllowed)
         {
-            return Refuse(
-                _spec.MaxAgeTicks is null ? "The line is full." : "The line is full, or the slot would come after the oldest age.",
-                decision.RetryAfterTicks,
-                out full);
+            var full = _spec.MaxAgeTicks is null ? "The line is full." : "The line is full, or the slot would come after the oldest age.";
+            return Refuse(full, decision.RetryAfterTicks, now);
         }
 
-        _slots.Add(decision.Grant.ValidAt);
-        item = item with { DueAt = LastSlot(Waiting + 1, Math.Max(now, (_items.Count > 0 ? _items[0] : item).NotBefore)) };
-        if (_items.Count > 0 && item.DueAt - item.LatestSlot(_spec.MaxAgeTicks) is > 0 and var lateTicks)
+        Slots.Line.Add(decision.Grant.ValidAt);
+        item = item with { DueAt = EstimateStart(now) };
+        var lateTicks = item.DueAt - item.LatestSlot(_spec.MaxAgeTicks);
+        if (Length > 0 && lateTicks > 0)
         {
-            GiveBackSurplus(slots, now);
-            return Refuse("The work in front is delayed, so this item would wait longer than max-age.", Math.Min(lateTicks, ExpiresAt(0) - now), out full);
+            Slots.GiveBackSurplus(slots, WantedSlots, now);
+            var retryAfter = Math.Min(lateTicks, NextExpiry() - now);
+            return Refuse("The work in front is delayed, so this item would wait longer than max-age.", retryAfter, now);
         }
 
-        _items.Add(item);
-        Bytes += item.Bytes;
+        Line.Add(item);
+        _ledger.Move(item, state);
         _counts.Queued++;
-        full = default;
-        return item;
+        return WorkAnswer.Queued(item.Receipt);
     }
 
-    private WorkItem? Refuse(string reason, long retryAfterTicks, out WorkAnswer full)
+    private WorkAnswer Refuse(string reason, long retryAfterTicks, long now)
     {
-        _counts.Refused++;
-        full = WorkAnswer.Full(reason, Math.Max(1, retryAfterTicks));
-        return null;
+        var least = _delivery.Paused ? Ticks.PerSecond : 1;
+        return WorkAnswer.Full(ExplainDelay(now) is { } cause ? $"{reason} {cause}" : reason, Math.Max(least, retryAfterTicks));
     }
 
     private string? FullReason(WorkItem item)
     {
-        var most = Math.Min(_spec.Capacity, WorkLimits.MaxItems);
-        return _items.Count >= most ? $"There are {_items.Count} items in line; at most {most} may be."
-            : Bytes + item.Bytes > WorkLimits.MaxBytes ? $"The items in line have {Bytes} bytes, and this one {item.Bytes}; at most {WorkLimits.MaxBytes} may be."
+        if (Length >= MostItems)
+        {
+            return $"There are {Length} items in line; at most {MostItems} may be.";
+        }
+
+        return Bytes + item.Bytes > WorkLimits.MaxBytes
+            ? $"The items in line have {Bytes} bytes, and this one {item.Bytes}; at most {WorkLimits.MaxBytes} may be."
             : null;
     }
 
-    /// <summary>Returns when the last of this many waiting items goes. Missing slots, and those that lapse before the start, follow the others.</summary>
-    private long LastSlot(int waiting, long start)
+    /// <summary>Tells why the queue is slower than its drain; null if it is not.</summary>
+    private string? ExplainDelay(long now)
     {
-        var usable = _slots.Count - _slots.CountBefore(start - _spec.IntervalTicks);
-        var (last, missing) = usable > 0 ? (_slots.Last, Math.Max(0, waiting - usable)) : (start, waiting - 1);
-        return Math.Max(start, Ticks.Saturate(last + ((Int128)missing * _spec.IntervalTicks)));
-    }
-
-    private long HeadGoesAt(long now) =>
-        Math.Max(_items.Count > 0 ? _items[0].NotBefore : now, _slots.Count > 0 ? _slots.First : now);
-
-    private void Remove(int place)
-    {
-        Bytes -= _items[place].Bytes;
-        if (place == 0)
+        if (_delivery.Paused && HasWork)
         {
-            _items.RemoveFirst();
+            return "The rule has deliver.paused, so nothing is delivered.";
         }
-        else
+
+        if (_pausedUntil > now)
         {
-            _items.RemoveAt(place);
+            return "The receiver has asked for a pause; a reset of the key ends it.";
         }
-    }
 
-    private void Replace(WorkItem head)
-    {
-        Bytes += head.Bytes - _items[0].Bytes;
-        _items[0] = head;
-    }
-
-    /// <summary>
-    /// Returns surplus slots, the newest first. If no later slot was granted to anybody else, its permit is fully restored.
-    /// </summary>
-    private void GiveBackSurplus(IWorkSlots slots, long now)
-    {
-        while (_slots.Count > Waiting)
+        if (Waiting == 0)
         {
-            slots.GiveBack(new(1, _slots.Last), now);
-            _slots.RemoveLast();
+            return null;
         }
+
+        var isStartLate = GateClosedUntil > now || now - _preparation?.Since > PreparationLeeway;
+        return isStartLate ? DeliveryPace.ExplainPreparation(_delivery) : Pace.Explain(_spec, _delivery);
     }
 
-    private void Remember(string id, long now)
+    /// <summary>Returns when a new item will start, whose slot was just added.</summary>
+    private long EstimateStart(long now)
     {
-        Debug.Assert(_known.ContainsKey(id), "Its work was here.");
-        _ended.Add(new(id, now));
-        Forget(now);
+        var blockedUntil = _delivery.Concurrency == 1 && Length > 0 ? Line[0].NotBefore : 0;
+        var start = Math.Max(now, Math.Max(HeldUntil, blockedUntil));
+        var byDrain = Slots.LastAt(WantedSlots + 1, start);
+        var byReceiver = Ticks.Add(start, Pace.WaitBehind(Waiting, Delivering, _delivery.Concurrency));
+        return Math.Max(byDrain, byReceiver);
     }
 
-    private void Forget(long now)
+    private long NextGoesAt(long now)
     {
-        while (_ended.Count > 0 && (_ended.Count > WorkLimits.MaxRemembered || Ticks.Add(_ended[0].EndedAt, WorkLimits.RememberedTicks) <= now))
+        var (place, mayGoAt) = FindNext(now);
+        var slot = _preparation is null && Slots.Line.Count > 0 ? Slots.Line.First : now;
+        return Math.Max(Math.Max(now, slot), Math.Max(HeldUntil, place < 0 ? now : mayGoAt));
+    }
+
+    /// <summary>Cancels all items that are not being delivered, and returns their number. A retry of the dead letters ends.</summary>
+    private int Clear(IWorkSlots slots, long now)
+    {
+        int[] places = [.. Enumerable.Range(0, Length).Where(place => !IsDeliveringAt(place)).Reverse()];
+        Letters.EndRetry();
+        CancelAt(places, slots, now);
+        return places.Length;
+    }
+
+    /// <summary>Cancels the items at some places, which must be in descending order.</summary>
+    private void CancelAt(int[] places, IWorkSlots slots, long now)
+    {
+        Slots.Follow(slots, WantedSlots, now);
+        foreach (var place in places)
         {
-            _known.Remove(_ended[0].Id);
-            _ended.RemoveFirst();
+            _ledger.Move(RemoveWaiting(place), WorkState.Absent);
+            _counts.Cancelled++;
         }
+
+        Slots.GiveBackSurplus(slots, WantedSlots, now);
     }
 
-    /// <summary>The id of completed work.</summary>
-    private readonly record struct EndedWork(string Id, long EndedAt);
+    /// <summary>A receiver's pause ends with the first item, so that a wrong time in one answer does not stop a key for good.</summary>
+    private WorkItem RemoveWaiting(int place)
+    {
+        if (place == FirstWaiting())
+        {
+            _pausedUntil = 0;
+        }
+
+        return Line.RemoveAt(place);
+    }
 }

@@ -34,7 +34,7 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
     public ValueTask<BucketReply[]> AcquireEachAsync(long[] permits, long rulesVersion, string? caller, CancellationToken cancellationToken) =>
         PermitCalls.AnswerAsync(Owner, permits, TimeSpan.Zero, rulesVersion, caller, cancellationToken);
 
-    public async ValueTask<OpReply> RunAsync(OpWire op, long rulesVersion, string? caller, CancellationToken cancellationToken)
+    public virtual async ValueTask<OpReply> RunAsync(OpWire op, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
         // Operations end leases, which lets waiting callers go. So they are admitted beyond a full wait queue.
         using var call = Admit(Owner.WaitQueue is null ? 1 : 2);

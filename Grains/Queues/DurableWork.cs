@@ -56,6 +56,8 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
 
     WorkQueue? IStoredWork.Work => Queue;
 
+    bool IStoredWork.MayPageLetters => queues.MayPageLetters;
+
     bool IStoredWork.IsInCluster => owner.Context.Owned.IsOpen;
 
     /// <summary>The queue's entries in the indexes.</summary>
@@ -72,8 +74,8 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
         owner.Key.GrainKey.Contains('/', StringComparison.Ordinal) ? owner.Key.Name : (owner.Key.GrainKey, ""),
         state => owner.Activation.Post(() => GiveWay(state)));
 
-    /// <summary>The current or the last delivery.</summary>
-    public Task Delivering { get; set; } = Task.CompletedTask;
+    /// <summary>The older dead letters; null without storage.</summary>
+    public LetterPages? StoredLetters => Storage?.Letters;
 
     /// <summary>The end of a back-off, after which the queue is stored again; 0 if there is none.</summary>
     public long RetryAt { get; set; }
@@ -88,7 +90,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     public bool IsStopping => owner.State == OwnerState.Ended || IsSleeping || _silo.Draining.IsCancellationRequested;
 
     /// <summary>Whether there is work that must continue elsewhere when this activation ends.</summary>
-    public bool HasMore => _arrived is not null || Queue is { Length: > 0 } || (Storage is null && Queue is { FailedCount: > 0 });
+    public bool HasMore => _arrived is not null || Queue is { HasWork: true } || (Storage is null && Queue is { FailedCount: > 0 });
 
     /// <summary>Whether only this activation knows some ids, if only those of finished work.</summary>
     public bool HasIdsInMemory => Storage is null && Queue?.IsEmpty(owner.Now) == false;
@@ -113,6 +115,9 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     private bool HasArrivedWithWork => _arrived is { Items.Length: > 0 } or { Failed.Length: > 0 };
 
     private WorkStorage? Storage => _home == Home.Storage ? _storage : null;
+
+    /// <summary>Whether the queue stays in storage even under a <c>memory</c> rule. Its pages of dead letters may not fit in memory.</summary>
+    private bool KeepsStorage => IsSleeping || StoredLetters is { Count: > 0 };
 
     private QueueMemory Memory => queues.Memory;
 
@@ -159,9 +164,9 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     /// <summary>Gives the queue the present numbers of its rule.</summary>
     public void FollowLimit()
     {
-        if (owner.Key.Rule?.Limit is QueueSpec spec)
+        if (owner.Key.Rule is { Limit: QueueSpec } rule && Queue is { } queue)
         {
-            Queue?.Change(spec);
+            queues.Attempt.Inform(queue, rule, Resident.Key);
         }
     }
 
@@ -172,8 +177,8 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
         RetryAt = Ticks.Add(turn.Now, BackOffTicks);
     }
 
-    /// <summary>Whether the queue is in memory or in storage, as the rule requires. A sleeping queue keeps its storage.</summary>
-    public bool IsLoaded(Rule rule) => Queue is not null && (Storage is not null ? rule.IsPersisted() || IsSleeping : !rule.IsPersisted());
+    /// <summary>Whether the queue is in memory or in storage, as the rule requires.</summary>
+    public bool IsLoaded(Rule rule) => Queue is not null && (Storage is not null ? rule.IsPersisted() || KeepsStorage : !rule.IsPersisted());
 
     /// <summary>Loads or creates the queue.</summary>
     public async Task LoadAsync(Rule rule)
@@ -181,16 +186,17 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
         var spec = (QueueSpec)rule.Limit;
         var isPersisted = rule.IsPersisted();
         var mayBeLeft = Queue is null && _arrived is null && owner.Context.Memory.MayHaveStoredQueues;
-        if ((isPersisted || mayBeLeft) && Storage is null)
+        var wasStored = _arrived?.Stamp == Guid.Empty;
+        if ((isPersisted || mayBeLeft || wasStored) && Storage is null)
         {
             await Memory.ReadAsync(Resident.Rule, () => OpenStorageAsync(spec));
         }
 
         Queue ??= Restore(spec, _arrived?.ToSaved());
         _arrived = null;
-        if (!isPersisted && !IsSleeping && Storage is { } left)
+        if (!isPersisted && !KeepsStorage && Storage is { } left)
         {
-            _home = Home.Memory;
+            MoveTo(Home.Memory, left);
             left.ClearAsync().Ignore();
         }
 
@@ -224,7 +230,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
         Measure();
     }
 
-    /// <summary>Marks the queue for writing, because its slots have changed.</summary>
+    /// <summary>Marks the queue for writing, after a change that concerns no item.</summary>
     public void Touch() => Storage?.Touch();
 
     /// <summary>Lets the next write delete a record whose last ids are forgotten.</summary>
@@ -241,16 +247,20 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     {
         var storage = new WorkStorage(_silo, this);
         var record = await storage.ReadAsync();
-        if (MayHaveRecord)
+        if (!MayHaveRecord)
         {
-            MoveTo(Home.Memory, storage);
-            if (record is not null)
-            {
-                Queue!.Adopt(record);
-                storage.ClearAsync().Ignore();
-                Listing.OfWork.Suspect();
-                Changed();
-            }
+            return;
+        }
+
+        Queue!.Adopt(record ?? new());
+        MoveTo(storage.Letters.Count > 0 ? Home.Storage : Home.Memory, storage);
+        if (record is not null)
+        {
+            Touch();
+            var writing = Storage is null ? storage.ClearAsync() : storage.SaveAsync();
+            writing.Ignore();
+            Listing.OfWork.Suspect();
+            Changed();
         }
     });
 
@@ -264,15 +274,15 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
         }
         else
         {
-            Queue?.ForgetSlots();
+            Queue?.Slots.Forget();
         }
 
         Measure();
     }
 
     /// <summary>Called after a possible change. It counts the change, keeps the activation, and marks the queue for writing.</summary>
-    /// <returns>Whether any item has changed.</returns>
-    public bool Changed()
+    /// <returns>The changes.</returns>
+    public WorkCounts Changed()
     {
         using var turn = owner.Enter();
         var counts = Queue?.TakeCounts() ?? default;
@@ -288,7 +298,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
         }
 
         Measure();
-        return !counts.ChangesNothing;
+        return counts;
     }
 
     /// <summary>Writes the current state to storage, and adds the queue to the index if necessary.</summary>
@@ -300,7 +310,26 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
             return null;
         }
 
-        return await owner.Durable.EnsureStoredAsync() ?? await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
+        var error = await owner.Durable.EnsureStoredAsync() ?? await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
+        if (storage.Letters.Count > 0)
+        {
+            // Dead letters may have left memory.
+            Measure();
+        }
+
+        return error;
+    }
+
+    /// <summary>Returns the page of the first dead letter, if that must be read to return or to be dropped; otherwise null.</summary>
+    public LetterPage? FindDuePage() => Queue?.NeedsOldestLetter(owner.Now) == true ? StoredLetters?.FindAfter(0) : null;
+
+    /// <summary>Reads a page of dead letters.</summary>
+    /// <returns>The reason for a failure, or null.</returns>
+    public async Task<Failure?> ReadAsync(LetterPage page)
+    {
+        var error = Storage is null ? null : await Storage.ReadAsync(page).InTimeAsync(_silo, CancellationToken.None);
+        Measure();
+        return error;
     }
 
     /// <summary>Updates storage and the index at the end of an activation whose state is valid.</summary>
@@ -360,8 +389,14 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     {
         var storage = _storage ?? new WorkStorage(_silo, this);
         var record = await storage.ReadAsync();
+        if (_home == Home.Memory)
+        {
+            // The record is older than the queue's move to memory, which had no pages left.
+            storage.Letters.Clear();
+        }
+
         Queue ??= HasArrivedWithWork ? Restore(spec, _arrived!.ToSaved()) : null;
-        var mustSleep = Queue is null && record is { Items.Count: > 0 } && !Memory.HasRoom(Resident.Rule);
+        var mustSleep = Queue is null && record is { Items.Count: > 0 } or { Retrying: > 0 } && !Memory.HasRoom(Resident.Rule);
         if (Queue is not null)
         {
             Queue.Adopt(_home == Home.Unread && record is not null ? record : new());
@@ -378,7 +413,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
             Listing.OfWork.Learn(isCertain: record.Items.Count > 0);
         }
 
-        if (record is { Failed.Count: > 0 })
+        if (record is { Failed.Count: > 0 } or { OlderLetters.Count: > 0 })
         {
             Listing.OfDeadLetters.Learn(isCertain: storage.IsSaved);
         }
@@ -395,6 +430,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     {
         _home = home;
         _storage = storage;
+        Queue?.Letters.Older = StoredLetters;
     }
 
     private void ForgetStored()
@@ -414,6 +450,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     {
         var queue = record is null ? new(spec) : WorkQueue.Restore(spec, record, owner.Durable.IsRestored);
         queue.OnFailure = Report;
+        queue.OnSlow = reason => queues.Log.WriteSlow(RuleId, reason);
         return queue;
     }
 
@@ -423,7 +460,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     /// <summary>Leaves memory for other queues, unless the queue has changed since it was chosen, or something would be lost.</summary>
     private void GiveWay(QueueState chosen)
     {
-        if (State != chosen || owner is not { WaitQueue: null, OpenCalls: 0 } || !Delivering.IsCompleted || RetryAt > 0)
+        if (State != chosen || owner is not { WaitQueue: null, OpenCalls: 0 } || Queue is { HasOpenAttempts: true } || RetryAt > 0)
         {
             return;
         }

@@ -13,6 +13,9 @@ internal interface IStoredWork
     /// <summary>Whether the owner's silo is certain that the cluster counts it as alive.</summary>
     bool IsInCluster { get; }
 
+    /// <summary>Whether older dead letters may move to pages, which silos before format 4 would lose.</summary>
+    bool MayPageLetters { get; }
+
     /// <summary>The queue's entries in the indexes; null if it needs none.</summary>
     WorkListing? Listing { get; }
 

@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
@@ -5,6 +6,7 @@ using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Interfaces.Operations;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Queues;
@@ -14,22 +16,19 @@ namespace Throttle.Grains.Queues;
 /// which to start, when it is enqueued. The timer only wakes the grain: the time alone decides which item is due.
 /// </summary>
 [GrainType("throttle-leaky-bucket")]
-internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainMigrationParticipant
+internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWorkGrain, IGrainMigrationParticipant
 {
-    // The longest wait for a current delivery at the end of the activation. It is real time, because the delivery runs code of the user.
-    private static readonly TimeSpan Patience = Timeouts.OfStep(TimeSpan.FromSeconds(5));
+    // The size at which a reply takes no further dead letter.
+    private const int ReplyBytes = WorkLimits.MaxFailedBytes;
 
     private readonly QueueContext _queues;
     private readonly DurableWork _work;
     private readonly WorkSlots _slots;
     private readonly QueueMigration _migration;
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly QueueDrain _drain;
 
     // New work that storage may not have yet, with the last call that stores it.
     private readonly Dictionary<string, Task<Failure?>> _unstored = new(StringComparer.Ordinal);
-
-    // Whether an item has expired since the last delivery began.
-    private bool _hasExpiry;
 
     public LeakyBucketGrain(BucketContext context, QueueContext queues)
         : base(context, owner => new DurableWork(owner, queues))
@@ -38,6 +37,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
         _work = (DurableWork)Owner.Work!;
         _slots = new(Owner, _work);
         _migration = new(Owner, _work, queues);
+        _drain = new(Owner, _work, _slots, queues.Attempt);
     }
 
     private long Now => Owner.Now;
@@ -49,7 +49,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
         ArgumentNullException.ThrowIfNull(work);
         var item = work.ToWork();
         Owner.Key.Check(rulesVersion);
-        return UseAsync(rulesVersion, EnqueueAsync, cancellationToken);
+        return UseAsync(rulesVersion, () => _work.StoredLetters?.FindUnread(item.Id), EnqueueAsync, cancellationToken);
 
         async Task<WorkReply> EnqueueAsync(WorkQueue queue)
         {
@@ -66,7 +66,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
                 return Failed(error);
             }
 
-            Drain();
+            _drain.Continue();
             return WorkReply.From(answer, RulesVersion);
         }
     }
@@ -83,13 +83,13 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
 
         if (_work.RetryAt == 0)
         {
-            Drain();
+            _drain.Continue();
         }
         else
         {
             // A new back-off keeps the timer from firing again during the write.
             _work.BackOff();
-            SaveAndDrainAsync().Ignore();
+            _drain.SaveAndContinueAsync().Ignore();
         }
     }
 
@@ -98,23 +98,62 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
         long permits, TimeSpan maxWait, long rulesVersion, string? caller, CancellationToken cancellationToken) =>
         (await PermitCalls.AnswerAsync(Owner, [permits], maxWait, rulesVersion, caller, cancellationToken))[0];
 
-    public ValueTask<WorkReply> CancelAsync(string id, long rulesVersion, CancellationToken cancellationToken) =>
-        EditAsync(rulesVersion, queue => queue.Cancel(id, _slots, Now), cancellationToken);
-
-    public async ValueTask<WorkReply> PutBackAsync(string id, long rulesVersion, CancellationToken cancellationToken)
+    /// <summary>A reset also ends the receiver's pause, and lets waiting work go at once.</summary>
+    public override async ValueTask<OpReply> RunAsync(OpWire op, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
-        await UseAsync(rulesVersion, AdoptRecordAsync, cancellationToken);
-        return await EditAsync(rulesVersion, queue => queue.PutBack(id, _slots, Now), cancellationToken);
+        var reply = await base.RunAsync(op, rulesVersion, caller, cancellationToken);
+        var isFirstReset = reply.Status == BucketStatus.Answered && op.ToOp().Op switch
+        {
+            ResetOnceOp once => !reply.ToAnswer(once).Value.IsRepeated,
+            var other => other is ResetOp,
+        };
+        if (isFirstReset && _work.Queue is { } queue)
+        {
+            queue.Resume();
+            _work.Touch();
+            await _drain.SaveAndContinueAsync();
+        }
+
+        return reply;
     }
 
-    public async ValueTask<WorkReply> RemoveFailedAsync(string id, long rulesVersion, CancellationToken cancellationToken)
+    public ValueTask<WorkReply> CancelAsync(string id, long rulesVersion, CancellationToken cancellationToken) =>
+        UseAsync(rulesVersion, queue => StoreEditAsync(queue.Cancel(id, _slots, Now)), cancellationToken);
+
+    public ValueTask<WorkReply> PutBackAsync(string id, long rulesVersion, CancellationToken cancellationToken) =>
+        EditLetterAsync(id, rulesVersion, queue => queue.PutBack(id, _slots, Now), cancellationToken);
+
+    public ValueTask<WorkReply> RemoveFailedAsync(string id, long rulesVersion, CancellationToken cancellationToken) =>
+        EditLetterAsync(id, rulesVersion, queue => queue.RemoveFailed(id, Now), cancellationToken);
+
+    public async ValueTask<QueueReply> EditAllAsync(int edit, long rulesVersion, CancellationToken cancellationToken)
     {
-        await UseAsync(rulesVersion, AdoptRecordAsync, cancellationToken);
-        return await EditAsync(rulesVersion, queue => queue.RemoveFailed(id, Now), cancellationToken);
+        var count = 0;
+        var reply = await UseAsync(rulesVersion, AdoptRecordAsync, cancellationToken);
+        if (reply.Outcome == WorkOutcome.Done)
+        {
+            reply = await UseAsync(rulesVersion, FindOverduePage, EditAsync, cancellationToken);
+        }
+
+        return QueueReplyOf(reply) with { Length = count };
+
+        async Task<WorkReply> EditAsync(WorkQueue queue)
+        {
+            var wasIdle = _work.State == QueueState.Idle;
+            count = queue.Apply((BulkEdit)edit, _slots, Now);
+            _work.Touch();
+            var lacksRoom = wasIdle && _work.State == QueueState.Stored && !_queues.Memory.HasRoom(_work.Resident.Rule);
+            if (lacksRoom && await _work.SaveAsync() is null && !queue.IsBusy)
+            {
+                _work.Sleep();
+            }
+
+            return await StoreEditAsync(WorkEdit.Done);
+        }
     }
 
     public ValueTask<QueueReply> InspectQueueAsync(long rulesVersion, CancellationToken cancellationToken) =>
-        InspectAsync(rulesVersion, withFailed: false, cancellationToken);
+        InspectAsync(rulesVersion, FindOverduePage, _ => [], cancellationToken);
 
     public async ValueTask<QueueReply> ListFailedAsync(long rulesVersion, CancellationToken cancellationToken)
     {
@@ -124,7 +163,29 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
             _work.Listing.OfDeadLetters.Suspect();
         }
 
-        return await InspectAsync(rulesVersion, withFailed: true, cancellationToken);
+        return await InspectAsync(rulesVersion, FindUnread, ListNewest, cancellationToken);
+
+        // A caller that removes the listed letters until none is left must get to the stored ones, too.
+        LetterPage? FindNewestPage() =>
+            _work is { Queue.Letters.RecentCount: 0, StoredLetters: { } stored } ? stored.FindAfter(stored.NewestAt - 1) : null;
+
+        LetterPage? FindUnread() => FindOverduePage() ?? FindNewestPage();
+
+        IEnumerable<WorkItem> ListNewest(WorkQueue queue)
+        {
+            var letters = FindNewestPage()?.Letters ?? queue.ListFailed();
+            return FillReply(letters.TakeLast(WorkLimits.MaxFailed).Reverse()).Reverse();
+        }
+    }
+
+    public ValueTask<QueueReply> ReadFailedAsync(long failedAfter, long rulesVersion, CancellationToken cancellationToken)
+    {
+        return InspectAsync(rulesVersion, FindPage, ListNext, cancellationToken);
+
+        LetterPage? FindPage() => _work.StoredLetters?.FindAfter(failedAfter);
+
+        IEnumerable<WorkItem> ListNext(WorkQueue queue) =>
+            FillReply(FindPage()?.Letters.Where(letter => letter.FailedAt > failedAfter) ?? queue.Letters.ListRecent(failedAfter));
     }
 
     public async ValueTask<WorkReply> WakeAsync(long rulesVersion, CancellationToken cancellationToken)
@@ -153,101 +214,26 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
 
     protected override async Task OnEndAsync(bool isTrusted, DeactivationReasonCode reason)
     {
-        await _stopping.CancelAsync();
+        await _drain.StopAsync(waitsForDeliveries: isTrusted);
         if (isTrusted)
         {
-            await _work.Delivering.WaitAsync(Patience, Context.Silo.RealTime, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             await _work.StoreAtEndAsync(reason);
         }
 
         _work.End(reason);
     }
 
-    /// <summary>Delivers the first item if its slot has come. One item is delivered at a time. The end of the turn sets the timer.</summary>
-    private void Drain()
+    private static QueueReply QueueReplyOf(WorkReply reply) =>
+        new() { Outcome = reply.Outcome, Reason = reply.Reason, RulesVersion = reply.RulesVersion };
+
+    private static IEnumerable<WorkItem> FillReply(IEnumerable<WorkItem> letters)
     {
-        using var turn = Owner.Enter();
-        if (_work.RetryAt > turn.Now || _work.IsStopping || _work.UsableQueue is not { } queue)
+        var bytes = 0;
+        foreach (var letter in letters.TakeWhile(_ => bytes < ReplyBytes))
         {
-            return;
+            bytes += letter.Bytes;
+            yield return letter;
         }
-
-        if (!Context.Owned.IsOpen)
-        {
-            // Another silo may own the queue by now, and may have delivered newer work.
-            _work.BackOff();
-            return;
-        }
-
-        var item = queue.Next(_slots, turn.Now);
-        var hasChanged = _work.Changed();
-        _hasExpiry |= hasChanged;
-        if (item is not null)
-        {
-            _work.Delivering = DeliverAsync(Owner.Key.Rule!, queue, item);
-        }
-        else if (hasChanged)
-        {
-            // An item has expired.
-            SaveAndDrainAsync().Ignore();
-        }
-    }
-
-    private async Task DeliverAsync(Rule rule, WorkQueue queue, WorkItem item)
-    {
-        // Any call can start a delivery, even that of another tenant. Its context ends here, and returns when this method yields.
-        RequestContext.Clear();
-
-        // Slots that replace others must be stored before they are used.
-        var result = (!_hasExpiry || await StoreExpiryAsync(queue)) && await Owner.Durable.EnsureStoredAsync() is null ? await ProcessAsync(rule, item) : null;
-        if (!ReferenceEquals(queue, _work.Queue))
-        {
-            return;
-        }
-
-        if (_queues.Attempt.End(queue, rule, item, result, Now))
-        {
-            _work.Changed();
-            await SaveAndDrainAsync();
-        }
-        else
-        {
-            _work.BackOff();
-        }
-    }
-
-    /// <summary>Without this write, the next owner could deliver an expired item after a later one, if the max-age has grown by then.</summary>
-    private async ValueTask<bool> StoreExpiryAsync(WorkQueue queue)
-    {
-        _hasExpiry = false;
-        var isStored = await _work.SaveAsync() is null;
-        _hasExpiry |= !isStored;
-        queue.DropDueSlots(Now);
-        return isStored;
-    }
-
-    /// <summary>Runs the processor on the thread pool, without the ambient values of any caller. Blocking code there delays no call of the grain.</summary>
-    private Task<WorkResult?> ProcessAsync(Rule rule, WorkItem item)
-    {
-        using (ExecutionContext.SuppressFlow())
-        {
-            return Task.Run(() => _queues.Attempt.MakeAsync(rule, _work.Resident.Key, item, _stopping.Token).AsTask(), CancellationToken.None);
-        }
-    }
-
-    /// <summary>Stores the queue, and continues with the deliveries. They wait while this fails.</summary>
-    private async Task SaveAndDrainAsync()
-    {
-        if (await _work.SaveAsync() is not null)
-        {
-            _work.BackOff();
-            return;
-        }
-
-        _work.RetryAt = 0;
-        Owner.CatchUpWithRules();
-        Drain();
     }
 
     /// <summary>
@@ -282,7 +268,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
 
         // A record of version 0.2.0 may have to enter the index of dead letters.
         _work.SaveAsync().Ignore();
-        Drain();
+        _drain.Continue();
         if (await AdoptRecordAsync(queue) is { Outcome: WorkOutcome.Failed } failed)
         {
             return failed;
@@ -302,41 +288,84 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IGrainM
                 return Failed(error);
             }
 
-            Drain();
+            _drain.Continue();
         }
 
         return Reply(WorkOutcome.Done);
     }
 
-    private ValueTask<WorkReply> EditAsync(long rulesVersion, Func<WorkQueue, WorkEdit> edit, CancellationToken cancellationToken) => UseAsync(
-        rulesVersion,
-        async queue =>
+    private async ValueTask<WorkReply> EditLetterAsync(string id, long rulesVersion, Func<WorkQueue, WorkEdit> edit, CancellationToken token)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        await UseAsync(rulesVersion, AdoptRecordAsync, token);
+        return await UseAsync(rulesVersion, () => _work.StoredLetters?.FindUnread(id), queue => StoreEditAsync(edit(queue)), token);
+    }
+
+    private async Task<WorkReply> StoreEditAsync(WorkEdit edit)
+    {
+        _work.Changed();
+        if (edit == WorkEdit.Done && await _work.SaveAsync() is { } error)
         {
-            var done = edit(queue);
-            _work.Changed();
-            if (done == WorkEdit.Done && await _work.SaveAsync() is { } error)
-            {
-                // The edit is applied in memory, and the next write stores it.
-                _work.BackOff();
-                return Failed(error);
-            }
+            // The edit is applied in memory, and the next write stores it.
+            _work.BackOff();
+            return Failed(error);
+        }
 
-            Drain();
-            return WorkReply.From(done, RulesVersion);
-        },
-        cancellationToken);
+        _drain.Continue();
+        return WorkReply.From(edit, RulesVersion);
+    }
 
-    private async ValueTask<QueueReply> InspectAsync(long rulesVersion, bool withFailed, CancellationToken cancellationToken)
+    /// <summary>Drops the dead letters whose retention time has ended while the queue was not in memory.</summary>
+    /// <returns>A page that must be read to go on with that, or null.</returns>
+    private LetterPage? FindOverduePage()
+    {
+        if (_work.Queue is { FailedCount: > 0 })
+        {
+            _drain.Continue();
+        }
+
+        return _work.FindDuePage();
+    }
+
+    private async ValueTask<QueueReply> InspectAsync(
+        long rulesVersion, Func<LetterPage?> findPage, Func<WorkQueue, IEnumerable<WorkItem>> list, CancellationToken cancellationToken)
     {
         QueueReply? seen = null;
-        var reply = await UseAsync(rulesVersion, Inspect, cancellationToken);
-        return seen ?? new() { Outcome = reply.Outcome, Reason = reply.Reason, RulesVersion = reply.RulesVersion };
+        var reply = await UseAsync(rulesVersion, findPage, Inspect, cancellationToken);
+        return seen ?? QueueReplyOf(reply);
 
         Task<WorkReply> Inspect(WorkQueue queue)
         {
-            seen = QueueReply.From(queue.Inspect(Now), RulesVersion);
-            seen = withFailed ? seen with { FailedItems = [.. queue.ListFailed().Select(WorkItemWire.From)] } : seen;
+            seen = QueueReply.From(queue.Inspect(Now), RulesVersion) with { FailedItems = [.. list(queue).Select(WorkItemWire.From)] };
             return Task.FromResult(Reply(WorkOutcome.Done));
+        }
+    }
+
+    /// <summary>Reads the pages of dead letters that a call needs, and then uses the queue.</summary>
+    private async ValueTask<WorkReply> UseAsync(
+        long rulesVersion, Func<LetterPage?> findPage, Func<WorkQueue, Task<WorkReply>> use, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            LetterPage? unread = null;
+            var reply = await UseAsync(rulesVersion, TryUseAsync, cancellationToken);
+            if (unread is null)
+            {
+                return reply;
+            }
+
+            if (await _work.ReadAsync(unread) is { } error)
+            {
+                return Failed(error);
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+
+            Task<WorkReply> TryUseAsync(WorkQueue queue)
+            {
+                unread = findPage() is { IsInMemory: false } page ? page : null;
+                return unread is null ? use(queue) : Task.FromResult(Reply(WorkOutcome.Unknown));
+            }
         }
     }
 

@@ -102,6 +102,9 @@ internal sealed partial class LeftQueues(SiloContext silo)
     {
         public bool IsInCluster => true;
 
+        // The next owner takes them back to memory.
+        public bool MayPageLetters => false;
+
         public WorkListing? Listing => null;
 
         // The next attempt reads the other record, and adds its work.

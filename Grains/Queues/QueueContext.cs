@@ -1,15 +1,18 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.AspNetCore.Queues;
+using Throttle.Client;
 using Throttle.Core.Queues;
 
 namespace Throttle.Grains.Queues;
 
 /// <summary>The services that all queues of a silo share.</summary>
-internal sealed class QueueContext(IServiceProvider services, SiloContext silo, QueueMemory memory, WorkLog log)
+internal sealed class QueueContext(IServiceProvider services, SiloContext silo, QueueMemory memory, WorkLog log, ClusterFormat format)
 {
-    public WorkAttempt Attempt { get; } =
-        new(HostedWork.ProcessorsOf(services), silo.Time, silo.Options.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue));
+    public WorkAttempt Attempt { get; } = CreateAttempt(services, silo);
+
+    /// <inheritdoc cref="IStoredWork.MayPageLetters"/>
+    public bool MayPageLetters => format.Has(ClusterFormat.LetterPages);
 
     public QueueMemory Memory => memory;
 
@@ -18,4 +21,13 @@ internal sealed class QueueContext(IServiceProvider services, SiloContext silo, 
     public LeftQueues Left => field ??= services.GetRequiredService<LeftQueues>();
 
     public ParkedQueues Parked => field ??= services.GetRequiredService<ParkedQueues>();
+
+    private static WorkAttempt CreateAttempt(IServiceProvider services, SiloContext silo)
+    {
+        var seed = silo.Options.JitterSeed ?? RandomNumberGenerator.GetInt32(int.MaxValue);
+        return new(HostedWork.ProcessorsOf(services), silo.Time, seed)
+        {
+            Gate = new(services.GetRequiredService<ClusterThrottle>, silo.Rules, silo.Time, silo.Clock, seed),
+        };
+    }
 }

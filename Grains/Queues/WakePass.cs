@@ -41,7 +41,13 @@ internal sealed partial class WakePass(SiloContext context, IReadOnlySet<string>
     }
 
     /// <summary>Whether a rule delivers work. The index keeps the queues of any other rule, in case it does again.</summary>
-    public static bool IsDraining(RuleSet rules, string rule) => rules.IndexOfBuckets(rule) is >= 0 and var index && IsDraining(rules.Rules[index]);
+    public static bool IsDraining(RuleSet rules, string rule) => FindDraining(rules, rule) is not null;
+
+    public static Rule? FindDraining(RuleSet rules, string rule)
+    {
+        var index = rules.IndexOfBuckets(rule);
+        return index >= 0 && IsDraining(rules.Rules[index]) ? rules.Rules[index] : null;
+    }
 
     public static bool IsDraining(Rule rule) => rule is { Limit: QueueSpec, Mode: not RuleMode.Off };
 

@@ -12,7 +12,7 @@ internal sealed class WorkListing(SiloContext silo, string grainKey)
 
     /// <summary>Returns an entry that the present content of the queue needs, and that may be missing; null if there is none.</summary>
     public IndexEntry? FindMissing(WorkQueue? queue) =>
-        !OfWork.IsCertain && queue is { Length: > 0 } ? OfWork
+        !OfWork.IsCertain && queue is { HasWork: true } ? OfWork
         : !OfDeadLetters.IsCertain && queue is { FailedCount: > 0 } ? OfDeadLetters
         : null;
 

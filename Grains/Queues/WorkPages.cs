@@ -5,10 +5,10 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Queues;
 
 /// <summary>
-/// Stores the middle of a long queue on pages, so that a write does not grow with the queue. The record holds the first item, which changes with
-/// each attempt, the ranges of pages that follow it, and the newest items. Use it only on the grain's scheduler.
+/// Stores the middle of a long queue on pages, so that a write does not grow with the queue. The record holds the first items, which change with
+/// each attempt, the ranges of pages that follow them, and the newest items. Use it only on the grain's scheduler.
 /// </summary>
-/// <remarks>The items behind the first one never change, and keep their order. So a stored item is recognized by its reference.</remarks>
+/// <remarks>The items behind the front never change, and keep their order. So a stored item is recognized by its reference.</remarks>
 internal sealed class WorkPages(SiloContext context, GrainId owner)
 {
     /// <summary>The start of the pages' state names.</summary>
@@ -55,11 +55,6 @@ internal sealed class WorkPages(SiloContext context, GrainId owner)
     /// <summary>Moves the newest items to pages, as far as they fill whole ones.</summary>
     public async Task WriteAsync(WorkQueue queue, long now)
     {
-        if (Store.GivesUpUnnamed(now))
-        {
-            DropAll();
-        }
-
         foreach (var some in Paginate(queue, Follow(queue)).Chunk(PageStore<WorkPageRecord>.AtOnce))
         {
             var pages = Array.ConvertAll(some, items => new WorkPageRecord { Items = Array.ConvertAll(items, WorkItemWire.From), WrittenAt = now });
@@ -71,12 +66,12 @@ internal sealed class WorkPages(SiloContext context, GrainId owner)
     public void Fill(WorkRecord record, WorkQueue queue)
     {
         var unpaged = Follow(queue);
-        record.Items = Wires(0, _ranges.Count == 0 ? queue.Length : 1);
+        record.Items = Wires(0, _ranges.Count == 0 ? queue.Length : FrontOf(queue));
         record.Pages = _ranges.Count == 0 ? null : [.. _ranges.SelectMany(range => new[] { range.Page, range.Start, range.Items.Length })];
         record.Tail = _ranges.Count == 0 ? null : Wires(unpaged, queue.Length);
         record.DroppedPages = PageNumbers.ToRuns(Store.Dropped);
 
-        WorkItemWire[] Wires(int start, int end) => [.. Enumerable.Range(start, end - start).Select(place => WorkItemWire.From(queue.ItemAt(place)))];
+        WorkItemWire[] Wires(int start, int end) => [.. Enumerable.Range(start, end - start).Select(place => WorkItemWire.From(queue.Line[place]))];
     }
 
     private static IEnumerable<(long Page, int Start, int Count)> RangesOf(WorkRecord record) => (record.Pages ?? []).Chunk(3).Select(
@@ -90,7 +85,7 @@ internal sealed class WorkPages(SiloContext context, GrainId owner)
         var (pages, page, bytes) = (new List<WorkItem[]>(), new List<WorkItem>(), 0);
         for (var place = start; place < queue.Length; place++)
         {
-            var item = queue.ItemAt(place);
+            var item = queue.Line[place];
             if (page.Count > 0 && bytes + item.Bytes > PageBytes)
             {
                 pages.Add([.. page]);
@@ -104,13 +99,15 @@ internal sealed class WorkPages(SiloContext context, GrainId owner)
         return bytes >= PageBytes ? [.. pages, [.. page]] : pages;
     }
 
-    private static bool IsAt(WorkQueue queue, int place, WorkItem item) => place < queue.Length && ReferenceEquals(queue.ItemAt(place), item);
+    private static int FrontOf(WorkQueue queue) => Math.Max(1, queue.Line.Front);
 
-    /// <summary>Takes the items that have left, or have become the first one, out of the ranges.</summary>
+    private static bool IsAt(WorkQueue queue, int place, WorkItem item) => place < queue.Length && ReferenceEquals(queue.Line[place], item);
+
+    /// <summary>Takes the items that have left, or have reached the front, out of the ranges.</summary>
     /// <returns>The place of the first item behind the ranges.</returns>
     private int Follow(WorkQueue queue)
     {
-        var (place, kept, cut) = (1, new List<PageRange>(_ranges.Count), new HashSet<long>());
+        var (place, kept, cut) = (FrontOf(queue), new List<PageRange>(_ranges.Count), new HashSet<long>());
         foreach (var range in _ranges)
         {
             if (IsAt(queue, place, range.Items[0]) && IsAt(queue, place + range.Items.Length - 1, range.Items[^1]))

@@ -5,7 +5,7 @@ using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Queues;
 
-/// <summary>Stores one queue as a record with its <see cref="WorkPages"/>.</summary>
+/// <summary>Stores one queue as a record with its <see cref="WorkPages"/> and <see cref="LetterPages"/>.</summary>
 internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
     : RecordWriter<WorkRecord>(silo, owner.GrainId, "work", (record, attempted) => record?.Stamp == attempted?.Stamp)
 {
@@ -26,6 +26,9 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
     /// <summary>Whether storage has a record that holds only the ids of finished work.</summary>
     public bool HoldsOnlyIds => Record.HasRecord && _mayExpire;
 
+    /// <summary>The older dead letters.</summary>
+    public LetterPages Letters => field ??= new(_pages.Store, OnLostLetters);
+
     protected override bool IsInCluster => owner.IsInCluster;
 
     /// <summary>Records that the queue has changed.</summary>
@@ -45,8 +48,10 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         await IdleAsync();
         _isClearing = false;
         var record = await Record.ReadAsync();
-        (_mayExpire, _sequence) = (record is { Items: [], Failed: [] }, record?.Sequence ?? 0);
+        _mayExpire = record?.HoldsOnlyIds() == true;
+        _sequence = record?.Sequence ?? 0;
         _inherited = (record?.Stamp, _sequence, record?.WrittenAt ?? 0, Silo.Clock.Now);
+        await Letters.OpenAsync(record ?? new());
         if (record is null)
         {
             _pages.DropAll();
@@ -67,7 +72,22 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
             LogMissing(Silo.Log, missing, Grain);
         }
 
-        return record.ToSaved(paged);
+        return record.ToSaved(paged) with { OlderLetters = Letters };
+    }
+
+    /// <summary>Reads a page of dead letters.</summary>
+    /// <returns>The reason for a failure, or null.</returns>
+    public async Task<Failure?> ReadAsync(LetterPage page)
+    {
+        try
+        {
+            await Letters.ReadAsync(page);
+            return null;
+        }
+        catch (Exception e)
+        {
+            return Silo.Failures.Tell(FailureReason.Storage, Grain.ToString(), e);
+        }
     }
 
     /// <summary>Writes the queue if it has changed, or clears its record if the queue is empty.</summary>
@@ -105,7 +125,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         }
 
         // The pages may be lost, too.
-        _pages.DropAll();
+        DoubtPages();
         _isDirty = true;
         owner.Listing?.Doubt();
     }
@@ -122,7 +142,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
     {
         if (_isDirty && !_isClearing && owner.Work is { } paged)
         {
-            await _pages.WriteAsync(paged, Silo.Clock.Now);
+            await WritePagesAsync(paged);
         }
 
         while (!_isClearing && owner.Listing?.FindMissing(owner.Work) is { } missing)
@@ -135,6 +155,8 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         if (_isClearing || owner.Work?.IsEmpty(now) == true)
         {
             _pages.DropAll();
+            Letters.Clear();
+            Letters.Name();
             await Record.ClearAsync();
             _isClearing = false;
         }
@@ -146,7 +168,8 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         {
             var record = RecordOf(work, now);
             await Record.WriteAsync(record);
-            _mayExpire = record is { Items: [], Failed: [] };
+            _mayExpire = record.HoldsOnlyIds();
+            Letters.NoteNamed();
         }
         else
         {
@@ -156,11 +179,40 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         _pages.Store.DeleteDropped();
     }
 
+    private async Task WritePagesAsync(WorkQueue work)
+    {
+        if (_pages.Store.GivesUpUnnamed(Silo.Clock.Now))
+        {
+            DoubtPages();
+        }
+
+        if (owner.MayPageLetters)
+        {
+            await Letters.TakeSurplusAsync(work.Letters);
+        }
+
+        await Letters.WriteAsync(Silo.Clock.Now);
+        await _pages.WriteAsync(work, Silo.Clock.Now);
+    }
+
+    private void DoubtPages()
+    {
+        _pages.DropAll();
+        Letters.Doubt();
+    }
+
+    private void OnLostLetters(int count)
+    {
+        LogMissing(Silo.Log, count, Grain);
+        Touch();
+    }
+
     private WorkRecord RecordOf(WorkQueue work, long now)
     {
         var record = WorkRecord.From(work.SaveEnded());
         (record.Writer, record.Sequence, record.WrittenAt) = (Writer, ++_sequence, now);
-        record.SlotRuns = [.. work.SlotRuns.SelectMany(run => new[] { run.First, run.Count })];
+        record.SlotRuns = [.. work.Slots.Line.Runs.SelectMany(run => new[] { run.First, run.Count })];
+        record.LetterPages = Letters.Name();
         _pages.Fill(record, work);
         return record;
     }

@@ -50,7 +50,8 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
     }
 
     private static bool HasEnded(WorkRecord? work, long then) =>
-        work is { Items: [], Failed: [], Ended: { } ended } && Array.TrueForAll(ended, item => item.EndedAtTicks <= then - WorkLimits.RememberedTicks);
+        work is { Items: [], Failed: [], LetterPages: null, Ended: { } ended }
+        && Array.TrueForAll(ended, item => item.EndedAtTicks <= then - WorkLimits.RememberedTicks);
 
     private static bool HaveEnded(IEnumerable<LedgerEntry>? notes, long then) => notes?.All(note => note.ForgottenAt <= then) != false;
 

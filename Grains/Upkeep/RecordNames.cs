@@ -76,7 +76,8 @@ internal static class RecordNames
     public static IEnumerable<RecordName> PagesOf(this RecordName name, object? record) => record switch
     {
         BucketRecord bucket => PageNumbers.FromRuns(bucket.Pages).Select(number => name with { State = PageNumbers.NameOf(Ids, number) }),
-        WorkRecord work => WorkPages.NumbersOf(work).Select(number => name with { State = PageNumbers.NameOf(Items, number) }),
+        WorkRecord work => WorkPages.NumbersOf(work).Concat(LetterPages.NumbersOf(work))
+            .Select(number => name with { State = PageNumbers.NameOf(Items, number) }),
         SnapshotRecord snapshots => snapshots.FindValid().SelectMany(entry => entry.ListPages()).Select(SnapshotStore.NameOfPage),
         _ => [],
     };

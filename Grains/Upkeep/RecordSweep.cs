@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Throttle.Client;
 using Throttle.Core.Engine;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
@@ -93,7 +94,7 @@ internal sealed partial class RecordSweep(
             var deleted = await _expiry.SweepAsync(page.Records, context.Rules.Current, trusted).ConfigureAwait(false);
             deleted += await records.DeleteAllAsync(MayDeleteLeftovers ? page.Leftovers : []).ConfigureAwait(false);
             Interlocked.Add(ref _expired, deleted);
-            await ListOldDeadLettersAsync(page.Records).ConfigureAwait(false);
+            await WakeForDeadLettersAsync(page.Records, trusted).ConfigureAwait(false);
             if ((_cursor = page.Next) is null)
             {
                 await records.ScrubAsync().ConfigureAwait(false);
@@ -105,13 +106,23 @@ internal sealed partial class RecordSweep(
         }
     }
 
-    /// <summary>Wakes the queues whose dead letters version 0.2.0 has stored, so that they enter the index. The next sweep repeats a failed call.</summary>
-    private async Task ListOldDeadLettersAsync(IReadOnlyList<RawRecord> page)
+    /// <summary>
+    /// Wakes the queues with dead letters whose retention time is over, or that version 0.2.0 has stored without an entry in the index.
+    /// The next sweep repeats a failed call.
+    /// </summary>
+    private async Task WakeForDeadLettersAsync(IReadOnlyList<RawRecord> page, long now)
     {
         var rules = context.Rules.Current;
         foreach (var raw in page.Where(raw => raw.Name.State == RecordNames.Work))
         {
-            if (codec.Read(raw) is WorkRecord work && work.HasUnlistedDeadLetters() && WakePass.IsDraining(rules, BucketGrainKey.Parse(raw.Name.Key).RuleId))
+            if (codec.Read(raw) is not WorkRecord work
+                || WakePass.FindDraining(rules, BucketGrainKey.Parse(raw.Name.Key).RuleId) is not { } rule)
+            {
+                continue;
+            }
+
+            var retention = (rule.Deliver ?? Delivery.Default).Retention;
+            if (work.HasUnlistedDeadLetters() || work.HasDeadLettersToDrop(now - retention.Ticks))
             {
                 await ((Task)QueueCall.WakeAsync(context, raw.Name.Key, _loops.Stopping)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -14,7 +14,11 @@ internal static class HostedWork
     {
         WorkLog.AddTo(services);
         services.TryAddSingleton<IWorkQueues>(provider => provider.GetRequiredService<IThrottle>() is LocalThrottle throttle
-            ? new LocalWorkQueues(throttle, ProcessorsOf(provider)) { OnFailure = provider.GetRequiredService<WorkLog>().Write }
+            ? new LocalWorkQueues(throttle, ProcessorsOf(provider))
+            {
+                OnFailure = provider.GetRequiredService<WorkLog>().Write,
+                OnSlow = provider.GetRequiredService<WorkLog>().WriteSlow,
+            }
             : throw new InvalidOperationException("IWorkQueues needs the throttle of AddThrottle or AddThrottleClient, but another IThrottle is registered."));
     }
 

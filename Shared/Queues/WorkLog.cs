@@ -19,6 +19,7 @@ internal sealed partial class WorkLog(ILogger log, TimeProvider time) : IDisposa
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<Sort, Window> _windows = [];
+    private readonly Dictionary<string, long> _slowRules = [];
 
     public static void AddTo(IServiceCollection services) => services.TryAddSingleton(provider =>
         new WorkLog(provider.GetService<ILoggerFactory>()?.CreateLogger("Throttle.Queues") ?? NullLogger.Instance, TimeProvider.System));
@@ -45,6 +46,29 @@ internal sealed partial class WorkLog(ILogger log, TimeProvider time) : IDisposa
         }
     }
 
+    /// <summary>Logs that a rule does not reach its drain, at most once a minute. It is safe for concurrent use, and does not throw.</summary>
+    public void WriteSlow(string rule, string reason)
+    {
+        lock (_slowRules)
+        {
+            if (_slowRules.TryGetValue(rule, out var loggedAt) && time.GetElapsedTime(loggedAt) < Interval)
+            {
+                return;
+            }
+
+            _slowRules[rule] = time.GetTimestamp();
+        }
+
+        try
+        {
+            LogSlow(log, rule, reason);
+        }
+        catch (AggregateException)
+        {
+            // A provider of the log has failed. The queue is in the middle of a change, which must complete.
+        }
+    }
+
     public void Dispose()
     {
         Sort[] open;
@@ -63,7 +87,7 @@ internal sealed partial class WorkLog(ILogger log, TimeProvider time) : IDisposa
         WorkFailureKind.Retried => "has failed, and is tried again",
         WorkFailureKind.Failed => "has failed for good, and is a dead letter",
         WorkFailureKind.Expired => "has expired, and is a dead letter",
-        _ => "was dropped, because its key has too many dead letters",
+        _ => "was dropped, because its retention time is over",
     };
 
     /// <summary>Counts a failure, and tells whether it gets an entry. The first one of its sort begins a minute.</summary>
@@ -114,6 +138,9 @@ internal sealed partial class WorkLog(ILogger log, TimeProvider time) : IDisposa
 
     [LoggerMessage(2, LogLevel.Debug, "Work {WorkId} of rule {Rule} and key {Key} {Fate}: {Reason}")]
     private static partial void LogDetail(ILogger log, Exception? exception, string workId, string rule, string key, string fate, string reason);
+
+    [LoggerMessage(4, LogLevel.Warning, "A queue of rule {Rule} falls behind. {Reason}")]
+    private static partial void LogSlow(ILogger log, string rule, string reason);
 
     private readonly record struct Sort(string Rule, WorkFailureKind Kind, Type? Exception);
 

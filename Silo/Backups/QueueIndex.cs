@@ -14,8 +14,8 @@ internal sealed class QueueIndex(RecordCodec codec)
         foreach (var raw in page.Where(raw => raw.Name.State == RecordNames.Work))
         {
             var (work, queue) = (codec.Read(raw) as WorkRecord, raw.Name.Key);
-            _entries.UnionWith(work is { Items.Length: > 0 } ? [(WorkIndex.KeyOf(queue), queue)] : []);
-            _entries.UnionWith(work is { Failed.Length: > 0 } ? [(WorkIndex.DeadLetterKeyOf(queue), queue)] : []);
+            _entries.UnionWith(work?.HasWork() == true ? [(WorkIndex.KeyOf(queue), queue)] : []);
+            _entries.UnionWith(work?.HasDeadLetters() == true ? [(WorkIndex.DeadLetterKeyOf(queue), queue)] : []);
         }
     }
 

@@ -86,6 +86,8 @@ public sealed class WorkPagesTests
 
         public bool IsInCluster => true;
 
+        public bool MayPageLetters => true;
+
         public WorkListing? Listing => null;
 
         public bool Enqueue(int bytes) => Work.Enqueue(new($"{_made++}", new byte[bytes]), this, _now).IsAccepted;
@@ -114,7 +116,7 @@ public sealed class WorkPagesTests
                 }
                 else if (kind == 3 && Work.Length > 0)
                 {
-                    Work.Cancel(Work.ItemAt(random.Next(Work.Length)).Id, this, _now);
+                    Work.Cancel(Work.Line[random.Next(Work.Length)].Id, this, _now);
                 }
                 else if (kind == 4 && Work.FailedCount > 0)
                 {

@@ -48,6 +48,8 @@ public sealed class WorkStorageTests
 
         public bool IsInCluster => true;
 
+        public bool MayPageLetters => true;
+
         public WorkListing? Listing => null;
 
         public void Forget(WorkStorage storage) => Work = null;

@@ -157,7 +157,7 @@ internal static class WireSamples
         OpReply.Of(new RenewOp(Stamp), 639_000_000_000_000_001, 12) with { Status = BucketStatus.Failed, Texts = ["told"], Error = "told for the test" },
         Heard, Count, new CountPageWire("us", 9_007_199_254_740_993, 3, 7, true, [Count]), new PeerReply(7, 1, 1, "told for the test", true),
         new ChargeWire("us", 9_007_199_254_740_993, 12, 3, 9, true),
-        Work, Item, Ended,
+        Work, Item, Ended, new LetterPageWire(7, 2, 300, 639_000_000_000_000_001, 639_000_000_000_000_002, [1]),
         new WorkReply { Outcome = WorkOutcome.Full, EnqueuedAtTicks = 639_000_000_000_000_001, DueAtTicks = 639_000_000_000_000_007, RetryAfterTicks = 9, Reason = "full", RulesVersion = 12 },
         new QueueReply
         {

@@ -112,6 +112,8 @@ public sealed class DeadLetterTests
             Try(now, WorkResult.Failed("no"));
         }
 
+        now += Delivery.Default.Retention.Ticks;
+        _queue.Next(_slots, now);
         _queue.RemoveFailed("1", now);
 
         Assert.Equal(

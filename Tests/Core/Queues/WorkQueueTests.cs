@@ -204,21 +204,6 @@ public sealed class WorkQueueTests
         Assert.Equal("1", Assert.Single(_queue.ListFailed()).Id);
     }
 
-    [Fact]
-    public void End_MoreFailuresThanAreKept_DropsTheOldestAndCountsIt()
-    {
-        var (queue, turns) = Of(new QueueSpec(1_000, new Rate(1, Second)));
-        var now = Start;
-        for (var i = 0; i < WorkLimits.MaxFailed + 2; i++, now += Second)
-        {
-            queue.Enqueue(new($"{i}", default), turns, now);
-            queue.Next(turns, now);
-            queue.End(WorkResult.Failed("no"), 5, 1, now);
-        }
-
-        Assert.Equal((WorkLimits.MaxFailed, "2", 2), (queue.FailedCount, queue.ListFailed()[0].Id, queue.TakeCounts().Dropped));
-    }
-
     [Theory]
     [InlineData(0)]
     [InlineData(Second)]

@@ -1,0 +1,184 @@
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Queues;
+
+/// <summary>Lets attempts pass the rule that <see cref="Delivery.CountsAgainst"/> names. Safe for concurrent use.</summary>
+/// <remarks>
+/// The queues of a rule that share a bucket form one line in each process, and only its first queue calls the bucket. A queue has one
+/// place in that line, so the keys take turns. The lines of several silos take turns, too, because each reserves its next permit.
+/// </remarks>
+internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimeProvider time, MonotonicClock clock, int seed)
+{
+    // A reset, a purchase or an edit can end a refusal early.
+    private const long LongestPause = 10 * Ticks.PerSecond;
+
+    // A permit that has waited longer for a connection could be used together with later ones.
+    private const long FreshTicks = 20 * TimeSpan.TicksPerMillisecond;
+
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<QueueName, Line> _lines = [];
+    private readonly Backoff _backoff = new(seed);
+
+    /// <summary>Returns the instant before which the other rule refuses the attempts of a queue; 0 if none is known.</summary>
+    public long ClosedUntil(Rule rule, string key)
+    {
+        var name = LineOf(rule, RequestOf(rule, key));
+        lock (_lines)
+        {
+            return _lines.GetValueOrDefault(name)?.ClosedUntil ?? 0;
+        }
+    }
+
+    /// <summary>Waits until an attempt has a permit, and has entered its processor.</summary>
+    /// <returns>False, after a pause, if no wait helps, as with a blocked key or an empty balance.</returns>
+    public async Task<bool> PassAsync(Rule rule, string key, PreparedAttempt attempt, CancellationToken cancellationToken)
+    {
+        var request = RequestOf(rule, key);
+        var name = LineOf(rule, request);
+        var line = Join(name);
+        try
+        {
+            await line.First.WaitAsync(cancellationToken).ConfigureAwait(false);
+            try
+            {
+                if (await PassAsFirstAsync(line, request, attempt, cancellationToken).ConfigureAwait(false))
+                {
+                    return true;
+                }
+            }
+            finally
+            {
+                line.First.Release();
+            }
+        }
+        finally
+        {
+            Leave(name, line);
+        }
+
+        await Task.Delay(TimerDelay.OfTask(LongestPause), time, cancellationToken).ConfigureAwait(false);
+        return false;
+    }
+
+    private static ThrottleRequest RequestOf(Rule rule, string key)
+    {
+        var values = rule.Key.Count == 1 ? [key] : BucketKey.Split(key);
+        var attributes = rule.Key.Select(part => part.Attribute).Zip(values).DistinctBy(pair => pair.First);
+        return new([.. attributes], MaxWait: MaxWait) { Rule = rule.Deliver!.CountsAgainst };
+    }
+
+    private QueueName LineOf(Rule rule, ThrottleRequest request)
+    {
+        var set = rules.Current;
+        var index = set.IndexOf(request.Rule!);
+        var parts = index < 0 ? [] : set.Rules[index].Key;
+        var values = parts.Select(part => part.Normalize(request.Attributes.Find(part.Attribute) ?? ""));
+        return new(rule.Id, BucketKey.Of([request.Rule!, .. values]));
+    }
+
+    private async Task<bool> PassAsFirstAsync(Line line, ThrottleRequest request, PreparedAttempt attempt, CancellationToken token)
+    {
+        for (var refusals = 0; ;)
+        {
+            var decision = await TryAcquireAsync(request, token).ConfigureAwait(false);
+
+            // Work can wait, so a rule that fails open lets nothing pass here.
+            if (decision is { IsAllowed: true, Error: null })
+            {
+                line.ClosedUntil = 0;
+                attempt.Permit = new(throttle(), decision);
+                if (await EnterInTimeAsync(attempt, token).ConfigureAwait(false))
+                {
+                    return true;
+                }
+
+                await attempt.ReturnPermitAsync().ConfigureAwait(false);
+                continue;
+            }
+
+            await attempt.GiveUpAsync().ConfigureAwait(false);
+            if (decision is null or { NeverFits: true, Error: null })
+            {
+                return false;
+            }
+
+            // A lease usually ends long before the time in its refusal.
+            var knowsTime = decision is { Error: null, Rule.Limit: not ConcurrencySpec };
+            var wait = knowsTime ? decision.RetryAfter.Ticks : Ticks.PerSecond / 4;
+            line.ClosedUntil = knowsTime ? Ticks.Add(clock.Now, wait) : 0;
+            refusals++;
+            await Task.Delay(TimerDelay.OfTask(PauseOf(wait, refusals)), time, token).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The pause varies, so that the same silo is not always the first to reserve a rare permit.</summary>
+    private long PauseOf(long wait, int refusals)
+    {
+        var jitter = _backoff.After(1, Ticks.PerSecond / 10, LongestPause);
+        return Math.Min(Ticks.Add(wait, jitter), _backoff.After(refusals, Ticks.PerSecond, LongestPause));
+    }
+
+    /// <returns>Null if the request cannot be made, as when its rule was just removed.</returns>
+    private async ValueTask<Decision?> TryAcquireAsync(ThrottleRequest request, CancellationToken token)
+    {
+        try
+        {
+            return await throttle().AcquireAsync(request, token).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            token.ThrowIfCancellationRequested();
+            return null;
+        }
+    }
+
+    private async ValueTask<bool> EnterInTimeAsync(PreparedAttempt attempt, CancellationToken token)
+    {
+        if (attempt.HasEntered)
+        {
+            return true;
+        }
+
+        var grantedAt = clock.Now;
+        var entering = attempt.EnterAsync(token);
+        var hasWaited = !entering.IsCompleted;
+        await entering.ConfigureAwait(false);
+        return !hasWaited || clock.Now - grantedAt <= FreshTicks;
+    }
+
+    private Line Join(QueueName name)
+    {
+        lock (_lines)
+        {
+            var line = _lines.GetValueOrDefault(name) ?? new();
+            _lines[name] = line;
+            line.Length++;
+            return line;
+        }
+    }
+
+    private void Leave(QueueName name, Line line)
+    {
+        lock (_lines)
+        {
+            line.Length--;
+            if (line.Length == 0)
+            {
+                _lines.Remove(name);
+            }
+        }
+    }
+
+    private sealed class Line
+    {
+        /// <summary>Held by the first queue. Asynchronous waiters get it in their order.</summary>
+        public SemaphoreSlim First { get; } = new(1);
+
+        public int Length { get; set; }
+
+        public long ClosedUntil { get; set; }
+    }
+}

@@ -1,0 +1,68 @@
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Queues;
+
+/// <summary>Measures how fast the deliveries of one key really go, for honest answers to new work.</summary>
+internal sealed class DeliveryPace
+{
+    private readonly RecentTimes _deliveries = new();
+    private readonly RecentTimes _preparations = new();
+
+    /// <summary>The deliveries of all keys of the rule in this process, which stand in until the key has its own; null for none.</summary>
+    public RecentTimes? OfRule { get; set; }
+
+    private long DeliveryTicks => _deliveries.Mean ?? OfRule?.Mean ?? 0;
+
+    private long PreparationTicks => _preparations.Mean ?? 0;
+
+    /// <summary>Tells for which reason starts wait after their slot has come.</summary>
+    public static string ExplainPreparation(Delivery delivery) => delivery.CountsAgainst is { } other
+        ? $"Deliveries wait for rule '{other}', which deliver.counts-against names."
+        : "Deliveries wait for a free connection (--webhook-max-per-target), for their processor or for storage.";
+
+    /// <summary>Counts a successful delivery. Failures say nothing about a receiver that works.</summary>
+    public void AddDelivery(long ticks)
+    {
+        _deliveries.Add(ticks);
+        OfRule?.Add(ticks);
+    }
+
+    /// <summary>Counts the time from the use of a slot to the start of its delivery.</summary>
+    public void AddPreparation(long ticks) => _preparations.Add(ticks);
+
+    /// <summary>Returns the ticks that a new item waits for the items in front, however fast the drain is.</summary>
+    public long WaitBehind(int waiting, int delivering, int concurrency)
+    {
+        var preparation = PreparationTicks;
+        var rounds = (waiting + delivering) / concurrency;
+        var forPlaces = Ticks.Saturate((Int128)rounds * (DeliveryTicks + preparation));
+        var forStarts = Ticks.Saturate((Int128)waiting * preparation);
+        return Math.Max(forPlaces, forStarts);
+    }
+
+    /// <summary>Tells why the queue stays more than 5 % below its drain; null if it does not.</summary>
+    public string? Explain(QueueSpec spec, Delivery delivery) =>
+        PreparationTicks > Slowest(spec) && PreparationTicks > DeliveryTicks / delivery.Concurrency
+            ? ExplainPreparation(delivery)
+            : ExplainConcurrency(spec, delivery);
+
+    /// <summary>Tells that the concurrency is too small for the drain; null if it is not.</summary>
+    public string? ExplainConcurrency(QueueSpec spec, Delivery delivery)
+    {
+        var ticks = DeliveryTicks;
+        if (ticks / delivery.Concurrency <= Slowest(spec))
+        {
+            return null;
+        }
+
+        var milliseconds = Math.Max(1, ticks / TimeSpan.TicksPerMillisecond);
+        var needed = (ticks / spec.IntervalTicks) + 1;
+        var remedy = needed <= Delivery.MaxConcurrency ? $"raise it to at least {needed}" : "lower the drain, or use more keys";
+        return $"A delivery takes about {milliseconds} ms, so deliver.concurrency {delivery.Concurrency} does not reach the drain of "
+            + $"{spec.Drain}; {remedy}.";
+    }
+
+    private static long Slowest(QueueSpec spec) => spec.IntervalTicks + (spec.IntervalTicks / 20);
+}

@@ -1,0 +1,249 @@
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Local;
+using Throttle.Core.Queues;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Queues;
+
+/// <summary>The delivery settings and the bulk calls, in one process and in a cluster.</summary>
+public abstract class DrainContract(Durability? durability) : IAsyncLifetime
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly Worker _worker = new();
+    private ThrottleCluster? _cluster;
+    private LocalThrottle? _local;
+    private VirtualTimeProvider _time = new(new DateTimeOffset(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
+    private IWorkQueues _queues = null!;
+
+    private IThrottle Throttle => _local ?? _cluster!.Throttle;
+
+    public async Task InitializeAsync()
+    {
+        if (durability is null)
+        {
+            _local = new([], new LocalThrottleOptions { TimeProvider = _time });
+            _queues = new LocalWorkQueues(_local, _worker);
+            return;
+        }
+
+        _cluster = await ThrottleCluster.StartAsync(new() { Processor = _worker });
+        _queues = _cluster.Queues;
+        _time = _cluster.Time;
+    }
+
+    public async Task DisposeAsync()
+    {
+        (_queues as LocalWorkQueues)?.Dispose();
+        await (_local?.DisposeAsync() ?? _cluster!.DisposeAsync());
+    }
+
+    [Fact]
+    public async Task Outage_KeepsEveryItem_AndOneRetryDeliversAll()
+    {
+        await ExpireAsync(300, "a", "b");
+
+        Assert.Equal(Ids(300), (await _queues.ListFailedAsync("mail", "a")).Select(letter => letter.Id));
+        Assert.Equal(600, await _queues.ListDeadLettersAsync("mail").CountAsync());
+        Assert.Equal(WorkAnswerStatus.DeadLetter, (await _queues.EnqueueAsync("mail", "a", new("7", default))).Status);
+        Assert.Equal(WorkEdit.Done, await _queues.RemoveFailedAsync("mail", "a", "150"));
+        Assert.Equal(WorkEdit.Unknown, await _queues.PutBackAsync("mail", "a", "150"));
+        Assert.Equal(WorkEdit.Done, await _queues.PutBackAsync("mail", "a", "0"));
+        Assert.Equal(598, await _queues.RetryDeadLettersAsync("mail"));
+        await UseAsync(new(), capacity: 40);
+
+        await RunUntilAsync(() => _worker.Of("a").Count + _worker.Of("b").Count == 599, TimeSpan.FromMilliseconds(10));
+        Assert.Equal(Ids(300).Where(id => id != "150"), _worker.Of("a"));
+        Assert.Equal(Ids(300), _worker.Of("b"));
+        Assert.Empty(await _queues.ListDeadLettersAsync("mail").ToArrayAsync());
+    }
+
+    [Fact]
+    public async Task DeadLetters_AfterTheRetentionTime_LeaveTheNewestHundred()
+    {
+        await ExpireAsync(300, "a");
+
+        await AdvanceAsync(TimeSpan.FromDays(13));
+        Assert.Equal(300, (await _queues.InspectAsync("mail", "a")).Failed);
+        await AdvanceAsync(TimeSpan.FromDays(2));
+
+        Assert.Equal(Ids(300).Skip(200), (await _queues.ListFailedAsync("mail", "a")).Select(letter => letter.Id));
+        Assert.Equal(WorkAnswerStatus.Queued, (await _queues.EnqueueAsync("mail", "a", new("7", default))).Status);
+    }
+
+    [Fact]
+    public async Task ClearAndRemove_TouchOnlyTheirOwnItems()
+    {
+        await ExpireAsync(200, "a", "b", "c");
+        await _queues.EnqueueAsync("mail", "a", new("new", default));
+        await _queues.EnqueueAsync("mail", "b", new("new", default));
+
+        Assert.Equal(1, await _queues.ClearAsync("mail", "a"));
+        Assert.Equal(200, await _queues.RemoveDeadLettersAsync("mail", "b"));
+        Assert.True(await _queues.InspectAsync("mail", "a") is { Length: 0, Failed: 200 });
+        Assert.True(await _queues.InspectAsync("mail", "b") is { Length: 1, Failed: 0 });
+        Assert.Equal(400, await _queues.RemoveDeadLettersAsync("mail"));
+        Assert.Equal(0, await _queues.ClearAsync("mail", "unused"));
+    }
+
+    [Fact]
+    public async Task Concurrency_BoundsTheDeliveriesOfAKey()
+    {
+        var release = new TaskCompletionSource<WorkResult>();
+        _worker.Answer = (_, _) => new(release.Task);
+        await UseAsync(new() { Concurrency = 4 });
+        await FillAsync(10, "a");
+
+        await RunUntilAsync(() => _worker.Of("a").Count == 4, TimeSpan.FromMilliseconds(10));
+        await AdvanceAsync(Second);
+        Assert.Equal(4, (await _queues.InspectAsync("mail", "a")).Delivering);
+        Assert.Equal(WorkEdit.BeingDelivered, await _queues.CancelAsync("mail", "a", "3"));
+        release.SetResult(WorkResult.Done);
+
+        await RunUntilAsync(() => _worker.Of("a").Count == 10, TimeSpan.FromMilliseconds(10));
+        Assert.Equal(4, _worker.MostAtOnce);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Reset_EndsAPauseAtOnce(bool isOfReceiver)
+    {
+        _worker.Answer = (work, _) => new(isOfReceiver && work.Attempt == 1 ? WorkResult.Retry("later", 600 * Second) : WorkResult.Done);
+        await UseAsync(new(), capacity: 100_000);
+        if (!isOfReceiver)
+        {
+            await Throttle.PauseAsync(new([("user", "a")]) { Rule = "mail" }, 600 * Second);
+        }
+
+        await FillAsync(1, "a");
+        await UntilAsync("a", status => status.NextDeliveryTicks > 590 * Ticks.PerSecond);
+
+        await Throttle.ResetAsync("mail", "a");
+
+        await UntilAsync("a", status => status.Length == 0);
+    }
+
+    [Fact]
+    public async Task OtherRule_BoundsAllKeysTogether_CostsNoAttempt_AndStarvesNoKey()
+    {
+        string[] keys = ["a", "b", "c", "d", "e", "f"];
+        var start = _time.GetUtcNow();
+        await UseAsync(new() { CountsAgainst = "all", Attempts = 1, Concurrency = 3 }, other: LimitBy.Gcra("all", "1/s", 1));
+        await FillAsync(50, keys);
+
+        await RunUntilAsync(() => keys.Sum(key => _worker.Of(key).Count) >= 36, Second / 4);
+
+        Assert.InRange(keys.Sum(key => _worker.Of(key).Count), 36, (_time.GetUtcNow() - start).TotalSeconds + 1);
+        Assert.All(keys, key => Assert.InRange(_worker.Of(key).Count, 2, 20));
+        Assert.Contains("deliver.counts-against", (await _queues.InspectAsync("mail", "a")).Warning, StringComparison.Ordinal);
+        Assert.Empty(await _queues.ListDeadLettersAsync("mail").ToArrayAsync());
+    }
+
+    [Fact]
+    public async Task OtherRule_WithAUsedUpQuota_HoldsOnlyThatKey_WhoseItemsCanBeCancelled()
+    {
+        await UseAsync(new() { CountsAgainst = "daily" }, other: LimitBy.FixedWindow("daily", 2, "1d", "user"));
+        await FillAsync(4, "a");
+        await RunUntilAsync(() => _worker.Of("a").Count == 2, Second);
+        await FillAsync(2, "b");
+        await RunUntilAsync(() => _worker.Of("b").Count == 2, Second);
+        await AdvanceAsync(Second);
+
+        await UntilAsync("a", status => status is { HeadAttempts: 0, NextDeliveryTicks: > 20 * TimeSpan.TicksPerHour });
+        Assert.Equal(WorkAnswerStatus.Full, (await _queues.EnqueueAsync("mail", "a", new("late", default))).Status);
+        Assert.Equal(WorkEdit.Done, await _queues.CancelAsync("mail", "a", "2"));
+        await Throttle.ResetAsync("daily", "a");
+
+        await RunUntilAsync(() => _worker.Of("a").Count == 3, Second);
+        Assert.Equal(["0", "1", "3"], _worker.Of("a"));
+    }
+
+    [Fact]
+    public async Task OtherRule_OfLeases_GetsEachPlaceBack()
+    {
+        await UseAsync(new() { CountsAgainst = "open", Concurrency = 5 }, other: LimitBy.Concurrency("open", 1, "10m"));
+        await FillAsync(10, "a");
+
+        await RunUntilAsync(() => _worker.Of("a").Count == 10, TimeSpan.FromMilliseconds(10));
+
+        Assert.Equal(1, _worker.MostAtOnce);
+    }
+
+    private static IEnumerable<string> Ids(int count) => Enumerable.Range(0, count).Select(i => $"{i}");
+
+    private async Task UseAsync(Delivery delivery, int capacity = 1_000, Rule? other = null)
+    {
+        var mail = new Rule
+        {
+            Id = "mail",
+            Key = ["user"],
+            Limit = new QueueSpec(capacity, Rate.Parse("100/s"), TimeSpan.TicksPerHour),
+            Deliver = delivery,
+            Durability = durability ?? Durability.Auto,
+        };
+        var rules = _local?.Rules ?? _cluster!.Rules;
+        await rules.ReplaceAsync(other is null ? [mail] : [mail, other]);
+        await (_cluster?.EveryoneHasAsync(rules.Current.Version) ?? Task.CompletedTask);
+    }
+
+    /// <summary>Lets the work of a paused rule exceed its max-age. A cluster then has to read or move it.</summary>
+    private async Task ExpireAsync(int count, params string[] keys)
+    {
+        await UseAsync(new() { Paused = true });
+        await FillAsync(count, keys);
+        await AdvanceAsync(TimeSpan.FromHours(2));
+        foreach (var key in keys)
+        {
+            await UntilAsync(key, status => status.Failed == count);
+            Assert.Empty(_worker.Of(key));
+        }
+
+        if (_cluster is not null)
+        {
+            await _cluster.Host.StopSiloAsync(_cluster.Silos[1]);
+        }
+    }
+
+    private async Task FillAsync(int count, params string[] keys)
+    {
+        foreach (var id in Ids(count))
+        {
+            foreach (var key in keys)
+            {
+                Assert.Equal(WorkAnswerStatus.Queued, (await _queues.EnqueueAsync("mail", key, new(id, new byte[3_000]))).Status);
+            }
+        }
+    }
+
+    private Task UntilAsync(string key, Func<WorkStatus, bool> isExpected) =>
+        Eventually.IsTrueAsync(async () => isExpected(await _queues.InspectAsync("mail", key)), $"the expected state of {key}");
+
+    private Task RunUntilAsync(Func<bool> isDone, TimeSpan step) => Eventually.IsTrueAsync(
+        async () =>
+        {
+            await AdvanceAsync(step);
+            return isDone();
+        },
+        "the work is delivered");
+
+    private Task AdvanceAsync(TimeSpan time)
+    {
+        if (_cluster is not null)
+        {
+            return _cluster.AdvanceAsync(time);
+        }
+
+        _time.Advance(time);
+        return Task.CompletedTask;
+    }
+
+    public sealed class InProcess() : DrainContract(null);
+
+    public sealed class InMemory() : DrainContract(Durability.Memory);
+
+    public sealed class Persisted() : DrainContract(Durability.Persisted);
+}

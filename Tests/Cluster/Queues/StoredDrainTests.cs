@@ -1,0 +1,102 @@
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Client;
+using Throttle.Core.Failures;
+using Throttle.Core.Limiters;
+using Throttle.Core.Queues;
+using Throttle.Core.Rules;
+using Throttle.Grains.Membership;
+using Throttle.Grains.Queues;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Queues;
+
+/// <summary>Concurrent deliveries and dead letters, as far as they depend on storage.</summary>
+public sealed class StoredDrainTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly Rule Mail = LimitBy.Queue("mail", 1_000, "1/s", "user");
+
+    [Fact]
+    public async Task Deliveries_WhoseEndsAreNotStored_KeepTheirPlaces()
+    {
+        var release = new TaskCompletionSource<WorkResult>();
+        var worker = new Worker { Answer = (_, _) => new(release.Task) };
+        var rule = Mail with { Deliver = new() { Concurrency = 3, Timeout = TimeSpan.FromMinutes(10) } };
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [rule], Processor = worker });
+        await FillAsync(cluster, 0, 50, bytes: 0);
+        await cluster.AdvanceUntilAsync(() => worker.Of("1").Count == 3, "three deliveries run");
+
+        cluster.Storage.Hold(StorageOperation.Write);
+        release.SetResult(WorkResult.Done);
+        await Eventually.IsTrueAsync(async () => (await cluster.Queues.InspectAsync("mail", "1")).Length == 47, "they have ended");
+        cluster.Time.Advance(2 * Second);
+        await cluster.Queues.CancelAsync("mail", "1", "unknown");
+
+        Assert.True(await cluster.Queues.InspectAsync("mail", "1") is { Length: 47, Delivering: 0 });
+        cluster.Storage.Release();
+        await cluster.AdvanceUntilAsync(() => worker.Of("1").Count == 50, "the others follow");
+    }
+
+    [Fact]
+    public async Task DeadLetters_LeaveMemory_AndTheirRetryGoesOnAfterACrash()
+    {
+        var worker = new Worker { Answer = (_, _) => new(WorkResult.Failed("404")) };
+        var setup = new ClusterSetup { Silos = 1, Rules = [Mail], Processor = worker };
+        await using (var first = await ThrottleCluster.StartAsync(setup))
+        {
+            await FailAsync(first, worker, 160);
+            Assert.InRange(MemoryOf(first), 0, 2_000_000);
+            await first.Rules.ReplaceAsync([Mail with { Deliver = new() { Paused = true } }]);
+            Assert.Equal(160, await first.Queues.RetryDeadLettersAsync("mail", "1"));
+            worker = new();
+            setup = new() { Silos = 1, Processor = worker, Storage = first.Storage.Copy(), Start = first.Time.GetUtcNow() };
+        }
+
+        await using var second = await ThrottleCluster.StartAsync(setup);
+        await second.Rules.ReplaceAsync([Mail]);
+
+        await second.AdvanceUntilAsync(() => worker.Of("1").Count == 160, "all are delivered without another call");
+        Assert.Equal(Enumerable.Range(0, 160).Select(i => $"{i}"), worker.Of("1"));
+    }
+
+    [Fact]
+    public async Task DeadLetters_BesideAnOlderSilo_StayInTheirRecord()
+    {
+        var worker = new Worker { Answer = (_, _) => new(WorkResult.Failed("404")) };
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = [Mail],
+            Processor = worker,
+            Services = services => services.AddSingleton(new SiloFormat(ClusterFormat.Oldest)),
+        });
+
+        await FailAsync(cluster, worker, 48);
+
+        Assert.InRange(MemoryOf(cluster), 48 * 60_000, 50 * 60_000);
+        Assert.Equal(48, (await cluster.Queues.ListFailedAsync("mail", "1")).Count);
+        var refusal = await Assert.ThrowsAsync<WorkQueueException>(async () => await cluster.Queues.RetryDeadLettersAsync("mail"));
+        Assert.Equal(FailureReason.Upgrading, refusal.Error!.Reason);
+    }
+
+    private static long MemoryOf(ThrottleCluster cluster) => cluster.Silos[0].ServiceProvider.GetRequiredService<QueueMemory>().Bytes;
+
+    private static async Task FailAsync(ThrottleCluster cluster, Worker worker, int count)
+    {
+        for (var made = 0; made < count; made += 16)
+        {
+            await FillAsync(cluster, made, 16, bytes: 60_000);
+            await cluster.AdvanceUntilAsync(() => worker.Of("1").Count == made + 16, "the items are tried");
+        }
+
+        await Eventually.IsTrueAsync(async () => (await cluster.Queues.InspectAsync("mail", "1")).Failed == count, "all have failed");
+    }
+
+    private static async Task FillAsync(ThrottleCluster cluster, int first, int count, int bytes)
+    {
+        foreach (var id in Enumerable.Range(first, count))
+        {
+            Assert.True((await cluster.Queues.EnqueueAsync("mail", "1", new($"{id}", new byte[bytes]))).IsAccepted);
+        }
+    }
+}
