@@ -62,7 +62,8 @@ internal sealed class WorkLedger
     private static bool MayMove(WorkState from, WorkState to) => from switch
     {
         WorkState.Absent => to is not (WorkState.Absent or WorkState.Delivering),
-        WorkState.Waiting or WorkState.Returned => to is WorkState.Delivering or WorkState.DeadLetter or WorkState.Absent,
+        WorkState.Waiting => to is WorkState.Delivering or WorkState.DeadLetter or WorkState.Absent,
+        WorkState.Returned => to is WorkState.Delivering or WorkState.Absent,
         WorkState.Delivering => to is WorkState.Delivered or WorkState.Waiting or WorkState.DeadLetter,
         WorkState.DeadLetter => to is WorkState.Waiting or WorkState.Returned or WorkState.Absent,
         _ => to is WorkState.Absent,

@@ -98,6 +98,11 @@ public sealed partial class WorkQueue
 
         var place = FindNext(now).Place;
         var item = Line[place] with { Attempts = Line[place].Attempts + 1 };
+        if (item.WaitingState == WorkState.Returned)
+        {
+            item = item with { EnqueuedAt = now, FailedAt = 0 };
+        }
+
         Line[place] = item;
         _ledger.Move(item, WorkState.Delivering);
         _preparation = _preparation!.Value with { HasItem = true };
@@ -222,16 +227,18 @@ public sealed partial class WorkQueue
 
     private bool IsDeliveringAt(int place) => place < Line.Front && _ledger.StateOf(Line[place].Id) == WorkState.Delivering;
 
-    /// <summary>Returns the place of the oldest item that is not being delivered. There must be one.</summary>
+    /// <summary>Returns the place of the oldest item in <see cref="WorkState.Waiting"/>; -1 if there is none.</summary>
     private int FirstWaiting()
     {
-        var place = 0;
-        while (IsDeliveringAt(place))
+        for (var place = 0; place < Length; place++)
         {
-            place++;
+            if (Line[place].WaitingState == WorkState.Waiting && !IsDeliveringAt(place))
+            {
+                return place;
+            }
         }
 
-        return place;
+        return -1;
     }
 
     private void Pause(long ticks, long now)
@@ -265,7 +272,7 @@ public sealed partial class WorkQueue
 
     private long NextExpiry()
     {
-        if (_spec.MaxAgeTicks is null || Waiting == 0)
+        if (_spec.MaxAgeTicks is null || _ledger.CountOf(WorkState.Waiting) == 0)
         {
             return Ticks.Never;
         }

@@ -5,7 +5,7 @@ namespace Throttle.Core.Queues;
 /// <content>Dead letters: items that have failed permanently, or have exceeded the maximum age.</content>
 public sealed partial class WorkQueue
 {
-    // Under a max-age, only this many letters of a retry wait in the queue at a time.
+    // Under a max-age, only this many letters of a retry wait in the queue at a time, so that new work is not too late.
     private const int MostReturned = 4;
 
     /// <summary>Lists the dead letters that are in memory, the oldest first.</summary>
@@ -82,7 +82,8 @@ public sealed partial class WorkQueue
             return WorkAnswer.Duplicate(letter.Receipt);
         }
 
-        var answer = Join(letter with { EnqueuedAt = now, Attempts = 0, FailedAt = 0, LastError = null }, state, slots, now);
+        var failedAt = state == WorkState.Returned ? letter.FailedAt : 0;
+        var answer = Join(letter with { EnqueuedAt = now, Attempts = 0, FailedAt = failedAt, LastError = null }, slots, now);
         if (answer.IsAccepted)
         {
             Letters.Remove(letter);
@@ -96,13 +97,6 @@ public sealed partial class WorkQueue
     {
         while (Letters.Retrying > 0 && HasRoomForLetter() && Letters.Oldest is { } letter)
         {
-            // In the queue, the letter could only expire again.
-            if (_spec.MaxAgeTicks is not null && (_delivery.Paused || HeldUntil > now))
-            {
-                WakeBy(_delivery.Paused ? Ticks.Never : Math.Max(_pausedUntil, now + Ticks.PerSecond));
-                return;
-            }
-
             var answer = Return(letter, WorkState.Returned, slots, now);
             if (!answer.IsAccepted)
             {

@@ -40,7 +40,7 @@ public sealed partial class WorkQueue
     /// <summary>Puts the work of an earlier queue of this key in front. Known ids are left out.</summary>
     internal void Adopt(SavedWork earlier)
     {
-        Line.Prepend([.. earlier.Items.Where(item => _ledger.TryAdopt(item.Receipt, WorkState.Waiting))]);
+        Line.Prepend([.. earlier.Items.Where(item => _ledger.TryAdopt(item.Receipt, item.WaitingState))]);
         Letters.Adopt(earlier);
         _ledger.AdoptDelivered(earlier.Ended);
 

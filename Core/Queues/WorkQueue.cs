@@ -122,7 +122,7 @@ public sealed partial class WorkQueue
             EnqueuedAt = now,
         };
         var refusal = Letters.FullReason ?? noRoom;
-        var answer = refusal is null ? Join(item, WorkState.Waiting, slots, now) : WorkAnswer.Full(refusal, Ticks.PerSecond);
+        var answer = refusal is null ? Join(item, slots, now) : WorkAnswer.Full(refusal, Ticks.PerSecond);
         if (!answer.IsAccepted)
         {
             _counts.Refused++;
@@ -232,7 +232,7 @@ public sealed partial class WorkQueue
     }
 
     /// <summary>Adds an item to the end of the queue, if there is room and if it can be delivered in time.</summary>
-    private WorkAnswer Join(WorkItem item, WorkState state, IWorkSlots slots, long now)
+    private WorkAnswer Join(WorkItem item, IWorkSlots slots, long now)
     {
         Slots.Follow(slots, WantedSlots, now);
         if (FullReason(item) is { } reason)
@@ -259,7 +259,7 @@ public sealed partial class WorkQueue
         }
 
         Line.Add(item);
-        _ledger.Move(item, state);
+        _ledger.Move(item, item.WaitingState);
         _counts.Queued++;
         return WorkAnswer.Queued(item.Receipt);
     }
@@ -346,7 +346,7 @@ public sealed partial class WorkQueue
     /// <summary>A receiver's pause ends with the first item, so that a wrong time in one answer does not stop a key for good.</summary>
     private WorkItem RemoveWaiting(int place)
     {
-        if (place == FirstWaiting())
+        if (Enumerable.Range(0, place).All(IsDeliveringAt))
         {
             _pausedUntil = 0;
         }

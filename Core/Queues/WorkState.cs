@@ -9,7 +9,7 @@ internal enum WorkState
     /// <summary>It waits for its first attempt, or for another one.</summary>
     Waiting,
 
-    /// <summary>It waits for its first attempt after a retry of all dead letters.</summary>
+    /// <summary>It waits for its first attempt after a retry of all dead letters. Its age counts only from that attempt.</summary>
     Returned,
 
     /// <summary>An attempt is under way.</summary>

@@ -1,3 +1,4 @@
+using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 
@@ -35,6 +36,23 @@ public sealed class RetentionTests
         Assert.EndsWith("Retry or remove them, or shorten deliver.retention.", bench.Enqueue(1)[0].Reason, StringComparison.Ordinal);
         bench.Queue.Apply(BulkEdit.RemoveDeadLetters, bench.Slots, bench.Now);
         Assert.True(bench.Enqueue(1)[0].IsAccepted);
+    }
+
+    [Fact]
+    public void Retry_ThatWaitsLongerThanTheMaxAge_StillDeliversAll_AlsoAfterARestore()
+    {
+        var bench = new QueueBench("10/s", new() { Paused = true }, maxAgeSeconds: 5);
+        bench.Enqueue(20);
+        bench.Run(10);
+        bench.Queue.Apply(BulkEdit.RetryDeadLetters, bench.Slots, bench.Now);
+        bench.Run(10);
+        bench.Queue = WorkQueue.Restore((QueueSpec)bench.Rule.Limit, bench.Queue.Save(), keepsSlots: true);
+
+        bench.Rule = bench.Rule with { Deliver = null };
+        bench.Preparation = () => TimeSpan.TicksPerMinute;
+        bench.Run(TimeSpan.FromHours(1));
+
+        Assert.Equal((20, 0), (bench.Starts.Count, bench.Status.Failed));
     }
 
     [Theory]
