@@ -16,7 +16,7 @@ namespace Throttle.Grains.Queues;
 /// which to start, when it is enqueued. The timer only wakes the grain: the time alone decides which item is due.
 /// </summary>
 [GrainType("throttle-leaky-bucket")]
-internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWorkGrain, IGrainMigrationParticipant
+internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWorkGrain, IAdoptingGrain, IGrainMigrationParticipant
 {
     // The size at which a reply takes no further dead letter.
     private const int ReplyBytes = WorkLimits.MaxFailedBytes;
@@ -203,6 +203,16 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
 
         return reply ?? Reply(WorkOutcome.Full);
     }
+
+    public ValueTask<WorkReply> AdoptAsync(WorkRecord work) => UseAsync(
+        rulesVersion: 0,
+        queue =>
+        {
+            queue.Adopt(work.ToSaved());
+            _work.Touch();
+            return StoreEditAsync(WorkEdit.Done);
+        },
+        CancellationToken.None);
 
     public void OnDehydrate(IDehydrationContext dehydrationContext) => _migration.Pack(dehydrationContext);
 

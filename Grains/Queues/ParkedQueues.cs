@@ -46,23 +46,19 @@ internal sealed partial class ParkedQueues(SiloContext silo, ILocalSiloDetails s
 
         if (_queues.TryRemove(KeyValuePair.Create(grain, queue)) && queue.Work is { } work)
         {
-            await EnqueueAgainAsync(grain, work).ConfigureAwait(false);
+            await PassOnAsync(grain, work).ConfigureAwait(false);
         }
     }
 
     /// <summary>Passes the work on to an activation on another silo, which a join or a stop in the same moment has caused.</summary>
-    private async Task EnqueueAgainAsync(GrainId grain, WorkRecord work)
+    private async Task PassOnAsync(GrainId grain, WorkRecord work)
     {
-        var owner = silo.Grains.GetGrain<ILeakyBucketGrain>(grain.Key.ToString()!);
+        var owner = silo.Grains.GetGrain<IAdoptingGrain>(grain.Key.ToString()!);
         var lost = work.Items.Length + work.Failed.Length;
         try
         {
-            foreach (var item in work.Items)
-            {
-                var again = new WorkWire(item.Id, item.Payload, item.ContentType, item.TraceParent);
-                var reply = await owner.EnqueueAsync(again, cancellationToken: CancellationToken.None).ConfigureAwait(false);
-                lost -= reply.IsAccepted ? 1 : 0;
-            }
+            var reply = await owner.AdoptAsync(work).ConfigureAwait(false);
+            lost = reply.Outcome == WorkOutcome.Done ? 0 : lost;
         }
         finally
         {

@@ -79,6 +79,21 @@ public sealed class StoredDrainTests
         Assert.Equal(FailureReason.Upgrading, refusal.Error!.Reason);
     }
 
+    [Fact]
+    public async Task ParkedQueue_WhoseKeyIsActiveAgain_PassesItsItemsAndDeadLettersOn()
+    {
+        var rule = Mail with { Durability = Durability.Memory, Deliver = new() { Paused = true } };
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [rule], Processor = new Worker() });
+        await FillAsync(cluster, 0, 1, bytes: 0);
+        var parked = new WorkRecord { Items = [new() { Id = "old" }], Failed = [new() { Id = "dead", FailedAtTicks = 1 }] };
+
+        var queues = cluster.Silos[0].ServiceProvider.GetRequiredService<ParkedQueues>();
+        queues.Add(cluster.Bucket("mail", "1").GetGrainId(), new(null, parked), Task.CompletedTask);
+
+        await Eventually.IsTrueAsync(
+            async () => await cluster.Queues.InspectAsync("mail", "1") is { Length: 2, HeadId: "old", Failed: 1 }, "the queue has both");
+    }
+
     private static long MemoryOf(ThrottleCluster cluster) => cluster.Silos[0].ServiceProvider.GetRequiredService<QueueMemory>().Bytes;
 
     private static async Task FailAsync(ThrottleCluster cluster, Worker worker, int count)
