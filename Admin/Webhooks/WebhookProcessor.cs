@@ -15,8 +15,8 @@ namespace Throttle.Server.Webhooks;
 /// <para>A delivery has the body and the content type of the queued work. <c>Throttle-Rule</c>, <c>Throttle-Key</c> (percent-encoded),
 /// <c>Throttle-Id</c> and <c>Throttle-Attempt</c> identify it; <c>Idempotency-Key</c> is unique across rules and keys.</para>
 /// <para>The status decides about the result. After 2xx the work is done. After 4xx it has failed for good, except after 408, 421, 423, 425
-/// and 429, which concern only this attempt. After any other status, or without an answer, the delivery is retried. If the answer has
-/// <c>Retry-After</c> or <c>RateLimit</c> fields, they set the time of the retry. Redirects are not followed.</para>
+/// and 429, which concern only this attempt. After any other status, or without an answer, the delivery is retried. So is a refusal with
+/// <c>Retry-After</c>, and a 403 whose rate limit is used up; they set the time of the retry. Redirects are not followed.</para>
 /// <para><c>traceparent</c> continues the trace of the request that queued the work. If there is a <see cref="WebhookOptions.Secret"/>,
 /// deliveries are signed. Their <c>webhook-id</c> is the same in every attempt.</para>
 /// <para>The number of concurrent deliveries is limited. The rule's time-out starts only after a delivery has stopped waiting.</para>
@@ -158,14 +158,30 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
 
     private WorkResult ResultOf(HttpResponseMessage response)
     {
-        var status = (int)response.StatusCode;
-        if (status is >= 200 and < 300)
+        if (RefusalWait.IsRateLimit(response, _time, out var wait))
+        {
+            return WorkResult.Retry(ReasonOf(response), wait ?? TimeSpan.Zero) with { IsRateLimited = true };
+        }
+
+        if (response.IsSuccessStatusCode)
         {
             return WorkResult.Done;
         }
 
-        var reason = $"{response.RequestMessage!.RequestUri!.Authority} answered {status}.";
-        var isForGood = status is >= 400 and < 500 and not (408 or 421 or 423 or 425 or 429);
-        return isForGood ? WorkResult.Failed(reason) : WorkResult.Retry(reason, RefusalWait.Of(response, _time) ?? TimeSpan.Zero);
+        if (RefusalWait.OfRetryAfter(response, _time) is { } named)
+        {
+            return WorkResult.Retry(ReasonOf(response), named);
+        }
+
+        if ((int)response.StatusCode is >= 400 and < 500 and not (408 or 421 or 423 or 425))
+        {
+            return WorkResult.Failed(ReasonOf(response));
+        }
+
+        // Many APIs add their limits to every answer. A wait pauses the whole key, so only a limit that is used up counts.
+        return WorkResult.Retry(ReasonOf(response), RefusalWait.OfSpentLimit(response, _time) ?? TimeSpan.Zero);
     }
+
+    private static string ReasonOf(HttpResponseMessage response) =>
+        $"{response.RequestMessage!.RequestUri!.Authority} answered {(int)response.StatusCode}.";
 }

@@ -63,6 +63,20 @@ public static partial class RefusalWait
             ? status
             : null;
 
+    /// <summary>Whether an answer says that the API is at its rate limit. Only a 429 can say so without naming a time.</summary>
+    internal static bool IsRateLimit(HttpResponseMessage answer, TimeProvider time, out TimeSpan? wait)
+    {
+        // A gRPC status needs a time, because RESOURCE_EXHAUSTED is also the answer to a message that is too long.
+        wait = answer.StatusCode switch
+        {
+            HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable => Of(answer, time),
+            HttpStatusCode.Forbidden => OfRetryAfter(answer, time) ?? OfSpentLimit(answer, time),
+            _ when GrpcStatusOf(answer) is GrpcAnswer.ResourceExhausted or GrpcAnswer.Unavailable => Of(answer, time),
+            _ => null,
+        };
+        return wait is not null || answer.StatusCode == HttpStatusCode.TooManyRequests;
+    }
+
     /// <summary>Reads only the fields that ask for a wait.</summary>
     internal static TimeSpan? OfRetryAfter(HttpResponseMessage answer, TimeProvider time) =>
         Longest(answer.Headers, "retry-after-ms", MillisecondsOf)

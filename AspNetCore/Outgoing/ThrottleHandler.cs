@@ -162,16 +162,13 @@ public sealed class ThrottleHandler : DelegatingHandler
             return own;
         }
 
-        // A gRPC status without a time holds back nothing: RESOURCE_EXHAUSTED is also the answer to a message that is too long.
         var time = _options.TimeProvider;
-        return answer.StatusCode switch
+        if (RefusalWait.IsRateLimit(answer, time, out var wait))
         {
-            HttpStatusCode.TooManyRequests => RefusalWait.Of(answer, time) ?? _options.DefaultHold,
-            HttpStatusCode.ServiceUnavailable => RefusalWait.Of(answer, time),
-            HttpStatusCode.Forbidden => RefusalWait.OfRetryAfter(answer, time) ?? RefusalWait.OfSpentLimit(answer, time),
-            _ when RefusalWait.GrpcStatusOf(answer) is GrpcAnswer.ResourceExhausted or GrpcAnswer.Unavailable => RefusalWait.Of(answer, time),
-            _ => _options.PausesWhenSpent ? RefusalWait.OfSpentLimit(answer, time) : null,
-        };
+            return wait ?? _options.DefaultHold;
+        }
+
+        return _options.PausesWhenSpent ? RefusalWait.OfSpentLimit(answer, time) : null;
     }
 
     private static HttpResponseMessage Refuse(HttpRequestMessage request, ApiProblem problem)

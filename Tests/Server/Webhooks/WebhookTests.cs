@@ -78,6 +78,41 @@ public sealed class WebhookTests
     }
 
     [Theory]
+    [InlineData(429, "", WorkResultKind.Retry, 0, true)]
+    [InlineData(429, "X-RateLimit-Reset=60", WorkResultKind.Retry, 60, true)]
+    [InlineData(403, "", WorkResultKind.Failed, 0, false)]
+    [InlineData(403, "Retry-After=60", WorkResultKind.Retry, 60, true)]
+    [InlineData(403, "X-RateLimit-Remaining=0 X-RateLimit-Reset=60", WorkResultKind.Retry, 60, true)]
+    [InlineData(403, "X-RateLimit-Remaining=1 X-RateLimit-Reset=60", WorkResultKind.Failed, 0, false)]
+    [InlineData(404, "X-RateLimit-Remaining=0 X-RateLimit-Reset=60", WorkResultKind.Failed, 0, false)]
+    [InlineData(409, "Retry-After=60", WorkResultKind.Retry, 60, false)]
+    [InlineData(409, "Retry-After=soon", WorkResultKind.Failed, 0, false)]
+    [InlineData(500, "X-RateLimit-Reset=60", WorkResultKind.Retry, 0, false)]
+    [InlineData(500, "X-RateLimit-Remaining=1 X-RateLimit-Reset=60", WorkResultKind.Retry, 0, false)]
+    [InlineData(500, "X-RateLimit-Remaining=0 X-RateLimit-Reset=60", WorkResultKind.Retry, 60, false)]
+    [InlineData(503, "", WorkResultKind.Retry, 0, false)]
+    [InlineData(503, "Retry-After=60", WorkResultKind.Retry, 60, true)]
+    [InlineData(202, "Retry-After=60", WorkResultKind.Done, 0, false)]
+    public async Task Answer_WithRateLimitFields_SetsTheWait(int status, string fields, WorkResultKind kind, int seconds, bool isLimited)
+    {
+        await using var hook = await Hook.StartAsync();
+        hook.Answer = context =>
+        {
+            foreach (var field in fields.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(field => field.Split('=')))
+            {
+                context.Response.Headers[field[0]] = field[1];
+            }
+
+            return status;
+        };
+        using var webhooks = new WebhookProcessor(TimeProvider.System);
+
+        var result = await DeliverAsync(webhooks, hook.Url);
+
+        Assert.Equal((kind, TimeSpan.FromSeconds(seconds), isLimited), (result.Kind, result.RetryAfter, result.IsRateLimited));
+    }
+
+    [Theory]
     [InlineData("hook.example", "93.184.215.14", true)]
     [InlineData("hook.example", "10.0.0.1", false)]
     [InlineData("hook.example", "10.1.2.3", true)]
@@ -246,6 +281,10 @@ public sealed class WebhookTests
             Assert.True(ids.Add(call.Headers["webhook-id"]), "Each item has an id of its own.");
         }
     }
+
+    internal static Task<WorkResult> DeliverAsync(WebhookProcessor webhooks, string url) =>
+        webhooks.ProcessAsync(new(RuleOf(url), "42", new Work("1", "x"u8.ToArray()), 1, TestNode.Start), CancellationToken.None)
+            .AsTask().WaitAsync(Patience.OfTest);
 
     private static Rule RuleOf(string url) =>
         new() { Id = "mail", Limit = new QueueSpec(3, new Rate(1, Ticks.PerSecond)), Deliver = new Delivery { Url = url } };
