@@ -6,18 +6,27 @@ namespace Throttle.Server.Webhooks;
 /// <summary>Options for the delivery of work to webhooks.</summary>
 public sealed class WebhookOptions : IValidatableObject
 {
-    private const int MostDeliveries = 10_000;
+    internal const int MostDeliveries = 10_000;
+    private const string UnlessSet = "Unless it is set, a small reserve and each rule's deliver.concurrency come on top.";
     private const string Targets = "hosts such as hooks.example.com or *.example.com, networks such as 10.1.0.0/16, or *";
 
-    /// <summary>The most concurrent deliveries in total. Each uses one connection.</summary>
-    [Option("--webhook-max-deliveries", "N", "The most concurrent deliveries to webhooks. Further deliveries wait, and their time-out starts only afterwards.")]
+    /// <summary>The most concurrent deliveries in total, 256 by default. Each uses one connection.</summary>
+    /// <remarks>
+    /// A value that was set holds strictly, and an eighth of it is reserved for rules with few deliveries. Otherwise that reserve and each
+    /// rule's <c>deliver.concurrency</c> come on top of the default. The configuration binder sets every property, even to its default.
+    /// </remarks>
+    [Option(
+        "--webhook-max-deliveries",
+        "N",
+        $"The most concurrent deliveries to webhooks. Further deliveries wait, and their time-out starts only afterwards. {UnlessSet}")]
     [Range(1, MostDeliveries)]
-    public int MaxDeliveries { get; set; } = 256;
+    public int MaxDeliveries { get => TotalBound.Most; set => TotalBound = new(value, IsStrict: true); }
 
-    /// <summary>The most concurrent deliveries to one scheme, host and port.</summary>
-    [Option("--webhook-max-per-target", "N", "The most concurrent deliveries to one scheme, host and port.")]
+    /// <summary>The most concurrent deliveries to one scheme, host and port, 32 by default.</summary>
+    /// <inheritdoc cref="MaxDeliveries" path="/remarks"/>
+    [Option("--webhook-max-per-target", "N", $"The most concurrent deliveries to one scheme, host and port. {UnlessSet}")]
     [Range(1, MostDeliveries)]
-    public int MaxDeliveriesPerTarget { get; set; } = 32;
+    public int MaxDeliveriesPerTarget { get => TargetBound.Most; set => TargetBound = new(value, IsStrict: true); }
 
     /// <summary>
     /// The internal hosts and networks to which webhooks may connect, beside public addresses. Null allows all of them; a server that other
@@ -48,6 +57,10 @@ public sealed class WebhookOptions : IValidatableObject
 
     /// <summary>The name by which the user sets <see cref="Allow"/>, for messages.</summary>
     internal string AllowName { get; set; } = $"{nameof(WebhookOptions)}.{nameof(Allow)}";
+
+    internal DeliveryBound TotalBound { get; private set; } = new(256, IsStrict: false);
+
+    internal DeliveryBound TargetBound { get; private set; } = new(32, IsStrict: false);
 
     private IEnumerable<string> WrongTargets => (Allow ?? []).Where(entry => !WebhookTargets.IsTarget(entry ?? ""));
 

@@ -44,14 +44,13 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
 
         _time = time;
         _options = options;
-        _room = new(options.MaxDeliveries, options.MaxDeliveriesPerTarget);
+        _room = new(options.TotalBound, options.TargetBound);
         var handler = new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseCookies = false,
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-            MaxConnectionsPerServer = options.MaxDeliveriesPerTarget,
-
+            MaxConnectionsPerServer = options.TargetBound.IsStrict ? options.MaxDeliveriesPerTarget : WebhookOptions.MostDeliveries,
             ConnectCallback = options.Allow is { } allowed ? new WebhookTargets(allowed, options.AllowName).ConnectAsync : null,
 
             // The propagator would send the trace of the code that happens to start the delivery.
@@ -79,7 +78,8 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
     public ValueTask<IDisposable?> EnterAsync(Rule rule, CancellationToken stopping)
     {
         ArgumentNullException.ThrowIfNull(rule);
-        return _room.EnterAsync(new Uri(rule.Deliver!.Url!).GetLeftPart(UriPartial.Authority), stopping);
+        var target = WebhookTargets.OriginOf(new(rule.Deliver!.Url!));
+        return _room.EnterAsync(rule.Id, target, rule.Deliver.Concurrency, stopping);
     }
 
     /// <inheritdoc/>
@@ -95,7 +95,6 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
     public void Dispose()
     {
         _client.Dispose();
-        _room.Dispose();
     }
 
     private async Task<WorkResult> SendAsync(WorkDelivery delivery, CancellationToken cancellationToken)

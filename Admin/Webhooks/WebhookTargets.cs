@@ -29,6 +29,9 @@ internal sealed class WebhookTargets(IReadOnlyList<string> allowed, string setti
     public static bool IsTarget(string entry) =>
         entry is "*" || NetworkOf(entry) is not null || Uri.CheckHostName(entry.StartsWith("*.", StringComparison.Ordinal) ? entry[2..] : entry) == UriHostNameType.Dns;
 
+    /// <summary>Returns scheme, host and port of a URL, in lower case and without a default port.</summary>
+    public static string OriginOf(Uri url) => url.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped);
+
     /// <summary>Connects to a target, if this is allowed.</summary>
     /// <exception cref="HttpRequestException">The name has no address to which webhooks may connect.</exception>
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
