@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
@@ -24,7 +26,11 @@ namespace Throttle.Server.Webhooks;
 /// </remarks>
 public sealed class WebhookProcessor : IWorkProcessor, IDisposable
 {
-    private readonly HttpClient _client;
+    // HttpClient also reuses a connection that an HTTP/1.0 server is about to close, and the next attempt then fails. So a target gets
+    // pooled connections only while its answers say that it keeps them open.
+    private readonly ConcurrentDictionary<string, bool> _keepsAlive = new(StringComparer.Ordinal);
+    private readonly HttpClient _pooled;
+    private readonly HttpClient _unpooled;
     private readonly TimeProvider _time;
     private readonly DeliveryRoom _room;
     private readonly WebhookOptions _options;
@@ -45,20 +51,8 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
         _time = time;
         _options = options;
         _room = new(options.TotalBound, options.TargetBound);
-        var handler = new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-            MaxConnectionsPerServer = options.TargetBound.IsStrict ? options.MaxDeliveriesPerTarget : WebhookOptions.MostDeliveries,
-            ConnectCallback = options.Allow is { } allowed ? new WebhookTargets(allowed, options.AllowName).ConnectAsync : null,
-
-            // The propagator would send the trace of the code that happens to start the delivery.
-            ActivityHeadersPropagator = null,
-        };
-
-        // The rule's time-out ends each attempt.
-        _client = new(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        _pooled = CreateClient(options, TimeSpan.FromMinutes(5));
+        _unpooled = CreateClient(options, TimeSpan.Zero);
     }
 
     /// <inheritdoc/>
@@ -94,17 +88,40 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _client.Dispose();
+        _pooled.Dispose();
+        _unpooled.Dispose();
+    }
+
+    private static HttpClient CreateClient(WebhookOptions options, TimeSpan connectionLifetime)
+    {
+        var handler = new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            UseCookies = false,
+            PooledConnectionLifetime = connectionLifetime,
+            MaxConnectionsPerServer = options.TargetBound.IsStrict ? options.MaxDeliveriesPerTarget : WebhookOptions.MostDeliveries,
+            ConnectCallback = options.Allow is { } allowed ? new WebhookTargets(allowed, options.AllowName).ConnectAsync : null,
+
+            // The propagator would send the trace of the code that happens to start the delivery.
+            ActivityHeadersPropagator = null,
+        };
+
+        // The rule's time-out ends each attempt.
+        return new(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
     private async Task<WorkResult> SendAsync(WorkDelivery delivery, CancellationToken cancellationToken)
     {
         using var request = RequestOf(delivery);
+        var target = WebhookTargets.OriginOf(request.RequestUri!);
+        var client = _keepsAlive.GetValueOrDefault(target) ? _pooled : _unpooled;
         try
         {
-            using var response = await _client
+            using var response = await client
                 .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
                 .ConfigureAwait(false);
+            _keepsAlive[target] = response.Version > HttpVersion.Version10
+                || response.Headers.Connection.Contains("keep-alive", StringComparer.OrdinalIgnoreCase);
             return ResultOf(response);
         }
         catch (HttpRequestException e)

@@ -175,6 +175,27 @@ public sealed class WebhookTests
         Assert.Equal(WorkResultKind.Done, (await open.ProcessAsync(work, CancellationToken.None)).Kind);
     }
 
+    [Theory]
+    [InlineData("HTTP/1.0 200 OK", 4)]
+    [InlineData("HTTP/1.0 200 OK\r\nConnection: Keep-Alive", 2)]
+    [InlineData("HTTP/1.1 200 OK", 2)]
+    public async Task Connection_IsReusedOnlyIfTheReceiverKeepsItAlive(string answer, int connections)
+    {
+        using var receiver = new RawReceiver();
+        using var webhooks = new WebhookProcessor(TimeProvider.System);
+        for (var i = 0; i < 4; i++)
+        {
+            var delivery = DeliverAsync(webhooks, receiver.Url);
+            if (i < connections)
+            {
+                await receiver.AcceptAsync();
+            }
+
+            await receiver.AnswerAsync(answer);
+            Assert.Equal(WorkResult.Done, await delivery);
+        }
+    }
+
     [Fact]
     public async Task Enter_MoreThanTheBounds_WaitsForAPlace()
     {
