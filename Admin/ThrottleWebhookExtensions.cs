@@ -37,6 +37,8 @@ public static class ThrottleWebhookExtensions
         services.AddSingleton<IValidateOptions<WebhookOptions>, WebhookOptionsValidator>();
         services.AddSingleton<IHostedService>(provider =>
             WebhookServices.RotationOf(OptionsOf(provider), provider.GetRequiredService<ILogger<WebhookProcessor>>()));
+        services.AddSingleton<IHostedService>(provider =>
+            WebhookServices.CredentialRotationOf(OptionsOf(provider), provider.GetRequiredService<ILogger<WebhookProcessor>>()));
         return services.AddProcessor(provider => new(provider.GetService<TimeProvider>() ?? TimeProvider.System, OptionsOf(provider)));
     }
 

@@ -51,6 +51,7 @@ public sealed partial class ThrottleServer
         Rotate(_options.AdminTokenFile, "admin token file", token => _api.AdminToken = AdminTokens.Check(token));
         Rotate(options.FileOf("Regions:Token"), "peer token file", token => regions.Token = AdminTokens.Check(token, "peer token"));
         services.AddSingleton<IHostedService>(provider => WebhookServices.RotationOf(options.Webhooks, FileLogOf(provider)));
+        services.AddSingleton<IHostedService>(provider => WebhookServices.CredentialRotationOf(options.Webhooks, FileLogOf(provider)));
         services.AddHostedService(provider => new ReloadSignal(
             provider.GetRequiredService<ILogger<ReloadSignal>>(),
             [

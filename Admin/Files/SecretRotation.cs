@@ -14,6 +14,9 @@ internal sealed class SecretRotation(string? path, string kind, Action<string> a
 {
     private Source? _source;
 
+    /// <summary>Decodes the file. By default it must have one line.</summary>
+    public Func<Stream, string> Read { get; init; } = SecretLine.Read;
+
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         if (path is null || UnixFile.IsPipe(path))
@@ -22,7 +25,7 @@ internal sealed class SecretRotation(string? path, string kind, Action<string> a
         }
 
         // The first check is silent. It covers a change since the settings were read.
-        _source = new(Path.GetFullPath(path), kind, apply);
+        _source = new(Path.GetFullPath(path), kind, Read, apply);
         await _source.CheckAsync(cancellationToken).ConfigureAwait(false);
         _source.Reported += (error, message) => FileNews.Write(log, error, message);
         _source.Follow();
@@ -32,7 +35,7 @@ internal sealed class SecretRotation(string? path, string kind, Action<string> a
 
     public ValueTask DisposeAsync() => Interlocked.Exchange(ref _source, null)?.DisposeAsync() ?? default;
 
-    private sealed class Source(string fullPath, string kind, Action<string> apply)
+    private sealed class Source(string fullPath, string kind, Func<Stream, string> read, Action<string> apply)
         : FollowedFile<RuleFileContent, string>(fullPath, kind, new() { UseNotices = false }, "", "")
     {
         protected override Task<RuleFileContent> ReadAsync(string path, CancellationToken cancellationToken) => RuleFileContent.ReadAsync(path, cancellationToken, "file");
@@ -41,7 +44,7 @@ internal sealed class SecretRotation(string? path, string kind, Action<string> a
 
         protected override string Parse(RuleFileContent content)
         {
-            var secret = SecretLine.Read(new MemoryStream(content.Bytes ?? throw content.Error!));
+            var secret = read(new MemoryStream(content.Bytes ?? throw content.Error!));
             apply(secret);
             return secret;
         }

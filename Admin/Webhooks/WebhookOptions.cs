@@ -55,6 +55,24 @@ public sealed class WebhookOptions : IValidatableObject
         set;
     }
 
+    /// <summary>
+    /// The path of a file with the credentials of receivers; null, the default, for none. A line such as
+    /// <c>https://api.example.com Authorization: Bearer TOKEN</c> adds that header to deliveries to exactly that scheme, host and port.
+    /// </summary>
+    [Option(
+        "--webhook-credentials-file",
+        "FILE",
+        "Send receivers of webhooks the credentials in this file. Each goes only to its own scheme, host and port.",
+        Range = $"the path of a file with {WebhookCredentials.Range}")]
+    public string? CredentialsFile { get; set; }
+
+    /// <summary>The credentials in force. The first use reads the file.</summary>
+    internal WebhookCredentials? Credentials
+    {
+        get => field ??= CredentialsFile is null ? null : WebhookCredentials.Read(CredentialsFile);
+        set;
+    }
+
     /// <summary>The name by which the user sets <see cref="Allow"/>, for messages.</summary>
     internal string AllowName { get; set; } = $"{nameof(WebhookOptions)}.{nameof(Allow)}";
 
@@ -67,12 +85,13 @@ public sealed class WebhookOptions : IValidatableObject
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
-        if (FindSecretFault() is { } fault)
+        var faults = FindFileFaults().Select(file => new ValidationResult($"{{{file.Option}}}: {file.Fault}")).ToList();
+        if (WrongTargets.Any())
         {
-            return [new($"{{{nameof(SecretFile)}}}: {fault}")];
+            faults.Add(new(null, [nameof(Allow)]));
         }
 
-        return WrongTargets.Any() ? [new(null, [nameof(Allow)])] : [];
+        return faults;
     }
 
     /// <summary>Returns a sentence for each fault of options that a program has set in code.</summary>
@@ -82,11 +101,7 @@ public sealed class WebhookOptions : IValidatableObject
         CheckCount(nameof(MaxDeliveries), MaxDeliveries);
         CheckCount(nameof(MaxDeliveriesPerTarget), MaxDeliveriesPerTarget);
         faults.AddRange(WrongTargets.Select(entry => $"{AllowName} has '{entry}'; use {Targets}."));
-        if (FindSecretFault() is { } fault)
-        {
-            faults.Add($"{nameof(WebhookOptions)}.{nameof(SecretFile)}: {fault}");
-        }
-
+        faults.AddRange(FindFileFaults().Select(file => $"{nameof(WebhookOptions)}.{file.Option}: {file.Fault}"));
         return faults;
 
         void CheckCount(string name, int count)
@@ -98,11 +113,24 @@ public sealed class WebhookOptions : IValidatableObject
         }
     }
 
-    private string? FindSecretFault()
+    private IEnumerable<(string Option, string Fault)> FindFileFaults()
+    {
+        if (FaultOf(() => Secret) is { } ofSecret)
+        {
+            yield return (nameof(SecretFile), ofSecret);
+        }
+
+        if (FaultOf(() => Credentials) is { } ofCredentials)
+        {
+            yield return (nameof(CredentialsFile), ofCredentials);
+        }
+    }
+
+    private static string? FaultOf(Func<object?> read)
     {
         try
         {
-            _ = Secret;
+            _ = read();
             return null;
         }
         catch (Exception e) when (e is ArgumentException or IOException or UnauthorizedAccessException)

@@ -114,6 +114,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
     {
         using var request = RequestOf(delivery);
         var target = WebhookTargets.OriginOf(request.RequestUri!);
+        var hasCredential = _options.Credentials?.TryAddTo(target, request.Headers) == true;
         var client = _keepsAlive.GetValueOrDefault(target) ? _pooled : _unpooled;
         try
         {
@@ -123,6 +124,11 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
             _keepsAlive[target] = response.Version > HttpVersion.Version10
                 || response.Headers.Connection.Contains("keep-alive", StringComparer.OrdinalIgnoreCase);
             return ResultOf(response);
+        }
+        catch (HttpRequestException e) when (hasCredential && e.HttpRequestError == HttpRequestError.InvalidResponse)
+        {
+            // The exception quotes the answer, which can repeat the credential.
+            return WorkResult.Retry($"{request.RequestUri!.Authority} sent an answer that is not valid HTTP.");
         }
         catch (HttpRequestException e)
         {

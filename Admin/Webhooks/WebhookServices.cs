@@ -31,6 +31,13 @@ public static class WebhookServices
     internal static SecretRotation RotationOf(WebhookOptions options, ILogger log) =>
         new(options.SecretFile, "webhook secret file", secret => options.Secret = WebhookSecret.Parse(secret), log);
 
+    /// <summary>Returns a service that puts each new content of <see cref="WebhookOptions.CredentialsFile"/> in force.</summary>
+    internal static SecretRotation CredentialRotationOf(WebhookOptions options, ILogger log) =>
+        new(options.CredentialsFile, "webhook credentials file", text => options.Credentials = WebhookCredentials.Parse(text), log)
+        {
+            Read = WebhookCredentials.ReadText,
+        };
+
     /// <summary>Measures current and waiting deliveries.</summary>
     private sealed class WebhookMeter : IHostedService, IDisposable
     {

@@ -57,6 +57,8 @@ public sealed class SavedTextTests : IDisposable
         ["serve --tokens"] = (Tokens(), "started", path => ServeAsync(server => server.Options.Tokens = path, _ => "started")),
         ["serve --admin-token-file"] = ("\r\nabc\r\n", "abc", path => ServeAsync(server => server.Options.AdminTokenFile = path, node => node.AdminToken!)),
         ["serve --webhook-secret-file"] = ($"\r\n{Secret}\r\n", WebhookSecret.Parse(Secret).Sign("1", 0, []), SignAsync),
+        ["serve --webhook-credentials-file"] =
+            ("\r\nhttps://a.example X-Key: 1\r\n", "started", path => ServeAsync(s => s.Webhooks.CredentialsFile = path, _ => "started")),
         ["serve --peer-token-file"] = ("\r\nabc\r\n", "abc", path => BindAsync(path, "Regions:TokenFile", server => server.Get<RegionOptions>().Token)),
         ["appsettings.json"] = ($"{{\n\"Rules\": \"{Name}\" }}", Name, path => BindAsync(path, null, server => server.Options.Rules)),
         ["RuleFile"] = (Rules, Name, OpenAsync),
