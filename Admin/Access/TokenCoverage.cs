@@ -52,6 +52,13 @@ internal static class TokenCoverage
             return $"instead-of would switch off the rule '{replaced}'";
         }
 
+        if (rule.Deliver?.CountsAgainst is { } counted
+            && !token.Covers(counted)
+            && !rules.Rules.Any(own => token.Covers(own.Id) && own.Deliver?.CountsAgainst == counted))
+        {
+            return $"counts-against would take permits of the rule '{counted}'";
+        }
+
         return wider.Length == 0 && rules.Rules.FirstOrDefault(other => !token.Covers(other.Id) && !RuleReach.AreDisjoint(rule, other)) is { } shared
             ? $"this rule could match requests of the rule '{shared.Id}'. Add the conditions of one of the token's rules, or one that excludes those requests"
             : null;

@@ -33,13 +33,19 @@ public sealed partial class RuleSet
     /// <summary>Returns the <see cref="Rule.BucketsId"/> of a rule. Any other name is returned unchanged.</summary>
     internal string BucketsIdOf(string ruleId) => IndexOf(ruleId) is >= 0 and var index ? Rules[index].BucketsId : ruleId;
 
-    /// <summary>Returns the rules with another id for one of them. It keeps its buckets, and other rules still apply instead of it.</summary>
+    /// <summary>Returns the rules with another id for one of them. It keeps its buckets, and other rules name it by the new id.</summary>
     internal Rule[] Renamed(int index, string newId)
     {
         var old = Rules[index];
-        Rule[] rules = [.. Rules.Select(rule => rule with { InsteadOf = [.. rule.InsteadOf.Select(id => id == old.Id ? newId : id)] })];
+        Rule[] rules = [.. Rules.Select(Follow)];
         rules[index] = old with { Id = newId, Buckets = old.BucketsId == newId ? null : old.BucketsId };
         return rules;
+
+        Rule Follow(Rule rule) => rule with
+        {
+            InsteadOf = [.. rule.InsteadOf.Select(id => id == old.Id ? newId : id)],
+            Deliver = rule.Deliver?.CountsAgainst == old.Id ? rule.Deliver with { CountsAgainst = newId } : rule.Deliver,
+        };
     }
 
     /// <summary>Returns the next version, which has the same rules and a mark; see <see cref="IRules.PurgeAsync"/>.</summary>

@@ -20,9 +20,16 @@ public static class RuleValidator
         }
 
         var firstPlaces = new Dictionary<string, int>(StringComparer.Ordinal);
+        var validAlone = new List<int>();
         for (var i = 0; i < rules.Count; i++)
         {
+            var earlierFaults = faults.Count;
             CheckOne(rules[i], i, faults);
+            if (faults.Count == earlierFaults)
+            {
+                validAlone.Add(i);
+            }
+
             if (rules[i]?.Id is { Length: > 0 } id && !firstPlaces.TryAdd(id, i))
             {
                 faults.Add(Fault(rules[i], i, "id", $"the id is that of rules[{firstPlaces[id]}] too; ids must be unique"));
@@ -31,6 +38,14 @@ public static class RuleValidator
 
         CheckBuckets(rules, firstPlaces, faults);
         new ReplacementCheck(rules, firstPlaces, (i, field, message) => faults.Add(Fault(rules[i], i, field, message))).Run();
+        foreach (var i in validAlone)
+        {
+            if (CountedRules.FaultOf(rules[i], rules, firstPlaces) is { } fault)
+            {
+                faults.Add(Fault(rules[i], i, CountedRules.Field, fault));
+            }
+        }
+
         return faults;
     }
 

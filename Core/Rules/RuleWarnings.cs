@@ -7,11 +7,15 @@ namespace Throttle.Core.Rules;
 internal static class RuleWarnings
 {
     /// <summary>Returns one text for each doubt.</summary>
-    public static IEnumerable<string> Of(IReadOnlyList<Rule> rules) => RuleNames.Warnings(rules).Concat(
-        from rule in rules
-        let lockout = LockoutAfterCrash(rule)
-        where lockout is not null
-        select $"Rule '{rule.Id}': {lockout}");
+    public static IEnumerable<string> Of(IReadOnlyList<Rule> rules) =>
+    [
+        .. RuleNames.Warnings(rules),
+        .. CountedRules.Warnings(rules),
+        .. from rule in rules
+           let lockout = LockoutAfterCrash(rule)
+           where lockout is not null
+           select $"Rule '{rule.Id}': {lockout}",
+    ];
 
     /// <summary>Describes the effect of a crash on a long limit in memory that fails closed; null for any other rule.</summary>
     public static string? LockoutAfterCrash(Rule rule)

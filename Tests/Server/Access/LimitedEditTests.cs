@@ -94,5 +94,17 @@ public sealed class LimitedEditTests
         Assert.NotNull(Token.FaultOfEdit(rules, named with { OnlyByName = false }));
     }
 
+    [Theory]
+    [InlineData("a-total", null, true)]
+    [InlineData("total", null, false)]
+    [InlineData("total", "total", true)]
+    public void Queue_ThatCountsAgainstAnUncoveredRule_NeedsAnAdministratorFirst(string counted, string? before, bool isAllowed)
+    {
+        var queue = LimitBy.Queue("a-mail", 1, "1/s") with { Deliver = new() { CountsAgainst = before } };
+        RuleSet rules = new([queue, RuleOf(counted, "only-by-name: true")]);
+
+        Assert.Equal(isAllowed, Token.FaultOfEdit(rules, queue with { Deliver = new() { CountsAgainst = counted } }) is null);
+    }
+
     private static Rule RuleOf(string id, string fields) => RuleFileReader.ReadRule($"{{ {fields}, limit: {{ algorithm: credits, max: 1 }} }}", id);
 }
