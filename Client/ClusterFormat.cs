@@ -25,6 +25,9 @@ internal sealed partial class ClusterFormat(
     /// <summary>The newest format that this version reads.</summary>
     public const int Latest = 4;
 
+    /// <summary>From this format on, a rule's delivery can have concurrency, paused, retention and counts-against.</summary>
+    public const int DeliveryFields = 4;
+
     /// <summary>From this format on, hosts find and open shards without the shards' grains.</summary>
     public const int GrainlessShards = 4;
 

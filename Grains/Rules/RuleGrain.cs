@@ -24,6 +24,7 @@ internal sealed partial class RuleGrain(
     [PersistentState(RuleGrain.StateName, GrainStorage.StoreKey)] IPersistentState<RulesRecord> stored,
     SiloContext context,
     RuleRollout rollout,
+    RuleGate gate,
     ILogger<RuleGrain> log) : IGrainBase, IRuleGrain, IPurgeGrain, IIncomingGrainCallFilter, IDisposable
 {
     /// <summary>The name of the record with the current rules.</summary>
@@ -130,6 +131,11 @@ internal sealed partial class RuleGrain(
             }
 
             var set = next(Math.Max(_current.Version, _floor ??= await ReadFloorAsync()) + 1);
+            if (gate.FindFaults(set) is [var fault, ..])
+            {
+                throw new ArgumentException(fault.Message);
+            }
+
             var before = Array.ConvertAll(_current.Rules, rule => rule.ToRule());
             var wire = _current.Follow(set) with
             {

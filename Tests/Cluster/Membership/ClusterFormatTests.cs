@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Tests.Cluster.Harness;
 
@@ -27,5 +29,32 @@ public sealed class ClusterFormatTests
         await cluster.Host.StopSiloAsync(old);
 
         await Eventually.IsTrueAsync(() => seen.Has(ClusterFormat.Latest), "the new format is in use");
+    }
+
+    [Theory]
+    [InlineData(ClusterFormat.DeliveryFields - 1, true)]
+    [InlineData(ClusterFormat.DeliveryFields, false)]
+    public async Task NewDeliveryField_IsRefusedOnlyBesideAnOldSilo(int format, bool isRefused)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Services = services => services.AddSingleton(new SiloFormat(format)),
+        });
+        var grain = cluster.Client.GetGrain<IRuleGrain>(IRuleGrain.Key);
+        var mail = LimitBy.Queue("mail", 1, "1/s") with { Deliver = new() { Attempts = 2 } };
+        await cluster.Rules.ReplaceAsync([mail]);
+        Delivery[] edits =
+            [new() { Paused = true }, new() { Concurrency = 2 }, new() { Retention = TimeSpan.FromDays(1) }, new() { CountsAgainst = "a" }];
+        foreach (var edit in edits)
+        {
+            Rule[] rules = [mail with { Deliver = edit }, LimitBy.TokenBucket("a", 1, "1/s")];
+
+            var ofClient = await Record.ExceptionAsync(() => cluster.Rules.ReplaceAsync(rules).AsTask());
+            var ofGrain = await Record.ExceptionAsync(() => grain.ReplaceAsync([.. rules.Select(RuleWire.From)], null, "a", null).AsTask());
+
+            Assert.Equal(isRefused ? typeof(InvalidRulesException) : null, ofClient?.GetType());
+            Assert.Equal(isRefused ? typeof(ArgumentException) : null, ofGrain?.GetType());
+        }
     }
 }
