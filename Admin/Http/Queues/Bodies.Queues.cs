@@ -27,7 +27,7 @@ internal static partial class Bodies
     /// <summary>A queue of work.</summary>
     /// <param name="Rule">The rule's id.</param>
     /// <param name="Key">The queue's key.</param>
-    /// <param name="Length">The number of items in the queue, including the one that is being delivered.</param>
+    /// <param name="Length">The number of items in the queue, including those that are being delivered.</param>
     /// <param name="Bytes">The size of these items, which counts towards the queue's limit.</param>
     /// <param name="Head">The first item in the queue.</param>
     /// <param name="NextDelivery">Seconds until the next delivery is due; null if there is none, or if it depends on the current delivery.</param>
@@ -37,6 +37,18 @@ internal static partial class Bodies
         /// <summary>The old name of nextDelivery.</summary>
         [Obsolete("Use NextDelivery.")]
         public decimal? NextTurn => NextDelivery;
+
+        /// <summary>The number of items that are being delivered; missing if there are none.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public int Delivering { get; init; }
+
+        /// <summary>The number of failed items that wait for room in the queue after retry-failed; missing if there are none.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public int Retrying { get; init; }
+
+        /// <summary>The reason why the queue does not reach its drain, with the fix; missing if it does.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Warning { get; init; }
     }
 
     /// <summary>The first item in a queue.</summary>
@@ -62,7 +74,7 @@ internal static partial class Bodies
     /// <param name="Failed">The items, the oldest of a key first.</param>
     public sealed record FailedList(string Rule, string Key, IEnumerable<FailedWork> Failed)
     {
-        /// <summary>The value of after for the next page of a whole rule; missing on the last page.</summary>
+        /// <summary>The value of after for the next page; missing on the last page.</summary>
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public string? Next { get; init; }
     }

@@ -18,6 +18,10 @@ internal sealed class FailedWorkEndpoint(IWorkQueues queues, IRules rules)
     private const int MaxPage = 1_000;
     private const int PageBytes = 1 << 20;
 
+    // A page of a rule does not split a key of up to this size, for callers that pass the last key as after.
+    private const int WholeKeyItems = 100;
+    private const int WholeKeyBytes = 512 << 10;
+
     /// <summary>Adds the endpoints to the server's routes.</summary>
     public static void Map(IEndpointRouteBuilder routes, IWorkQueues queues, IRules rules)
     {
@@ -41,15 +45,15 @@ internal sealed class FailedWorkEndpoint(IWorkQueues queues, IRules rules)
     /// <param name="context">The request.</param>
     /// <param name="rule">The rule's id.</param>
     /// <param name="key">The queue's key, for a key that cannot be part of a path, such as '..'.</param>
-    /// <param name="limit">For a list: 1 to 1000; 100 by default. A page ends with the key at which it has this many items, or 1 MiB.</param>
-    /// <param name="after">For a list: the field next of the previous page.</param>
+    /// <param name="limit">1 to 1000; 100 by default. A page ends at this many items or 1 MiB, but first finishes a small key.</param>
+    /// <param name="after">The field next of the previous page.</param>
     public async Task<Ok<Bodies.FailedList>> ShowOrListAsync(HttpContext context, string rule, string? key, string? limit, string? after)
     {
         var current = rules.Current;
-        if (key is not null || (limit is null && current.IndexOf(rule) is >= 0 and var index && current.Rules[index].Key.Count == 0))
+        var index = current.IndexOf(rule);
+        if (key is not null || (limit is null && index >= 0 && current.Rules[index].Key.Count == 0))
         {
-            QueryNames.Check(context.Request, ["key"]);
-            return await ShowAsync(rule, key, context.RequestAborted).ConfigureAwait(false);
+            return await ShowAsync(rule, key, limit, after, context.RequestAborted).ConfigureAwait(false);
         }
 
         var most = QueryNames.Number("limit", limit, 1, MaxPage) ?? DefaultPage;
@@ -57,14 +61,25 @@ internal sealed class FailedWorkEndpoint(IWorkQueues queues, IRules rules)
     }
 
     /// <summary>Lists work that failed for good</summary>
-    /// <remarks>The oldest first, at most 100. Work that has exceeded max-age is among it.</remarks>
+    /// <remarks>The oldest first, in pages. Work that has exceeded max-age is among it.</remarks>
     /// <param name="rule">The rule's id.</param>
     /// <param name="key">The queue's key. Slashes can be sent as / or as %2F. Send a key that cannot be part of a path, such as '..', in the query.</param>
+    /// <param name="limit">1 to 1000; 100 by default. A page ends at this many items, or at 1 MiB.</param>
+    /// <param name="after">The field next of the previous page.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public async Task<Ok<Bodies.FailedList>> ShowAsync(string rule, string? key, CancellationToken cancellationToken)
+    public async Task<Ok<Bodies.FailedList>> ShowAsync(
+        string rule, string? key, string? limit, string? after, CancellationToken cancellationToken)
     {
-        var failed = await WorkCall.CatchAsync(() => queues.ListFailedAsync(rule, key ?? "", cancellationToken)).ConfigureAwait(false);
-        return TypedResults.Ok(new Bodies.FailedList(rule, key ?? "", failed.Select(Show)));
+        var most = QueryNames.Number("limit", limit, 1, MaxPage) ?? DefaultPage;
+        var failedAfter = string.IsNullOrEmpty(after) ? 0 : DeadLetterCursor.Parse(after).FailedAt;
+        if (failedAfter == DeadLetterCursor.EndOfKey)
+        {
+            throw new ApiProblemException(ApiProblem.InvalidField("after", $"'{after}'", "the field next of the previous page"));
+        }
+
+        var page = await WorkCall.CatchAsync(() => ListKeyAsync(rule, key ?? "", failedAfter, most, cancellationToken))
+            .ConfigureAwait(false);
+        return TypedResults.Ok(page);
     }
 
     /// <summary>Puts work that failed for good back at the end of the queue</summary>
@@ -93,19 +108,73 @@ internal sealed class FailedWorkEndpoint(IWorkQueues queues, IRules rules)
 
     private async ValueTask<Bodies.FailedList> ListAsync(string rule, string? after, long most, CancellationToken cancellationToken)
     {
-        var (page, bytes) = (new List<Bodies.FailedWork>(), 0L);
-        await foreach (var (key, item) in queues.ListDeadLettersAsync(rule, after, cancellationToken).ConfigureAwait(false))
+        var page = new List<Bodies.FailedWork>();
+        var bytes = 0L;
+        var keyItems = 0;
+        var keyBytes = 0L;
+        DeadLetterCursor? last = null;
+        await foreach (var (key, item) in ReadAsync(rule, after, cancellationToken).ConfigureAwait(false))
         {
-            if ((page.Count >= most || bytes >= PageBytes) && key != page[^1].Key)
+            if (key != last?.Key)
             {
-                return new(rule, "", page) { Next = page[^1].Key };
+                keyItems = 0;
+                keyBytes = 0;
+            }
+
+            var isFull = page.Count >= most || bytes >= PageBytes;
+            if (isFull && keyItems == 0)
+            {
+                return new(rule, "", page) { Next = new DeadLetterCursor(last!.Key, DeadLetterCursor.EndOfKey).ToString() };
+            }
+
+            if (isFull && (keyItems >= WholeKeyItems || keyBytes >= WholeKeyBytes))
+            {
+                return new(rule, "", page) { Next = last!.ToString() };
             }
 
             page.Add(Show(item) with { Key = key });
             bytes += item.Bytes;
+            keyItems++;
+            keyBytes += item.Bytes;
+            last = new(key, item.FailedAt);
         }
 
         return new(rule, "", page);
+    }
+
+    private IAsyncEnumerable<DeadLetter> ReadAsync(string rule, string? after, CancellationToken cancellationToken)
+    {
+        var cursor = after is null ? null : DeadLetterCursor.Parse(after);
+        var laterKeys = queues.ListDeadLettersAsync(rule, cursor?.Key, cancellationToken);
+        if (cursor is null or { FailedAt: DeadLetterCursor.EndOfKey })
+        {
+            return laterKeys;
+        }
+
+        var restOfKey = queues.ReadDeadLettersAsync(rule, cursor.Key, cursor.FailedAt, cancellationToken);
+        return restOfKey.Select(item => new DeadLetter(cursor.Key, item)).Concat(laterKeys);
+    }
+
+    private async ValueTask<Bodies.FailedList> ListKeyAsync(
+        string rule, string key, long failedAfter, long most, CancellationToken cancellationToken)
+    {
+        var page = new List<Bodies.FailedWork>();
+        var bytes = 0L;
+        var last = failedAfter;
+        await foreach (var item in queues.ReadDeadLettersAsync(rule, key, failedAfter, cancellationToken).ConfigureAwait(false))
+        {
+            // On a silo of 0.3.0, items can share an instant. A cursor cannot point between them.
+            if ((page.Count >= most || bytes >= PageBytes) && item.FailedAt != last)
+            {
+                return new(rule, key, page) { Next = new DeadLetterCursor("", last).ToString() };
+            }
+
+            page.Add(Show(item));
+            bytes += item.Bytes;
+            last = item.FailedAt;
+        }
+
+        return new(rule, key, page);
     }
 
     private static Bodies.FailedWork Show(WorkItem item)

@@ -91,8 +91,13 @@ internal sealed class QueueEndpoint(IWorkQueues queues)
         var head = status.HeadId is { } id
             ? new Bodies.WorkHead(id, Ticks.ToSeconds(status.HeadAgeTicks), status.HeadAttempts, status.IsDelivering, status.HeadError)
             : null;
-        return TypedResults.Ok(new Bodies.WorkQueue(
-            rule, key ?? "", status.Length, status.Bytes, head, status.NextDeliveryTicks is { } next ? Seconds.Of(next) : null, status.Failed));
+        decimal? nextDelivery = status.NextDeliveryTicks is { } next ? Seconds.Of(next) : null;
+        return TypedResults.Ok(new Bodies.WorkQueue(rule, key ?? "", status.Length, status.Bytes, head, nextDelivery, status.Failed)
+        {
+            Delivering = status.Delivering,
+            Retrying = status.Retrying,
+            Warning = status.Warning,
+        });
     }
 
     /// <summary>Removes work from a queue</summary>
