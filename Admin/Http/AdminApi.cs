@@ -27,6 +27,7 @@ internal static class AdminApi
             var work = routes.MapGroup("").WithTags("Queues").Fails(400, 404, 409, 503);
             QueueEndpoint.Map(work, queues, acceptsWork);
             FailedWorkEndpoint.Map(work, queues, services.GetRequiredService<IRules>());
+            BulkWorkEndpoint.Map(work);
         }
     }
 

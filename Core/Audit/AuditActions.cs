@@ -35,4 +35,13 @@ public static class AuditActions
 
     /// <summary>A customer was erased. The entry does not name it. The values are the numbers of its buckets and overrides.</summary>
     public const string Erase = "erase";
+
+    /// <summary>All dead letters of a key or a rule were retried. The value before is their number.</summary>
+    public const string RetryFailed = "retry-failed";
+
+    /// <summary>All dead letters of a key or a rule were deleted. The value before is their number.</summary>
+    public const string RemoveFailed = "remove-failed";
+
+    /// <summary>The waiting items of a queue were cancelled. The value before is their number.</summary>
+    public const string ClearQueue = "clear-queue";
 }

@@ -114,4 +114,19 @@ internal static partial class Bodies
     /// <summary>Failed work that was deleted.</summary>
     /// <param name="Removed">The work's id.</param>
     public sealed record WorkRemoved(string Removed);
+
+    /// <summary>Names the queues whose dead letters are meant. It needs either key or allKeys.</summary>
+    /// <param name="Key">The key of one queue; empty for a rule without key attributes.</param>
+    /// <param name="AllKeys">True for all queues of the rule.</param>
+    /// <param name="Reason">The reason, for the audit log.</param>
+    public sealed record DeadLettersRequest(string? Key = null, bool AllKeys = false, string? Reason = null);
+
+    /// <summary>Names the queue to clear.</summary>
+    /// <param name="Key">The queue's key; empty for a rule without key attributes.</param>
+    /// <param name="Reason">The reason, for the audit log.</param>
+    public sealed record ClearQueueRequest(string Key, string? Reason = null);
+
+    /// <summary>The result of a call that changes many items.</summary>
+    /// <param name="Count">The number of items that were retried, deleted or cancelled.</param>
+    public sealed record WorkCount(long Count);
 }

@@ -86,7 +86,10 @@ internal static partial class Bodies
     /// <summary>A change by an administrator.</summary>
     /// <param name="At">The instant of the change, in seconds since 1970.</param>
     /// <param name="Author">Who made the change; the same names as in the history of the rules.</param>
-    /// <param name="Action">The kind of change: edit-rules, purge, set-override, remove-override, reset, credit, debit, set-factor or return.</param>
+    /// <param name="Action">
+    /// The kind of change: edit-rules, purge, set-override, remove-override, reset, credit, debit, set-factor, return, erase, retry-failed,
+    /// remove-failed or clear-queue.
+    /// </param>
     /// <param name="Rule">The rule's id. An edit lists up to ten changed rules and the number of further ones, with commas between them.</param>
     /// <param name="Key">The key of the bucket or of the override; missing for edits of the rules.</param>
     /// <param name="Before">The value before the change: the version of the rules, the limit of the override, the factor, or the remaining permits of the bucket.</param>

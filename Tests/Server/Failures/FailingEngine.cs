@@ -51,5 +51,20 @@ internal sealed class FailingEngine(Func<Failure> fail) : IBuckets, IInlineLimit
     public ValueTask<WorkEdit> RemoveFailedAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default) =>
         throw WorkQueueException.Unavailable(fail());
 
+    public ValueTask<long> RetryDeadLettersAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        throw WorkQueueException.Unavailable(fail());
+
+    public ValueTask<long> RetryDeadLettersAsync(string ruleId, CancellationToken cancellationToken = default) =>
+        throw WorkQueueException.Unavailable(fail());
+
+    public ValueTask<long> RemoveDeadLettersAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        throw WorkQueueException.Unavailable(fail());
+
+    public ValueTask<long> RemoveDeadLettersAsync(string ruleId, CancellationToken cancellationToken = default) =>
+        throw WorkQueueException.Unavailable(fail());
+
+    public ValueTask<long> ClearAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+        throw WorkQueueException.Unavailable(fail());
+
     public ValueTask<UsageReport> GetAsync(CancellationToken cancellationToken = default) => throw new FailureException(fail());
 }
