@@ -83,6 +83,7 @@ internal static class ThrottleCommand
             UsageCommand.Create(terminal),
             BucketsCommand.Create(terminal),
             FailedCommand.Create(terminal),
+            QueueCommand.Create(terminal),
             ResetCommand.Create(terminal),
             CreditCommand.Create(terminal, isDebit: false),
             CreditCommand.Create(terminal, isDebit: true),

@@ -14,32 +14,35 @@ internal static class FailedCommand
     public static Command Create(Terminal terminal)
     {
         var rule = new Argument<string>("RULE") { Description = "A rule of the algorithm queue." };
+        var key = new Option<string?>("--key") { Description = "Only the dead letters of this key.", HelpName = "KEY" };
         var limit = CommonOptions.Number("--limit", 1, int.MaxValue - 1, null, $"The most items to show; {TableRows} in a table, and otherwise all.", "-n");
         var json = CommonOptions.Json("Write a JSON array, with the payloads.");
         var server = new ServerArguments(terminal, ServerArguments.TokenToRead);
         var command = new Command("failed", "List the dead letters of all keys of a queue: work that has failed for good, or has expired.")
         {
-            rule, limit, json,
+            rule, key, limit, json,
         };
         server.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {
             using var node = server.Connect(result).ForScans();
-            var (most, items) = ((int?)result.GetValue(limit), ListAsync(node, result.GetRequiredValue(rule), cancellationToken));
+            var most = (int?)result.GetValue(limit);
+            var items = ListAsync(node, result.GetRequiredValue(rule), result.GetValue(key), cancellationToken);
             await (result.GetValue(json)
                 ? Listing.WriteJsonAsync(terminal, items.Take(most ?? int.MaxValue).Select(item => item.GetRawText()))
-                : ShowAsync(terminal, items, most ?? TableRows)).ConfigureAwait(false);
+                : ShowAsync(terminal, items, result.GetValue(key), most ?? TableRows)).ConfigureAwait(false);
             return ExitCodes.Success;
         });
         return command;
     }
 
-    private static async IAsyncEnumerable<JsonElement> ListAsync(NodeClient node, string rule, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<JsonElement> ListAsync(
+        NodeClient node, string rule, string? key, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Page? page = null;
         do
         {
-            page = NodeAnswer.Read<Page>(await node.ListFailedAsync(rule, page?.Next, cancellationToken).ConfigureAwait(false));
+            page = NodeAnswer.Read<Page>(await node.ListFailedAsync(rule, key, page?.Next, cancellationToken).ConfigureAwait(false));
             foreach (var item in page.Failed)
             {
                 yield return item;
@@ -48,7 +51,7 @@ internal static class FailedCommand
         while (page.Next is not null);
     }
 
-    private static async Task ShowAsync(Terminal terminal, IAsyncEnumerable<JsonElement> all, int most)
+    private static async Task ShowAsync(Terminal terminal, IAsyncEnumerable<JsonElement> all, string? key, int most)
     {
         var rows = await all.Take(most + 1).Select(item => NodeAnswer.Read<Row>(item.GetRawText())).ToListAsync().ConfigureAwait(false);
         if (rows.Count == 0)
@@ -60,7 +63,7 @@ internal static class FailedCommand
         var table = Tables.Create("Key", "Id", "Failed", ">Attempts", "Last error");
         foreach (var row in rows.Take(most))
         {
-            string[] cells = [row.Key, row.Id, Tables.Instant(row.FailedAt), Tables.Number(row.Attempts), row.Error ?? ""];
+            string[] cells = [row.Key ?? key ?? "", row.Id, Tables.Instant(row.FailedAt), Tables.Number(row.Attempts), row.Error ?? ""];
             table.Rows.Add(cells.Select(cell => Tables.Text(cell)));
         }
 
@@ -73,5 +76,5 @@ internal static class FailedCommand
 
     private sealed record Page(IReadOnlyList<JsonElement> Failed, string? Next = null);
 
-    private sealed record Row(string Key, string Id, decimal FailedAt, int Attempts, string? Error);
+    private sealed record Row(string Id, decimal FailedAt, int Attempts, string? Error, string? Key = null);
 }

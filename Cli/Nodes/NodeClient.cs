@@ -239,10 +239,29 @@ internal sealed class NodeClient : IDisposable
     public Task<string> ListBucketsAsync(string rule, string? after, int limit, CancellationToken cancellationToken) =>
         GetAsync($"v1/buckets/{Uri.EscapeDataString(rule)}", "buckets", cancellationToken, ("limit", $"{limit}"), ("after", after));
 
-    /// <summary>Gets a page of the dead letters of a rule.</summary>
+    /// <summary>Gets a page of the dead letters of a key, or of the whole rule if the key is null.</summary>
     /// <returns>The answer as the node wrote it.</returns>
-    public Task<string> ListFailedAsync(string rule, string? after, CancellationToken cancellationToken) =>
-        GetAsync($"v1/failed/{Uri.EscapeDataString(rule)}", "failed", cancellationToken, ("limit", "100"), ("after", after));
+    public Task<string> ListFailedAsync(string rule, string? key, string? after, CancellationToken cancellationToken) =>
+        GetAsync($"v1/failed/{Uri.EscapeDataString(rule)}", "failed", cancellationToken, ("key", key), ("limit", "100"), ("after", after));
+
+    /// <summary>Gets the state of a queue.</summary>
+    /// <returns>The answer as the node wrote it.</returns>
+    public Task<string> GetQueueAsync(string rule, string key, CancellationToken cancellationToken) =>
+        GetAsync($"v1/queues/{Uri.EscapeDataString(rule)}", "length", cancellationToken, ("key", key));
+
+    /// <summary>Changes many items of work, and returns their number.</summary>
+    /// <param name="action"><c>retry-failed</c>, <c>remove-failed</c> or <c>clear-queue</c>.</param>
+    /// <param name="rule">The rule.</param>
+    /// <param name="key">The key; null for all keys.</param>
+    /// <param name="reason">The reason, or null.</param>
+    /// <param name="cancellationToken">Gives up; the server goes on.</param>
+    public async Task<long> ChangeWorkAsync(string action, string rule, string? key, string? reason, CancellationToken cancellationToken)
+    {
+        object body = key is null ? new { allKeys = true, reason } : new { key, reason };
+        var path = $"v1/rules/{Uri.EscapeDataString(rule)}/{action}";
+        var answer = await PostAsync(path, body, "count", cancellationToken).ConfigureAwait(false);
+        return answer.GetProperty("count").GetInt64();
+    }
 
     /// <summary>Erases a customer.</summary>
     /// <returns>The answer as the node wrote it.</returns>
