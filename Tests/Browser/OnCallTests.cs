@@ -167,6 +167,35 @@ public sealed class OnCallTests(Chromium chromium) : BrowserTest(chromium)
     }
 
     [BrowserFact]
+    public async Task Queue_IsRetriedClearedAndEmptiedInBulk()
+    {
+        await using var server = await StartAsync();
+        var page = await EnterAsync(server);
+        foreach (var box in new[] { "first-box", "second-box" })
+        {
+            await server.PostAsync($"/v1/queues/mail/{box}?id=of-{box}", "{}");
+            await page.EvaluateAsync("box => location.hash = `#/keys/mail/${box}`", box);
+            await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Failed work" })).ToContainTextAsync($"of-{box}");
+        }
+
+        await ConfirmAsync("Retry all…", "Retry all");
+        await Expect(page.Locator(".facts")).ToContainTextAsync("of-second-box");
+        await ConfirmAsync("Clear the queue…", "Clear");
+        await Expect(page.GetByText("Nothing waits.")).ToBeVisibleAsync();
+        await page.EvaluateAsync("location.hash = '#/failed/mail'");
+        await Expect(page.Locator("tbody tr")).ToContainTextAsync("of-first-box");
+        await ConfirmAsync("Delete all…", "Delete all");
+        await Expect(page.GetByText("Nothing has failed for good.")).ToBeVisibleAsync();
+
+        async Task ConfirmAsync(string button, string confirmation)
+        {
+            await PressAsync(page, button);
+            await page.GetByLabel("Reason").FillAsync("outage");
+            await PressAsync(page, confirmation);
+        }
+    }
+
+    [BrowserFact]
     public async Task Page_SaysWhyTheStoreIsAwayAndThatRulesAreReadOnly()
     {
         await using var server = await StartAsync(isReadOnly: true);

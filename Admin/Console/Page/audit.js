@@ -7,6 +7,7 @@ import { overrideLink } from './overrides.js';
 const actions = {
   'edit-rules': 'changed the rules', purge: 'purged all buckets', 'set-override': 'set another limit', 'remove-override': 'removed a limit', reset: 'reset',
   credit: 'added permits', debit: 'took permits', 'set-factor': 'set the factor', return: 'gave permits back',
+  'retry-failed': 'retried all failed work', 'remove-failed': 'deleted all failed work', 'clear-queue': 'cleared the queue',
 };
 
 export async function audit(main, _, { signal }) {

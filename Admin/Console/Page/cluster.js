@@ -1,7 +1,7 @@
 // Cluster: which nodes answer, whether they apply the same rules, and how their storage does.
 
 import { get, repeat } from './api.js';
-import { count, fill, h, instant, row, share, table, time } from './dom.js';
+import { count, counted, fill, h, instant, row, share, table, time } from './dom.js';
 
 export async function cluster(main, _, { signal }) {
   const state = h('p', { class: 'state', role: 'status' });
@@ -23,7 +23,8 @@ export async function cluster(main, _, { signal }) {
         [node.rulesVersion === null || node.rulesVersion === undefined ? '–' : `v${node.rulesVersion}`, `number ${node.rulesVersion === found.rulesVersion ? '' : 'up'}`],
         [count(node.buckets), 'number'], ...storage(node.storage), h('span', { title: node.version }, node.version?.split('+')[0] ?? '–'), instant(node.startedAt)))));
     fill(regions, found.regions?.length > 0 && h('section', null, h('h2', null, 'Regions'), table('Regions', [['Region'], ['State']],
-      found.regions.map(region => row(region.name, region.behind === 0 ? 'knows everything' : `${count(region.behind)} changes behind`)))));
+      found.regions.map(region => row(
+        region.name, region.behind === 0 ? 'knows everything' : `${counted(region.behind, 'change')} behind`)))));
     fill(broken);
   }, reason => reason && fill(broken, h('p', { class: 'note error' }, `${reason} The table is old.`)));
 }

@@ -45,6 +45,9 @@ const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFraction
 /** A count, such as 12,345 or 1.2M. */
 export const count = number => number === null || number === undefined ? '–' : Math.abs(number) < 1e6 ? whole.format(Math.round(number)) : short.format(number);
 
+/** A number with its noun, such as "1 item" or "2 items". */
+export const counted = (number, noun) => `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
+
 /** A count with all its digits, as a balance needs. */
 export const exact = number => whole.format(number);
 

@@ -2,7 +2,7 @@
 
 import { get, repeat } from './api.js';
 import { decisions, sparkline } from './charts.js';
-import { count, coverage, fill, h, keyName, link, rate, refresh, row, share, table, time } from './dom.js';
+import { count, counted, coverage, fill, h, keyName, link, rate, refresh, row, share, table, time } from './dom.js';
 import { follow, last, total } from './live.js';
 
 const listed = 8;
@@ -58,7 +58,7 @@ function showState(state, rules, errors, trouble) {
   const [kind, word] = trouble ? ['warn', trouble] : enforced === 0 ? ['warn', 'Nothing is enforced'] : errors > 0 ? ['warn', 'Enforcing with errors'] : ['good', 'Enforcing'];
   const texts = [`${enforced} ${enforced === 1 ? 'rule refuses' : 'rules refuse'}`, shadow && `${shadow} only ${shadow === 1 ? 'counts' : 'count'}`, off && `${off} ${off === 1 ? 'is' : 'are'} off`];
   refresh(state, h('strong', { class: kind }, word), ` ${texts.filter(Boolean).join(', ')}.`,
-    errors > 0 && ` In the last 5 minutes, ${count(errors)} decisions were made by on-error, because a rule could not be asked.`);
+    errors > 0 && ` In the last 5 minutes, on-error made ${counted(errors, 'decision')}, because a rule could not be asked.`);
 }
 
 const spanOf = (series, seconds) => series && {

@@ -3,7 +3,7 @@
 import { get, getYaml, repeat, send } from './api.js';
 import { choice, decisions } from './charts.js';
 import { ask, field, foresee } from './dialog.js';
-import { count, coverage, fill, h, instant, keyName, limitText, link, row, share, table, time } from './dom.js';
+import { count, counted, coverage, fill, h, instant, keyName, limitText, link, row, share, table, time } from './dom.js';
 import { differenceOf } from './history.js';
 import { last } from './live.js';
 import { overrideLink } from './overrides.js';
@@ -64,7 +64,8 @@ function series(main, own, signal) {
     }
     const [allowed, refused, shadow, errors] = ['allowed', 'refused', 'shadowRefused', 'errors'].map(name => last(data[name], data[name].length));
     const all = allowed + refused + shadow + errors;
-    fill(summary, `${count(all)} decisions, `, h('strong', null, `${share(refused, all)} refused`), errors > 0 && `, ${count(errors)} by on-error`,
+    fill(summary, `${counted(all, 'decision')}, `, h('strong', null, `${share(refused, all)} refused`),
+      errors > 0 && `, ${count(errors)} by on-error`,
       latency?.allowed?.p99 ? `. 99 % took less than ${time(latency.allowed.p99)}.` : '.',
       isShadow && h('span', { class: 'shadow-report' }, ` If it were enforced, it would have refused ${count(shadow)} more (${share(shadow, all)}).`));
     chart.draw(from, slot, data, [['errors', 'Errors', '--error'], ['refused', 'Refused', '--refused'],
