@@ -98,9 +98,7 @@ internal sealed partial class ClusterFormat(
             }
 
             _seen = new(manifest, members, format);
-
-            // Silos of the last release can use all records of this one.
-            if (format < Math.Min(before, Oldest))
+            if (format < before)
             {
                 LogOlderSilo(log, format, before);
             }
@@ -112,7 +110,7 @@ internal sealed partial class ClusterFormat(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Error, "A silo that reads only format {Format} has joined a cluster that has used format {Before}. It cannot serve the buckets that were stored since. Upgrade it")]
+    [LoggerMessage(1, LogLevel.Error, "A silo that reads only format {Format} has joined a cluster that has used format {Before}. It may lose data that was stored since. Upgrade it")]
     private static partial void LogOlderSilo(ILogger log, int format, int before);
 
     private sealed record Seen(ClusterManifest? Manifest, ClusterMembershipSnapshot? Members, int Format);
