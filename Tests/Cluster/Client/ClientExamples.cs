@@ -102,10 +102,7 @@ internal static class ClientExamples
         // snippet: dead letters
         // using Microsoft.Extensions.DependencyInjection; using Throttle.Core.Queues;
         var queues = client.ServiceProvider.GetRequiredService<IWorkQueues>();
-        await foreach (var (key, item) in queues.ListDeadLettersAsync("mail"))
-        {
-            await queues.PutBackAsync("mail", key, item.Id);
-        }
+        await queues.RetryDeadLettersAsync("mail");
 
         // end snippet
     }
