@@ -1,17 +1,19 @@
 namespace Throttle.Core.Queues;
 
 /// <summary>The permit that another rule has given to an attempt.</summary>
-internal sealed class AttemptPermit(IThrottle throttle, Decision decision)
+internal sealed class AttemptPermit(IThrottle throttle, Decision decision) : IAsyncDisposable
 {
-    /// <summary>Gives the permit back, because no attempt has used it.</summary>
-    public async Task ReturnAsync() => await throttle.ReturnAsync(decision, CancellationToken.None).ConfigureAwait(false);
+    private readonly PermitLease _lease = new(throttle, decision);
 
-    /// <summary>Frees the place under a <c>concurrency</c> rule after the attempt.</summary>
-    public async Task EndAsync()
+    /// <summary>Gives the permit back, because no attempt has used it.</summary>
+    public async Task ReturnAsync()
     {
-        if (decision.Lease is { } lease)
+        await using (_lease.ConfigureAwait(false))
         {
-            await throttle.EndLeaseAsync(lease, CancellationToken.None).ConfigureAwait(false);
+            await throttle.ReturnAsync(decision, CancellationToken.None).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Frees the place under a <c>concurrency</c> rule after the attempt. Until then, its lease is renewed.</summary>
+    public ValueTask DisposeAsync() => _lease.DisposeAsync();
 }

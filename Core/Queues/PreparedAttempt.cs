@@ -65,7 +65,7 @@ internal sealed class PreparedAttempt(Rule rule, string key, Func<IProcessorScop
 
         if (Permit is not null)
         {
-            await Permit.EndAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Permit.DisposeAsync().ConfigureAwait(false);
         }
 
         return result;

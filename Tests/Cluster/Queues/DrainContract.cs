@@ -163,10 +163,16 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task OtherRule_OfLeases_GetsEachPlaceBack()
+    public async Task OtherRule_OfLeases_KeepsEachPlaceUntilItsDeliveryEnds()
     {
-        await UseAsync(new() { CountsAgainst = "open", Concurrency = 5 }, other: LimitBy.Concurrency("open", 1, "10m"));
+        var release = new TaskCompletionSource<WorkResult>();
+        _worker.Answer = (_, _) => new(release.Task);
+        await UseAsync(new() { CountsAgainst = "open", Concurrency = 5 }, other: LimitBy.Concurrency("open", 1, "2s"));
         await FillAsync(10, "a");
+        await Eventually.IsTrueAsync(() => _worker.Of("a").Count == 1, "the first delivery runs");
+        var end = _time.GetUtcNow() + (8 * Second);
+        await RunUntilAsync(() => _time.GetUtcNow() >= end, Second / 4);
+        release.SetResult(WorkResult.Done);
 
         await RunUntilAsync(() => _worker.Of("a").Count == 10, TimeSpan.FromMilliseconds(10));
 
