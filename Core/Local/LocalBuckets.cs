@@ -64,8 +64,8 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         Apply();
     }
 
-    /// <summary>Raised after the reset of a bucket, so that its queue, if it has one, ends a pause.</summary>
-    public event Action<QueueName>? QueueReset;
+    /// <summary>Raised after the reset of a bucket, so that its queue ends a pause. The result is whether there was one.</summary>
+    public event Func<QueueName, bool>? QueueReset;
 
     public MonotonicClock Clock => _context.Clock;
 
@@ -150,9 +150,10 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
     {
         var answer = Run(call, op);
         var isFirstReset = op is ResetOp || (op is ResetOnceOp && answer.Value is ValueTuple<bool, bool> { Item2: false });
-        if (isFirstReset && answer.IsAnswered)
+        if (isFirstReset && answer.IsAnswered && QueueReset?.Invoke(new(call.Rule.BucketsId, call.Key)) == true)
         {
-            QueueReset?.Invoke(new(call.Rule.BucketsId, call.Key));
+            object wasUsed = op is ResetOp ? true : (WasUsed: true, IsRepeated: false);
+            answer = new((TResult)wasUsed);
         }
 
         return new(answer);

@@ -16,16 +16,18 @@ public sealed partial class LocalWorkQueues
         }
     }
 
-    private void OnReset(QueueName name)
+    private bool OnReset(QueueName name)
     {
-        if (_queues.TryGetValue(name, out var queue))
+        if (!_queues.TryGetValue(name, out var queue))
         {
-            lock (queue.Lock)
-            {
-                queue.Work.Resume();
-            }
+            return false;
+        }
 
+        lock (queue.Lock)
+        {
+            var wasHeld = queue.Work.Resume(_clock.Now);
             Wake(queue);
+            return wasHeld;
         }
     }
 

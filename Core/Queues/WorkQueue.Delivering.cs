@@ -169,13 +169,18 @@ public sealed partial class WorkQueue
     }
 
     /// <summary>Ends the receiver's pause, and the backoff of each item.</summary>
-    internal void Resume()
+    /// <returns>Whether there was any.</returns>
+    internal bool Resume(long now)
     {
+        var wasHeld = _pausedUntil > now;
         _pausedUntil = 0;
         for (var place = 0; place < Line.Front; place++)
         {
+            wasHeld |= Line[place].NotBefore > now;
             Line[place] = Line[place] with { NotBefore = 0 };
         }
+
+        return wasHeld;
     }
 
     private static string? Cut(string? reason) => reason is null ? null : ShownText.Cut(reason, 500);

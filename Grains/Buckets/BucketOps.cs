@@ -72,6 +72,7 @@ internal static class BucketOps
         }
     }
 
-    private static OpReply WasUsed(ReceivedOp reset, long rulesVersion) =>
+    /// <summary>Returns the reply to a reset that had something to forget.</summary>
+    public static OpReply WasUsed(ReceivedOp reset, long rulesVersion) =>
         reset.Op is ResetOnceOp once ? OpReply.Of(once, (true, false), rulesVersion) : OpReply.Of(new ResetOp(), true, rulesVersion);
 }

@@ -102,14 +102,15 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
     public override async ValueTask<OpReply> RunAsync(OpWire op, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
         var reply = await base.RunAsync(op, rulesVersion, caller, cancellationToken);
-        var isFirstReset = reply.Status == BucketStatus.Answered && op.ToOp().Op switch
+        var received = op.ToOp();
+        var isFirstReset = reply.Status == BucketStatus.Answered && received.Op switch
         {
             ResetOnceOp once => !reply.ToAnswer(once).Value.IsRepeated,
-            var other => other is ResetOp,
+            _ => received.Op is ResetOp,
         };
         if (isFirstReset && _work.Queue is { } queue)
         {
-            queue.Resume();
+            reply = queue.Resume(Now) ? BucketOps.WasUsed(received, reply.RulesVersion) : reply;
             _work.Touch();
             await _drain.SaveAndContinueAsync();
         }

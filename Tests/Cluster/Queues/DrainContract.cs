@@ -121,8 +121,9 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
 
         await FillAsync(1, "a");
         await UntilAsync("a", status => status.NextDeliveryTicks > 590 * Ticks.PerSecond);
+        await AdvanceAsync(Second);
 
-        await Throttle.ResetAsync("mail", "a");
+        Assert.True(await Throttle.ResetAsync("mail", "a"));
 
         await UntilAsync("a", status => status.Length == 0);
     }
