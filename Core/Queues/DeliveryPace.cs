@@ -7,13 +7,14 @@ namespace Throttle.Core.Queues;
 /// <summary>Measures how fast the deliveries of one key really go, for honest answers to new work.</summary>
 internal sealed class DeliveryPace
 {
-    private readonly RecentTimes _deliveries = new();
-    private readonly RecentTimes _preparations = new();
+    private readonly RecentTimes _deliveries = new(mostSamples: 16);
 
-    /// <summary>The deliveries of all keys of the rule in this process, which stand in until the key has its own; null for none.</summary>
-    public RecentTimes? OfRule { get; set; }
+    // Under a rule with windows, only one start in many waits.
+    private readonly RecentTimes _preparations = new(mostSamples: 256);
+    private RuleTimes? _ofRule;
+    private string _key = "";
 
-    private long DeliveryTicks => _deliveries.Mean ?? OfRule?.Mean ?? 0;
+    private long DeliveryTicks => _deliveries.Mean ?? _ofRule?.Guess(_key) ?? 0;
 
     private long PreparationTicks => _preparations.Mean ?? 0;
 
@@ -22,15 +23,28 @@ internal sealed class DeliveryPace
         ? $"Deliveries wait for rule '{other}', which deliver.counts-against names."
         : "Deliveries wait for a free connection (--webhook-max-per-target), for their processor or for storage.";
 
+    /// <summary>Shares the measurements with the rule, whose times stand in until the queue has its own.</summary>
+    public void Share(RuleTimes ofRule, string key)
+    {
+        _ofRule = ofRule;
+        _key = key;
+    }
+
     /// <summary>Counts a successful delivery. Failures say nothing about a receiver that works.</summary>
     public void AddDelivery(long ticks)
     {
         _deliveries.Add(ticks);
-        OfRule?.Add(ticks);
+        if (_deliveries.Mean is { } mean)
+        {
+            _ofRule?.Note(_key, mean);
+        }
     }
 
     /// <summary>Counts the time from the use of a slot to the start of its delivery.</summary>
     public void AddPreparation(long ticks) => _preparations.Add(ticks);
+
+    /// <summary>Forgets those times after an idle spell, in which the other rule may have refilled.</summary>
+    public void ForgetPreparations() => _preparations.Clear();
 
     /// <summary>Returns the ticks that a new item waits for the items in front, however fast the drain is.</summary>
     public long WaitBehind(int waiting, int delivering, int concurrency)

@@ -15,7 +15,7 @@ public sealed class WorkAttempt
     private readonly Backoff _backoff;
 
     // An edit of a rule may have changed its receiver, so its times begin anew.
-    private readonly ConditionalWeakTable<Rule, RecentTimes> _times = [];
+    private readonly ConditionalWeakTable<Rule, RuleTimes> _times = [];
 
     /// <summary>Uses the same processors for every attempt.</summary>
     public WorkAttempt(IEnumerable<IWorkProcessor> processors, TimeProvider time, int seed)
@@ -55,7 +55,7 @@ public sealed class WorkAttempt
     internal void Inform(WorkQueue queue, Rule rule, string key)
     {
         queue.Follow(rule);
-        queue.Pace.OfRule = _times.GetValue(rule, static _ => new());
+        queue.Pace.Share(_times.GetValue(rule, static _ => new()), key);
         queue.GateClosedUntil = GateOf(rule)?.ClosedUntil(rule, key) ?? 0;
     }
 

@@ -5,7 +5,7 @@ namespace Throttle.Core.Queues;
 /// <content>Dead letters: items that have failed permanently, or have exceeded the maximum age.</content>
 public sealed partial class WorkQueue
 {
-    // Under a max-age, only this many letters of a retry wait in the queue at a time, so that new work is not too late.
+    // Under a max-age, at most this many letters of a retry wait in the queue at a time, so that new work is not too late.
     private const int MostReturned = 4;
 
     /// <summary>Lists the dead letters that are in memory, the oldest first.</summary>
@@ -111,7 +111,7 @@ public sealed partial class WorkQueue
     {
         var returned = _ledger.CountOf(WorkState.Returned);
         var isHalfEmpty = Length < MostItems / 2 && Bytes < WorkLimits.MaxBytes / 2;
-        return returned == 0 || (isHalfEmpty && (_spec.MaxAgeTicks is null || returned < MostReturned));
+        return returned == 0 || (isHalfEmpty && (_spec.MaxAgeTicks is null || returned < Math.Min(MostReturned, _delivery.Concurrency)));
     }
 
     private void DropOldLetters(long now)

@@ -248,13 +248,19 @@ public sealed partial class WorkQueue
             return Refuse(full, decision.RetryAfterTicks, now);
         }
 
+        if (Length == 0)
+        {
+            Pace.ForgetPreparations();
+        }
+
         Slots.Line.Add(decision.Grant.ValidAt);
         item = item with { DueAt = EstimateStart(now) };
         var lateTicks = item.DueAt - item.LatestSlot(_spec.MaxAgeTicks);
-        if (Length > 0 && lateTicks > 0)
+        var isGateClosed = GateClosedUntil > now;
+        if (lateTicks > 0 && (Length > 0 || isGateClosed))
         {
             Slots.GiveBackSurplus(slots, WantedSlots, now);
-            var retryAfter = Math.Min(lateTicks, NextExpiry() - now);
+            var retryAfter = isGateClosed ? lateTicks : Math.Min(lateTicks, NextExpiry() - now);
             return Refuse("The work in front is delayed, so this item would wait longer than max-age.", retryAfter, now);
         }
 
@@ -295,13 +301,12 @@ public sealed partial class WorkQueue
             return "The receiver has asked for a pause; a reset of the key ends it.";
         }
 
-        if (Waiting == 0)
+        if (GateClosedUntil > now || now - _preparation?.Since > PreparationLeeway)
         {
-            return null;
+            return DeliveryPace.ExplainPreparation(_delivery);
         }
 
-        var isStartLate = GateClosedUntil > now || now - _preparation?.Since > PreparationLeeway;
-        return isStartLate ? DeliveryPace.ExplainPreparation(_delivery) : Pace.Explain(_spec, _delivery);
+        return Waiting > 0 ? Pace.Explain(_spec, _delivery) : null;
     }
 
     /// <summary>Returns when a new item will start, whose slot was just added.</summary>

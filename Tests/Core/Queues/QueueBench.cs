@@ -24,6 +24,8 @@ internal sealed class QueueBench
 
     public Rule Rule { get; set; }
 
+    public string Key { get; set; } = "";
+
     public WorkQueue Queue { get; set; }
 
     public BucketWorkSlots Slots { get; }
@@ -48,7 +50,7 @@ internal sealed class QueueBench
 
     public WorkAnswer[] Enqueue(int count, int bytes = 0)
     {
-        _attempts.Inform(Queue, Rule, "");
+        _attempts.Inform(Queue, Rule, Key);
         var payload = new byte[bytes];
         return [.. Enumerable.Range(0, count).Select(_ => Queue.Enqueue(new($"{_made++}", payload), Slots, Now))];
     }
@@ -58,7 +60,7 @@ internal sealed class QueueBench
     public void Run(TimeSpan time)
     {
         var end = Now + time.Ticks;
-        _attempts.Inform(Queue, Rule, "");
+        _attempts.Inform(Queue, Rule, Key);
         for (var step = 0; step < 1_000_000; step++)
         {
             if (Queue.TryPrepare(Slots, Now))

@@ -71,7 +71,7 @@ public sealed class RetentionTests
 
         bench.Starts.Clear();
         bench.Answer = works ? _ => WorkResult.Done : bench.Answer;
-        bench.DeliveryTime = TimeSpan.FromMilliseconds(500);
+        bench.DeliveryTime = TimeSpan.FromSeconds(1.5);
 
         Assert.Equal(500, bench.Queue.Apply(BulkEdit.RetryDeadLetters, bench.Slots, bench.Now));
         bench.Run(10);

@@ -92,13 +92,13 @@ public sealed class SlowReceiverTests
     [InlineData(1, false)]
     [InlineData(3, false)]
     [InlineData(1, true)]
-    public void Admission_WithTooLittleConcurrency_AcceptsTheWorkThatArrivesInTime_AndNamesTheField(int concurrency, bool isNewKey)
+    public void Admission_WithTooLittleConcurrency_AcceptsTheWorkThatArrivesInTime_AndNamesTheField(int concurrency, bool wasIdle)
     {
         var bench = new QueueBench("25/s", new() { Concurrency = concurrency }, maxAgeSeconds: 10) { DeliveryTime = Slow };
         bench.Enqueue(10);
         bench.Run(10);
         bench.Starts.Clear();
-        bench.Queue = isNewKey ? new((QueueSpec)bench.Rule.Limit) : bench.Queue;
+        bench.Queue = wasIdle ? new((QueueSpec)bench.Rule.Limit) : bench.Queue;
         var logged = new List<string>();
         bench.Queue.OnSlow = logged.Add;
 
@@ -114,6 +114,35 @@ public sealed class SlowReceiverTests
             warning);
         Assert.EndsWith(warning, answers[^1].Reason, StringComparison.Ordinal);
         Assert.Equal(warning, Assert.Single(logged));
+    }
+
+    [Theory]
+    [InlineData(2, 200)]
+    [InlineData(3, 34)]
+    public void Admission_OfANewKey_BelievesOnlySeveralSlowKeys(int slowKeys, int accepted)
+    {
+        var bench = new QueueBench("25/s", new(), maxAgeSeconds: 10) { DeliveryTime = Slow };
+        for (var key = 0; key < slowKeys; key++)
+        {
+            bench.Enqueue(10);
+            bench.Run(10);
+            bench.Key = $"{key}";
+            bench.Queue = new((QueueSpec)bench.Rule.Limit);
+        }
+
+        Assert.Equal(accepted, bench.Enqueue(200).Count(answer => answer.IsAccepted));
+    }
+
+    [Fact]
+    public void Admission_ToAnEmptyQueueWhoseOtherRuleIsUsedUp_NamesTheTimeAtWhichWorkFits()
+    {
+        var bench = new QueueBench("25/s", new(), maxAgeSeconds: 10);
+        bench.Queue.GateClosedUntil = bench.Now + (60 * Ticks.PerSecond);
+
+        var refusal = bench.Queue.Enqueue(new("a", default), bench.Slots, bench.Now);
+
+        Assert.Equal(50 * Ticks.PerSecond, refusal.RetryAfterTicks);
+        Assert.True(bench.Queue.Enqueue(new("a", default), bench.Slots, bench.Now + refusal.RetryAfterTicks).IsAccepted);
     }
 
     [Fact]
