@@ -51,7 +51,7 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
         var newest = reply.FailedItems;
 
         // The list ends with those. Otherwise it could go on forever, if its reader puts letters back that fail again.
-        var end = newest.Length < reply.Failed ? newest[0].FailedAtTicks : 0;
+        var end = newest.Length > 0 && newest.Length < reply.Failed ? newest[0].FailedAtTicks : 0;
         for (var after = failedAfter; after < end;)
         {
             var older = await ReadFailedAsync(ruleId, key, after, cancellationToken).ConfigureAwait(false);

@@ -113,10 +113,7 @@ internal sealed class DeadLetters(WorkLedger ledger)
     public void Clear()
     {
         Older?.Clear();
-        while (_recent.Count > 0)
-        {
-            RemoveRecent(0);
-        }
+        TakeRecent();
     }
 
     public void RetryAll()
@@ -127,16 +124,16 @@ internal sealed class DeadLetters(WorkLedger ledger)
 
     public void EndRetry() => RetryThrough = 0;
 
-    /// <summary>Hands all but the newest letters over to the store.</summary>
-    public List<WorkItem> TakeSurplus()
+    /// <summary>Takes all letters out of memory.</summary>
+    public List<WorkItem> TakeRecent()
     {
-        var surplus = new List<WorkItem>();
-        while (HasSurplus(RecentCount, RecentBytes))
+        var taken = new List<WorkItem>(_recent.Count);
+        while (_recent.Count > 0)
         {
-            surplus.Add(RemoveRecent(0));
+            taken.Add(RemoveRecent(0));
         }
 
-        return surplus;
+        return taken;
     }
 
     /// <summary>Puts the letters of an earlier queue of this key in front.</summary>

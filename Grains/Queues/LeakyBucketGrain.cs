@@ -164,18 +164,28 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
             _work.Listing.OfDeadLetters.Suspect();
         }
 
-        return await InspectAsync(rulesVersion, FindUnread, ListNewest, cancellationToken);
-
-        // A caller that removes the listed letters until none is left must get to the stored ones, too.
-        LetterPage? FindNewestPage() =>
-            _work is { Queue.Letters.RecentCount: 0, StoredLetters: { } stored } ? stored.FindAfter(stored.NewestAt - 1) : null;
-
-        LetterPage? FindUnread() => FindOverduePage() ?? FindNewestPage();
-
-        IEnumerable<WorkItem> ListNewest(WorkQueue queue)
+        // Each step puts the letters of one more page in front.
+        WorkItem[] newest = [];
+        var reply = await InspectAsync(rulesVersion, FindOverduePage, queue => Prepend(queue.ListFailed()), cancellationToken);
+        var count = reply.Failed;
+        while (reply.Outcome == WorkOutcome.Done && HasRoom() && FindPage() is not null)
         {
-            var letters = FindNewestPage()?.Letters ?? queue.ListFailed();
-            return FillReply(letters.TakeLast(WorkLimits.MaxFailed).Reverse()).Reverse();
+            reply = await InspectAsync(rulesVersion, FindPage, _ => Prepend(FindPage()?.Letters ?? []), cancellationToken);
+        }
+
+        return reply with { Failed = count };
+
+        long FirstAt() => newest is [var first, ..] ? first.FailedAt : Ticks.Never;
+
+        LetterPage? FindPage() => _work.StoredLetters?.FindBefore(FirstAt());
+
+        bool HasRoom() => newest.Length < WorkLimits.MaxFailed && newest.Sum(letter => letter.Bytes) < ReplyBytes;
+
+        WorkItem[] Prepend(IEnumerable<WorkItem> older)
+        {
+            var letters = older.Where(letter => letter.FailedAt < FirstAt()).Concat(newest).TakeLast(WorkLimits.MaxFailed);
+            newest = [.. FillReply(letters.Reverse()).Reverse()];
+            return newest;
         }
     }
 

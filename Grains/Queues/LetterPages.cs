@@ -14,9 +14,8 @@ internal sealed class LetterPages(PageStore<WorkPageRecord> store, Action<int> r
     // Pages are large, because each write of the record lists all of them.
     private const int PageBytes = 256 * 1024;
 
-    // The record collects this many letters or bytes beyond the newest ones, because a page is written anew to take more.
-    private const int BatchCount = 50;
-    private const int BatchBytes = 64 * 1024;
+    // Each write of the record repeats the letters in it, and the last page is written anew to take them. This size balances both costs.
+    private const int RecordBytes = 32 * 1024;
 
     private const int MostCached = 3;
 
@@ -52,6 +51,9 @@ internal sealed class LetterPages(PageStore<WorkPageRecord> store, Action<int> r
 
     /// <summary>Returns the page with the first letter that has failed after an instant, or null.</summary>
     public LetterPage? FindAfter(long instant) => _pages.Find(page => page.Wire.NewestAt > instant);
+
+    /// <summary>Returns the page with the last letter that has failed before an instant, or null.</summary>
+    public LetterPage? FindBefore(long instant) => _pages.FindLast(page => page.Wire.OldestAt < instant);
 
     public void Remove(WorkItem letter)
     {
@@ -100,10 +102,10 @@ internal sealed class LetterPages(PageStore<WorkPageRecord> store, Action<int> r
         return page.Reading;
     }
 
-    /// <summary>Moves all but the newest letters to pages, if they are enough. <see cref="WriteAsync"/> must follow.</summary>
-    public async Task TakeSurplusAsync(DeadLetters letters)
+    /// <summary>Moves the letters in memory to pages, if they are enough. <see cref="WriteAsync"/> must follow.</summary>
+    public async Task TakeRecentAsync(DeadLetters letters)
     {
-        if (!DeadLetters.HasSurplus(letters.RecentCount - BatchCount, letters.RecentBytes - BatchBytes))
+        if (letters.RecentBytes < RecordBytes)
         {
             return;
         }
@@ -119,14 +121,14 @@ internal sealed class LetterPages(PageStore<WorkPageRecord> store, Action<int> r
             return;
         }
 
-        var surplus = letters.TakeSurplus();
+        var taken = letters.TakeRecent();
         if (_pages is [.., { Wire.Bytes: < PageBytes, IsInMemory: true } last])
         {
-            surplus.InsertRange(0, last.Letters);
+            taken.InsertRange(0, last.Letters);
             Leave(last);
         }
 
-        Paginate(surplus);
+        Paginate(taken);
     }
 
     public async Task WriteAsync(long now)

@@ -188,7 +188,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
 
         if (owner.MayPageLetters)
         {
-            await Letters.TakeSurplusAsync(work.Letters);
+            await Letters.TakeRecentAsync(work.Letters);
         }
 
         await Letters.WriteAsync(Silo.Clock.Now);

@@ -4,6 +4,7 @@ using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Queues;
 using Throttle.Tests.Cluster.Harness;
@@ -45,7 +46,9 @@ public sealed class StoredDrainTests
         await using (var first = await ThrottleCluster.StartAsync(setup))
         {
             await FailAsync(first, worker, 160);
-            Assert.InRange(MemoryOf(first), 0, 2_000_000);
+            Assert.InRange(MemoryOf(first), 0, 1_200_000);
+            var newest = await first.Client.GetGrain<ILeakyBucketGrain>("mail/1").ListFailedAsync();
+            Assert.Equal(Enumerable.Range(151, 9).Select(i => $"{i}"), newest.DeadLetters.Select(letter => letter.Id));
             await first.Rules.ReplaceAsync([Mail with { Deliver = new() { Paused = true } }]);
             Assert.Equal(160, await first.Queues.RetryDeadLettersAsync("mail", "1"));
             worker = new();
