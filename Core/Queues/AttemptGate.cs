@@ -19,16 +19,19 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<QueueName, Line> _lines = [];
+    private readonly Dictionary<LineName, Line> _lines = [];
     private readonly Backoff _backoff = new(seed);
 
-    /// <summary>Returns the instant before which the other rule refuses the attempts of a queue; 0 if none is known.</summary>
-    public long ClosedUntil(Rule rule, string key)
+    public GateOutlook OutlookOf(Rule rule, string key)
     {
-        var name = LineOf(rule, RequestOf(rule, key));
+        var request = RequestOf(rule, key);
+        var other = FindRule(request);
+        var name = LineOf(rule, other, request);
+        var applied = other is null ? null : rules.Overrides.Find(other, name.Key, clock.Now) ?? other;
+        var isPlain = applied is { Mode: RuleMode.Enforce, Percent: 100, HasOwnLimits: false } && applied.Cost == Cost.One;
         lock (_lines)
         {
-            return _lines.GetValueOrDefault(name)?.ClosedUntil ?? 0;
+            return new(_lines.GetValueOrDefault(name)?.ClosedUntil ?? 0, isPlain ? applied!.Limit : null);
         }
     }
 
@@ -37,7 +40,7 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
     public async Task<bool> PassAsync(Rule rule, string key, PreparedAttempt attempt, CancellationToken cancellationToken)
     {
         var request = RequestOf(rule, key);
-        var name = LineOf(rule, request);
+        var name = LineOf(rule, FindRule(request), request);
         var line = Join(name);
         try
         {
@@ -70,13 +73,17 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
         return new([.. attributes], MaxWait: MaxWait) { Rule = rule.Deliver!.CountsAgainst };
     }
 
-    private QueueName LineOf(Rule rule, ThrottleRequest request)
+    private static LineName LineOf(Rule rule, Rule? other, ThrottleRequest request)
+    {
+        var values = (other?.Key ?? []).Select(part => part.Normalize(request.Attributes.Find(part.Attribute) ?? ""));
+        return new(rule.Id, request.Rule!, BucketKey.Of([.. values]));
+    }
+
+    private Rule? FindRule(ThrottleRequest request)
     {
         var set = rules.Current;
         var index = set.IndexOf(request.Rule!);
-        var parts = index < 0 ? [] : set.Rules[index].Key;
-        var values = parts.Select(part => part.Normalize(request.Attributes.Find(part.Attribute) ?? ""));
-        return new(rule.Id, BucketKey.Of([request.Rule!, .. values]));
+        return index < 0 ? null : set.Rules[index];
     }
 
     private async Task<bool> PassAsFirstAsync(Line line, ThrottleRequest request, PreparedAttempt attempt, CancellationToken token)
@@ -149,7 +156,7 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
         return !hasWaited || clock.Now - grantedAt <= FreshTicks;
     }
 
-    private Line Join(QueueName name)
+    private Line Join(LineName name)
     {
         lock (_lines)
         {
@@ -160,7 +167,7 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
         }
     }
 
-    private void Leave(QueueName name, Line line)
+    private void Leave(LineName name, Line line)
     {
         lock (_lines)
         {
@@ -171,6 +178,9 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
             }
         }
     }
+
+    /// <summary>The rule of the queues, and the rule and the key of their bucket.</summary>
+    private readonly record struct LineName(string QueueRule, string Rule, string Key);
 
     private sealed class Line
     {

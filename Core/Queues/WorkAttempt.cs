@@ -56,7 +56,7 @@ public sealed class WorkAttempt
     {
         queue.Follow(rule);
         queue.Pace.Share(_times.GetValue(rule, static _ => new()), key);
-        queue.GateClosedUntil = GateOf(rule)?.ClosedUntil(rule, key) ?? 0;
+        queue.Gate = GateOf(rule)?.OutlookOf(rule, key) ?? default;
     }
 
     /// <summary>Waits until an attempt can start at once. It does not throw.</summary>

@@ -79,8 +79,7 @@ public sealed partial class WorkQueue
 
     internal DeliveryPace Pace { get; private set; } = new();
 
-    /// <summary>The instant before which the rule of <see cref="Delivery.CountsAgainst"/> refuses; 0 if none is known.</summary>
-    internal long GateClosedUntil { get; set; }
+    internal GateOutlook Gate { get; set; }
 
     /// <summary>Learns why a backlog does not reach the drain, under the same conditions as <see cref="OnFailure"/>.</summary>
     internal Action<string>? OnSlow { get; set; }
@@ -96,7 +95,7 @@ public sealed partial class WorkQueue
 
     private long MostItems => Math.Min(_spec.Capacity, WorkLimits.MaxItems);
 
-    private long HeldUntil => Math.Max(_pausedUntil, GateClosedUntil);
+    private long HeldUntil => Math.Max(_pausedUntil, Gate.ClosedUntil);
 
     /// <summary>Adds work to the queue.</summary>
     /// <param name="work">The work, after <see cref="Work.Check"/>.</param>
@@ -256,7 +255,7 @@ public sealed partial class WorkQueue
         Slots.Line.Add(decision.Grant.ValidAt);
         item = item with { DueAt = EstimateStart(now) };
         var lateTicks = item.DueAt - item.LatestSlot(_spec.MaxAgeTicks);
-        var isGateClosed = GateClosedUntil > now;
+        var isGateClosed = Gate.ClosedUntil > now;
         if (lateTicks > 0 && (Length > 0 || isGateClosed))
         {
             Slots.GiveBackSurplus(slots, WantedSlots, now);
@@ -301,7 +300,8 @@ public sealed partial class WorkQueue
             return "The receiver has asked for a pause; a reset of the key ends it.";
         }
 
-        if (GateClosedUntil > now || now - _preparation?.Since > PreparationLeeway)
+        var isGateSlower = Gate.LeastTicksFor(Waiting + 1) > (Int128)Waiting * _spec.IntervalTicks;
+        if (isGateSlower || Gate.ClosedUntil > now || now - _preparation?.Since > PreparationLeeway)
         {
             return DeliveryPace.ExplainPreparation(_delivery);
         }
@@ -316,7 +316,8 @@ public sealed partial class WorkQueue
         var start = Math.Max(now, Math.Max(HeldUntil, blockedUntil));
         var byDrain = Slots.LastAt(WantedSlots + 1, start);
         var byReceiver = Ticks.Add(start, Pace.WaitBehind(Waiting, Delivering, _delivery.Concurrency));
-        return Math.Max(byDrain, byReceiver);
+        var byGate = Ticks.Add(start, Gate.LeastTicksFor(Waiting + 1));
+        return Math.Max(byDrain, Math.Max(byReceiver, byGate));
     }
 
     private long NextGoesAt(long now)

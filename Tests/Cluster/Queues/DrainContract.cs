@@ -164,6 +164,15 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task OtherRule_ThatCannotPassABurstInTime_GetsTheRestRefused()
+    {
+        await UseAsync(new() { CountsAgainst = "all", Paused = true }, other: LimitBy.SlidingLog("all", 5, "20m"));
+        await FillAsync(20, "a");
+
+        Assert.Equal(WorkAnswerStatus.Full, (await _queues.EnqueueAsync("mail", "a", new("late", default))).Status);
+    }
+
+    [Fact]
     public async Task OtherRule_OfLeases_KeepsEachPlaceUntilItsDeliveryEnds()
     {
         var release = new TaskCompletionSource<WorkResult>();

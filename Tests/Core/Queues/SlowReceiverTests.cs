@@ -137,7 +137,7 @@ public sealed class SlowReceiverTests
     public void Admission_ToAnEmptyQueueWhoseOtherRuleIsUsedUp_NamesTheTimeAtWhichWorkFits()
     {
         var bench = new QueueBench("25/s", new(), maxAgeSeconds: 10);
-        bench.Queue.GateClosedUntil = bench.Now + (60 * Ticks.PerSecond);
+        bench.Queue.Gate = new(bench.Now + (60 * Ticks.PerSecond), Limit: null);
 
         var refusal = bench.Queue.Enqueue(new("a", default), bench.Slots, bench.Now);
 
