@@ -222,12 +222,19 @@ public sealed partial class WorkQueue
     private WorkAnswer? AnswerRepeat(string id, long now)
     {
         _ledger.ForgetDelivered(now);
-        return _ledger.StateOf(id) switch
+        var state = _ledger.StateOf(id);
+        if (state is not (WorkState.Absent or WorkState.DeadLetter))
         {
-            WorkState.Absent => Letters.Find(id) is { } stored ? WorkAnswer.DeadLetter(stored.Receipt) : null,
-            WorkState.DeadLetter => WorkAnswer.DeadLetter(_ledger.ReceiptOf(id)),
-            _ => WorkAnswer.Duplicate(_ledger.ReceiptOf(id)),
-        };
+            return WorkAnswer.Duplicate(_ledger.ReceiptOf(id));
+        }
+
+        if (Letters.Find(id) is not { } letter)
+        {
+            return null;
+        }
+
+        var receipt = state == WorkState.Absent ? letter.Receipt : _ledger.ReceiptOf(id);
+        return letter.FailedAt <= Letters.RetryThrough ? WorkAnswer.Duplicate(receipt) : WorkAnswer.DeadLetter(receipt);
     }
 
     /// <summary>Adds an item to the end of the queue, if there is room and if it can be delivered in time.</summary>
@@ -243,7 +250,7 @@ public sealed partial class WorkQueue
         var decision = slots.Take(now);
         if (!decision.IsAllowed)
         {
-            var full = _spec.MaxAgeTicks is null ? "The line is full." : "The line is full, or the slot would come after the oldest age.";
+            var full = _spec.MaxAgeTicks is null ? "The line is full." : "The line is full, or this item would wait longer than max-age.";
             return Refuse(full, decision.RetryAfterTicks, now);
         }
 

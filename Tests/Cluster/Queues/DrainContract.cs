@@ -53,6 +53,7 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
         Assert.Equal(WorkEdit.Unknown, await _queues.PutBackAsync("mail", "a", "150"));
         Assert.Equal(WorkEdit.Done, await _queues.PutBackAsync("mail", "a", "0"));
         Assert.Equal(598, await _queues.RetryDeadLettersAsync("mail"));
+        Assert.Equal(WorkAnswerStatus.Duplicate, (await _queues.EnqueueAsync("mail", "a", new("7", default))).Status);
         await UseAsync(new(), capacity: 40);
 
         await RunUntilAsync(() => _worker.Of("a").Count + _worker.Of("b").Count == 599, TimeSpan.FromMilliseconds(10));
