@@ -10,11 +10,12 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>Work queues in a cluster, where each queue is a grain. The processors of the owner's silo do the work.</summary>
-internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules rules, IGrainFactory grains, ClusterFormat format)
-    : IWorkQueues
+internal sealed class ClusterWorkQueues(
+    ClusterThrottle throttle, ClusterRules rules, IGrainFactory grains, ClusterFormat format, GrainCalls calls) : IWorkQueues
 {
     // The keys that an edit of a whole rule changes at a time. Each one takes its queue to memory.
     private const int KeysAtOnce = 8;
+    private const int MostAttemptsOfAKey = 5;
 
     private readonly ClusterBuckets _buckets = throttle.Buckets;
     private readonly StartingThrottle _starting = throttle.Starting;
@@ -129,11 +130,32 @@ internal sealed class ClusterWorkQueues(ClusterThrottle throttle, ClusterRules r
         var count = 0L;
         await foreach (var keys in ListAllKeysAsync(ruleId, null, cancellationToken).Chunk(KeysAtOnce).ConfigureAwait(false))
         {
-            var counts = await Task.WhenAll(keys.Select(key => EditKeyAsync(ruleId, key, edit, cancellationToken))).ConfigureAwait(false);
+            var edits = keys.Select(key => EditBusyKeyAsync(ruleId, key, edit, cancellationToken));
+            var counts = await Task.WhenAll(edits).ConfigureAwait(false);
             count += counts.Sum();
         }
 
         return count;
+    }
+
+    /// <summary>A retry of a whole rule loads the silos with its own deliveries. One key that meets this load must not end it.</summary>
+    private async Task<long> EditBusyKeyAsync(string ruleId, string key, BulkEdit edit, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await EditKeyAsync(ruleId, key, edit, cancellationToken).ConfigureAwait(false);
+            }
+            catch (WorkQueueException e) when (attempt < MostAttemptsOfAKey && edit == BulkEdit.RetryDeadLetters && IsBusy(e.Error))
+            {
+                await Task.Delay(Failure.RetryAfter, calls.Time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        // A store that answers too late counts as failed.
+        static bool IsBusy(Failure? error) =>
+            error?.Reason is FailureReason.NoAnswer or FailureReason.NoRoom or FailureReason.Overloaded or FailureReason.Storage;
     }
 
     /// <summary>Lists the keys that may have dead letters.</summary>

@@ -97,6 +97,22 @@ public sealed class StoredDrainTests
             async () => await cluster.Queues.InspectAsync("mail", "1") is { Length: 2, HeadId: "old", Failed: 1 }, "the queue has both");
     }
 
+    [Fact]
+    public async Task RetryOfARule_WhenAKeyHasNoRoomAtFirst_AsksItAgain()
+    {
+        var worker = new Worker { Answer = (_, _) => new(WorkResult.Failed("404")) };
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = [Mail],
+            Processor = worker,
+            Services = services => services.AddSingleton<IIncomingGrainCallFilter, NoRoomAtFirst>(),
+        });
+        await FailAsync(cluster, worker, 16);
+
+        Assert.Equal(16, await cluster.Queues.RetryDeadLettersAsync("mail"));
+    }
+
     private static long MemoryOf(ThrottleCluster cluster) => cluster.Silos[0].ServiceProvider.GetRequiredService<QueueMemory>().Bytes;
 
     private static async Task FailAsync(ThrottleCluster cluster, Worker worker, int count)
@@ -115,6 +131,23 @@ public sealed class StoredDrainTests
         foreach (var id in Enumerable.Range(first, count))
         {
             Assert.True((await cluster.Queues.EnqueueAsync("mail", "1", new($"{id}", new byte[bytes]))).IsAccepted);
+        }
+    }
+
+    private sealed class NoRoomAtFirst : IIncomingGrainCallFilter
+    {
+        private bool _hasRefused;
+
+        public Task Invoke(IIncomingGrainCallContext context)
+        {
+            if (_hasRefused || context.MethodName != nameof(IBulkWorkGrain.EditAllAsync))
+            {
+                return context.Invoke();
+            }
+
+            _hasRefused = true;
+            context.Result = new QueueReply { Outcome = WorkOutcome.Failed, Reason = Failure.Of(FailureReason.NoRoom).ToString() };
+            return Task.CompletedTask;
         }
     }
 }
