@@ -32,9 +32,9 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         OwnerCircuits circuits,
         Dispatcher dispatcher,
         Prefetcher prefetcher,
-        UsageReporter usage,
         IServiceProvider services,
-        ILogger<ClusterThrottle> log)
+        ILogger<ClusterThrottle> log,
+        UsageReporter? usage = null)
     {
         (Time, _storage) = (time, services.GetService<IStorageProbe>());
         _calls = services.GetService<ICallProbe>();
@@ -44,7 +44,7 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
 
         // A silo counts queued work in the same object, so that it is reported, too.
         _instruments = services.GetService<ThrottleInstruments>() ?? new(scope: this);
-        usage.Report(_instruments.Usage);
+        usage?.Report(_instruments.Usage);
         _engine = new(rules, buckets, clock, _instruments, options.Value.Unmatched, sentence => LogUnmatched(log, sentence));
         (_circuit, _ready) = (services.GetRequiredService<ClusterCircuit>(), rules.Ready);
         Starting = new(_engine, _ready, options.Value, calls.Time);

@@ -54,7 +54,7 @@ public static class ThrottleClientServices
             services.Configure(configure);
         }
 
-        if (services.Any(s => s.ServiceType == typeof(ClusterThrottle)))
+        if (services.Any(s => s.ServiceType == typeof(UsageReporter)))
         {
             return services;
         }
@@ -64,11 +64,10 @@ public static class ThrottleClientServices
             .Configure<IOptions<ThrottleClientOptions>>((rules, client) => rules.PollInterval = client.Value.RulesPollInterval);
         services.TryAddSingleton(TimeProvider.System);
         AddConnection(services);
-        AddCalls(services);
+        AddClusterThrottle(services);
         AddRoutes(services);
-        services.AddSingleton<Prefetcher>();
+        services.Replace(ServiceDescriptor.Singleton<Prefetcher, Prefetcher>());
         services.AddHostedService(provider => provider.GetRequiredService<Prefetcher>());
-        services.AddSingleton<ClusterThrottle>();
         services.AddSingleton<UsageReporter>();
         services.AddHostedService(provider => provider.GetRequiredService<UsageReporter>());
         services.TryAddSingleton<IUsage, ClusterUsage>();
@@ -83,14 +82,23 @@ public static class ThrottleClientServices
         return services;
     }
 
-    private static void AddCalls(IServiceCollection services)
+    /// <summary>
+    /// Registers the <see cref="ClusterThrottle"/> alone, which the queues of a silo ask. It adds no public service and no hosted one.
+    /// </summary>
+    internal static void AddClusterThrottle(IServiceCollection services)
     {
         TokenBucketReferences.AddCopiers(services);
-        services.AddSingleton<OwnerCircuits>();
-        services.AddSingleton<GrainCalls>();
-        services.AddSingleton<BatchCalls>();
-        services.AddSingleton<OpCalls>();
-        services.AddSingleton<Dispatcher>();
+        services.TryAddSingleton<OwnerCircuits>();
+        services.TryAddSingleton<GrainCalls>();
+        services.TryAddSingleton<BatchCalls>();
+        services.TryAddSingleton<OpCalls>();
+        services.TryAddSingleton<Dispatcher>();
+        services.TryAddSingleton<ClusterCircuit>();
+        services.TryAddSingleton<ClusterThrottle>();
+
+        // Without a hosted service, prefetched permits would not go back when the silo stops.
+        var withoutPrefetch = Options.Create(new ThrottleClientOptions { MaxPrefetch = 0 });
+        services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<Prefetcher>(provider, withoutPrefetch));
     }
 
     /// <summary>Only a silo uses these services. One with Throttle's grains has better routes.</summary>
@@ -106,7 +114,6 @@ public static class ThrottleClientServices
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(_ => new ConfigureOptions<GatewayOptions>(gateways => FollowGateways(gateways, services))));
         EndRefusedStarts(services);
         BackgroundStart.AddTo(services);
-        services.AddSingleton<ClusterCircuit>();
         services.AddSingleton<IClusterConnectionStatusObserver>(provider => provider.GetRequiredService<ClusterCircuit>());
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>, RulesLifetime>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, RulesLifetime>();

@@ -66,6 +66,7 @@ public static class ThrottleSiloBuilderExtensions
 
         AddHosting(silo);
         AddServices(services);
+        ThrottleClientServices.AddClusterThrottle(services);
         return silo.AddGrainService<SiloAgent>();
     }
 
