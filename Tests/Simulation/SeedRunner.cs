@@ -3,6 +3,7 @@ using Throttle.Core.Rules;
 using Throttle.Testing.Book;
 using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
+using Throttle.Tests.Simulation.Stories.Outages;
 
 namespace Throttle.Tests.Simulation;
 
@@ -22,6 +23,9 @@ internal sealed class SeedRunner(TextWriter output)
 
     /// <summary>Whether the seeds are sequences of the account book instead of stories.</summary>
     public bool IsBook { get; init; }
+
+    /// <summary>Whether the stories are those of <see cref="OutageWriter"/>.</summary>
+    public bool HasOutages { get; init; }
 
     /// <summary>The file that receives every event; null for none.</summary>
     public FileInfo? Trace { get; init; }
@@ -74,6 +78,7 @@ internal sealed class SeedRunner(TextWriter output)
     private Outcome RunSeed(ulong seed)
     {
         var story = StoryWriter.Write(seed, Mode) with { IsByMessage = IsByMessage };
+        story = HasOutages ? OutageWriter.Rewrite(story) : story;
         story = Only is { Length: > 0 } only ? story.Only(only) : story;
         using var trace = Trace?.CreateText();
         var outcome = Stories.Run.Of(story, trace is null ? null : trace.WriteLine);
@@ -127,7 +132,7 @@ internal sealed class SeedRunner(TextWriter output)
 
     private void ShowCommand(ulong seed, IEnumerable<int> steps) => output.WriteLine(
         "  Run it again: dotnet run -c Checked --project Tests/Simulation -- "
-        + $"{(IsBook ? "--book " : "")}--seeds {seed} {(IsByMessage ? "--by-message " : "")}"
+        + $"{(IsBook ? "--book " : "")}{(HasOutages ? "--outages " : "")}--seeds {seed} {(IsByMessage ? "--by-message " : "")}"
         + $"{(Mode == SiloMode.Awake ? "" : $"--mode {Mode} ")}--only {string.Join(' ', steps)}");
 
     private readonly record struct Totals(long Seeds, long Steps, long Faults, long Violations)

@@ -33,6 +33,7 @@ public sealed class SeedTests(SimulatedSeeds seeds) : IClassFixture<SimulatedSee
         Assert.NotEmpty(kinds);
 
         // Only the stories of SleepTests begin with one silo, and that test looks for their joins.
-        Assert.All(kinds.Except([nameof(StartSilo)], StringComparer.Ordinal), kind => Assert.Matches($@"\b{kind} [1-9]", seeds.Summary));
+        string[] elsewhere = [nameof(StartSilo), .. OutageTests.Kinds];
+        Assert.All(kinds.Except(elsewhere, StringComparer.Ordinal), kind => Assert.Matches($@"\b{kind} [1-9]", seeds.Summary));
     }
 }

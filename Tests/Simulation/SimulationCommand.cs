@@ -41,17 +41,22 @@ public static class SimulationCommand
         var byMessage = new Option<bool>("--by-message") { Description = "Let buckets answer by messages only, without the faster ways." };
         var mode = new Option<SiloMode>("--mode") { Description = "Let idle buckets stay awake, sleep as rows, or also answer from their rows." };
         var book = new Option<bool>("--book") { Description = "Run sequences of the account book instead of stories." };
+        var outages = new Option<bool>("--outages") { Description = "Run stories of concurrent deliveries to a receiver with outages." };
         var trace = new Option<FileInfo?>("--trace") { Description = "Write every event to a file.", HelpName = "FILE" };
         var enough = new Option<int>("--enough") { Description = "Stop after so many seeds that break a promise.", HelpName = "N", DefaultValueFactory = _ => int.MaxValue };
         var silent = new Option<bool>("--no-progress") { Description = "Do not show the progress." };
         var quiet = new Option<bool>("--no-shrink") { Description = "Do not look for a shorter story when a promise is broken." };
-        var root = new RootCommand("Run Throttle's cluster on simulated machines, which fail, and check every promise.") { seeds, steps, only, byMessage, mode, book, trace, quiet, silent, enough };
+        var root = new RootCommand("Run Throttle's cluster on simulated machines, which fail, and check every promise.")
+        {
+            seeds, steps, only, byMessage, mode, book, outages, trace, quiet, silent, enough,
+        };
         root.SetAction(parsed => new SeedRunner(Console.Out)
         {
             Only = parsed.GetValue(only),
             IsByMessage = parsed.GetValue(byMessage),
             Mode = parsed.GetValue(mode),
             IsBook = parsed.GetValue(book),
+            HasOutages = parsed.GetValue(outages),
             Trace = parsed.GetValue(trace),
             IsShrinking = !parsed.GetValue(quiet),
             HasProgress = !parsed.GetValue(silent),

@@ -16,12 +16,18 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
     // A delivery begins when its turn is in storage. Each write takes up to a millisecond.
     private const long LongestWrite = 2 * TimeSpan.TicksPerMillisecond;
 
-    // The time that a cluster needs to agree on its members after a fault.
-    private const long Aftermath = 15 * TimeSpan.TicksPerSecond;
+    // Concurrent deliveries may catch up on so much time, if their interval is shorter.
+    private const long LongestCatchUp = 25 * TimeSpan.TicksPerMillisecond;
+
+    /// <summary>The time that a cluster needs to agree on its members after a fault.</summary>
+    public const long Aftermath = 15 * TimeSpan.TicksPerSecond;
 
     private readonly List<(Enqueue Work, long SentAt, long AnsweredAt)> _accepted = [];
     private readonly List<Enqueue> _open = [];
     private readonly List<DeadLetter> _dead = [];
+
+    /// <summary>Whether the receiver has recovered, and all dead letters were retried afterwards.</summary>
+    public bool MustEndEmpty { get; set; }
 
     private Attempt[] Deliveries => field ??= [.. cluster.Deliveries.Where(delivery => delivery.Rule == rule.Id)];
 
@@ -61,6 +67,7 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
             violations = violations.Concat(TooFast(queue.Key, [.. queue])).Concat(Together(queue.Key, [.. queue])).Concat(InAPause([.. queue]));
         }
 
+        violations = violations.Concat(WronglyListed()).Concat(ListedButDone()).Concat(new DeliveryWatch(rule, cluster).Judge());
         return violations.Concat(mayLose && !rule.IsPersisted() ? [] : Lost()).Concat(OutOfOrder()).Concat(GivenUpEarly());
     }
 
@@ -69,6 +76,28 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
         .Where(accepted => !Array.Exists(Deliveries, delivery => delivery.IsDone && IsOf(delivery, accepted.Work)))
         .Where(accepted => !_dead.Exists(dead => dead.Key == accepted.Work.Key && dead.Item.Id == $"{accepted.Work.Number}"))
         .Select(accepted => $"{accepted.Work}, the queue accepts it, and it is neither done nor a dead letter");
+
+    private IEnumerable<string> WronglyListed()
+    {
+        foreach (var letter in _dead.CountBy(dead => $"The work {dead.Item.Id} of '{dead.Key}'"))
+        {
+            if (MustEndEmpty)
+            {
+                yield return $"{letter.Key} is still a dead letter after a retry of all";
+            }
+            else if (letter.Value > 1)
+            {
+                yield return $"{letter.Key} is listed {letter.Value} times";
+            }
+        }
+    }
+
+    /// <summary>Without a max-age, only a failed attempt makes a dead letter. A silo that has ended may have lost a result.</summary>
+    private IEnumerable<string> ListedButDone() =>
+        from dead in _dead
+        let last = Array.FindLast(Deliveries, delivery => delivery.Key == dead.Key && delivery.Id == dead.Item.Id)
+        where rule.Limit is QueueSpec { MaxAgeTicks: null } && last is { IsDone: true, Silo.IsAlive: true }
+        select $"The work {dead.Item.Id} of '{dead.Key}' is done, and still a dead letter";
 
     /// <summary>A dead letter was refused for good, has had all its attempts, or has reached a max-age that its rule had.</summary>
     private IEnumerable<string> GivenUpEarly() =>
@@ -105,12 +134,14 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
 
     private IEnumerable<string> TooFast(string key, Attempt[] deliveries)
     {
+        var slowest = Limits.Max(limit => ((QueueSpec)limit.Limit).IntervalTicks);
         for (var first = 0; first < deliveries.Length; first++)
         {
             for (var last = first + 1; last < deliveries.Length; last++)
             {
                 var (from, to) = (deliveries[first].From, deliveries[last].From);
-                if (last - first + 1 > MostIn(from, to))
+                var isAhead = last - first > (to - from) / slowest;
+                if (isAhead && last - first + 1 > MostIn(from, to))
                 {
                     yield return $"{last - first + 1} deliveries for '{key}' begin from {Run.Seconds(from)} to {Run.Seconds(to)}, and at most {MostIn(from, to)} may";
                     yield break;
@@ -128,21 +159,34 @@ internal sealed class WorkWatch(Rule rule, Cluster cluster, bool mayLose)
         var limits = Limits.Where(limit => limit.From <= to && limit.To >= from).Select(limit => (QueueSpec)limit.Limit).Distinct().ToArray();
         var interval = limits.Min(limit => limit.IntervalTicks);
         var wasSlow = cluster.Disk.WasSlow || cluster.Disk.TimeOuts.Exists(at => at <= from && from <= at + LongestWrite);
+        var catchUp = interval < LongestCatchUp && ConcurrencyIn(from, to) > 1 ? LongestCatchUp : 0;
         return 1 + limits.Length + (rule.IsPersisted() && wasSlow ? 1 : 0)
-            + ((Tolerance.Of(cluster, from, to) + (rule.IsPersisted() ? LongestWrite : 0)) / interval)
+            + ((Tolerance.Of(cluster, from, to) + catchUp + (rule.IsPersisted() ? LongestWrite : 0)) / interval)
             + cluster.Splits.Sum(split => TurnsIn(Math.Max(from, split.From), Math.Min(to, split.Silo.EndedAt ?? to), interval));
     }
 
     /// <summary>The second owner has the bound of any owner, because it, too, may use a slot late.</summary>
     private static long TurnsIn(long from, long to, long interval) => from > to ? 0 : 2 + ((to - from) / interval);
 
-    private IEnumerable<string> Together(string key, Attempt[] deliveries) =>
-        from first in deliveries
-        from second in deliveries
-        where first != second && first.From <= second.From && (first.To ?? first.Silo.EndedAt ?? long.MaxValue) > second.From
-            && !IsSplit(first.Silo, second.From)
-            && !IsSplit(second.Silo, second.From)
-        select $"The work {first.Id} and the work {second.Id} of '{key}' are delivered together at {Run.Seconds(second.From)}";
+    private IEnumerable<string> Together(string key, Attempt[] deliveries)
+    {
+        var running = new List<Attempt>();
+        foreach (var next in deliveries)
+        {
+            running.RemoveAll(attempt => (attempt.To ?? attempt.Silo.EndedAt) <= next.From);
+            running.Add(next);
+            running.RemoveAll(attempt => IsSplit(attempt.Silo, next.From));
+            var ids = running.ConvertAll(attempt => attempt.Id);
+            var hasTwin = ids.Distinct(StringComparer.Ordinal).Count() < ids.Count;
+            if (hasTwin || (ids.Count > 1 && ids.Count > ConcurrencyIn(running[0].From - LongestWrite, next.From)))
+            {
+                yield return $"The items {string.Join(", ", ids)} of '{key}' are delivered together at {Run.Seconds(next.From)}";
+            }
+        }
+    }
+
+    private int ConcurrencyIn(long from, long to) =>
+        Limits.Where(limit => limit.From <= to && limit.To >= from).Max(limit => limit.Deliver.Concurrency);
 
     /// <summary>Work that was sent twice can be lost with the memory of its queue's silo, and join the next queue by its late first message.</summary>
     private bool MayBeLostAndAddedAgain(string key, long sentAt, long answeredAt, long deliveredAt) =>

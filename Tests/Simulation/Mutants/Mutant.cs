@@ -14,11 +14,20 @@ internal sealed record Mutant(string Name, string File, string Text, string Repl
     /// <summary>Whether the account book must find the fault, instead of the stories.</summary>
     public bool IsForBook => Name.StartsWith("book: ", StringComparison.Ordinal);
 
+    /// <summary>Whether the stories of outages must find the fault.</summary>
+    public bool IsForOutages => Name.StartsWith("outages: ", StringComparison.Ordinal);
+
     /// <summary>The mode in which the faulty code runs.</summary>
     public SiloMode Mode => Name.StartsWith("rows: ", StringComparison.Ordinal) ? SiloMode.LongTail : SiloMode.Awake;
 
     /// <summary>The seeds that the tests run in that mode.</summary>
-    public string TestedSeeds => Mode != SiloMode.Awake ? SleepTests.Seeds : IsForBook ? BookTests.Seeds : string.Join(',', SimulatedSeeds.All);
+    public string TestedSeeds => this switch
+    {
+        { Mode: not SiloMode.Awake } => SleepTests.Seeds,
+        { IsForBook: true } => BookTests.Seeds,
+        { IsForOutages: true } => OutageTests.Seeds,
+        _ => string.Join(',', SimulatedSeeds.All),
+    };
 
     /// <summary>Reads a table with one mutant a line. Fields are separated by tabs, and \n stands for a new line.</summary>
     public static Mutant[] Read(string file) =>

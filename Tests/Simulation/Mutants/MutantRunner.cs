@@ -92,7 +92,7 @@ internal sealed partial class MutantRunner(TextWriter output)
             Path.Combine(binaries, "Throttle.Tests.Simulation.dll"),
             [
                 "--seeds", seeds.ToString(), "--steps", "1e9", "--no-shrink", "--no-progress", "--enough", $"{Enough}",
-                $"--book={mutant.IsForBook}", $"--mode={mutant.Mode}",
+                $"--book={mutant.IsForBook}", $"--outages={mutant.IsForOutages}", $"--mode={mutant.Mode}",
             ]));
         File.WriteAllBytes(Path.Combine(binaries, assembly), original);
         return [.. BrokenSeed().Matches(report).Select(match => match.Groups[1].Value)];

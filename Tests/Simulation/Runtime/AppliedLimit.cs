@@ -1,4 +1,5 @@
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 
 namespace Throttle.Tests.Simulation.Runtime;
 
@@ -7,4 +8,11 @@ namespace Throttle.Tests.Simulation.Runtime;
 /// <param name="Version">The version of the rules that had the limit; 0 for a limit that comes with calls.</param>
 /// <param name="From">The first instant, in ticks.</param>
 /// <param name="To">The last instant, in ticks.</param>
-internal sealed record AppliedLimit(LimiterSpec Limit, long Version, long From, long To);
+internal sealed record AppliedLimit(LimiterSpec Limit, long Version, long From, long To)
+{
+    /// <summary>The silo; null for a limit that comes with calls.</summary>
+    public Silo? Silo { get; init; }
+
+    /// <summary>The delivery settings that the rule had in that time.</summary>
+    public Delivery Deliver { get; init; } = Delivery.Default;
+}

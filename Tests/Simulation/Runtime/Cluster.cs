@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Orleans.Concurrency;
+using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
@@ -87,6 +88,9 @@ internal sealed class Cluster
 
     /// <summary>The deliveries of queued work, in order.</summary>
     public List<Attempt> Deliveries { get; } = [];
+
+    /// <summary>The times in which the receiver of a rule gives one answer to all work. If they overlap, the last one counts.</summary>
+    public List<(string Rule, long Until, WorkResult Answer)> FixedAnswers { get; } = [];
 
     /// <summary>The memory for queued work in each silo; null for plenty.</summary>
     public long? MaxQueuedBytes { get; init; }

@@ -35,7 +35,12 @@ internal sealed class LimitHistory(Timeline timeline)
             {
                 if (sets[i].Rules.Rules.FirstOrDefault(each => each.Id == rule) is { } found)
                 {
-                    yield return new(found.Limit, sets[i].Rules.Version, sets[i].From, i + 1 < sets.Count ? sets[i + 1].From : silo.EndedAt ?? long.MaxValue);
+                    var to = i + 1 < sets.Count ? sets[i + 1].From : silo.EndedAt ?? long.MaxValue;
+                    yield return new(found.Limit, sets[i].Rules.Version, sets[i].From, to)
+                    {
+                        Silo = silo,
+                        Deliver = found.Deliver ?? Delivery.Default,
+                    };
                 }
             }
         }

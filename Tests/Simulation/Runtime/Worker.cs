@@ -32,6 +32,12 @@ internal sealed class Worker(Silo silo) : IWorkProcessor
     /// <summary>Under a rule with a max-age, the receiver also refuses work for good, and asks for pauses.</summary>
     private WorkResult ResultOf(Rule rule, string name)
     {
+        var answers = silo.Cluster.FixedAnswers.FindAll(answer => answer.Rule == rule.Id && Timeline.Now < answer.Until);
+        if (answers.Count > 0)
+        {
+            return answers[^1].Answer;
+        }
+
         var ages = rule.Limit is QueueSpec { MaxAgeTicks: not null };
         return !Timeline.Fate.Happens(name, ages ? 250 : 100) ? WorkResult.Done : (ages ? Timeline.Fate.Between(name, 0, 3) : 0) switch
         {

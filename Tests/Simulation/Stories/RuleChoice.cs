@@ -94,7 +94,7 @@ internal static class RuleChoice
         };
     }
 
-    private static Rule Stored(Fate fate, Rule rule) => fate.Happens("persisted", 500)
+    public static Rule Stored(Fate fate, Rule rule) => fate.Happens("persisted", 500)
         ? rule with { OnError = OnError.Deny, Durability = Durability.Persisted, Prefetch = Prefetch.Auto }
         : rule with { OnError = fate.Happens("fails open", 400) ? OnError.Allow : OnError.Deny, Durability = Durability.Memory };
 }

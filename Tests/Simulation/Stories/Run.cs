@@ -57,6 +57,7 @@ internal sealed class Run
     public static Outcome Of(Story story, Action<string>? trace = null)
     {
         var run = new Run(story, trace);
+        using var drops = new DropWatch();
         run.Cluster.Timeline.Add(0, "the cluster starts", run.Begin);
         foreach (var step in story.Steps)
         {
@@ -65,7 +66,8 @@ internal sealed class Run
 
         run.Cluster.Timeline.Add(Story.End - (10 * TimeSpan.TicksPerSecond), "everything must have recovered", run.CheckRecovery);
         run.Cluster.Timeline.Run(Story.End);
-        return new(run.Cluster.Timeline.Steps, run._faults, run._happened, run.Cluster.Timeline.Hash, run.Judge());
+        string[] violations = [.. run.Judge(), .. drops.Violations];
+        return new(run.Cluster.Timeline.Steps, run._faults, run._happened, run.Cluster.Timeline.Hash, violations);
     }
 
     /// <summary>Writes a duration in seconds.</summary>

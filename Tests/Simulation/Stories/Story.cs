@@ -45,6 +45,9 @@ internal sealed record Story(ulong Seed, RuleSet Rules, string[] Regions, Limite
     /// <summary>The memory for queued work in each silo; null for plenty.</summary>
     public long? MaxQueuedBytes { get; init; }
 
+    /// <summary>Returns the story with other steps.</summary>
+    public Story WithSteps(Step[] steps) => this with { Steps = steps, Numbers = [.. Enumerable.Range(0, steps.Length)] };
+
     /// <summary>Returns the story with only some of its steps.</summary>
     /// <param name="steps">The places of the steps in this story.</param>
     public Story Only(int[] steps) => this with { Steps = Array.ConvertAll(steps, i => Steps[i]), Numbers = Array.ConvertAll(steps, i => Numbers[i]) };
