@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using Throttle.Testing;
 using Throttle.Tests.Harness.Programs;
 
@@ -8,7 +9,7 @@ namespace Throttle.Benchmarks.Programs;
 internal sealed class QueueServer : IDisposable
 {
     private readonly TempFolder _folder = new();
-    private readonly HttpClient _http = new();
+    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromMinutes(5) };
     private readonly string _url = $"http://127.0.0.1:{FreePorts.Take()}/work/";
     private readonly RunningServer _ports = RunningServer.OnFreePorts();
     private HttpListener _receiver = new();
@@ -45,6 +46,19 @@ internal sealed class QueueServer : IDisposable
     {
         using var answer = await PostAsync($"queues/work/{key}?id={id}", new ByteArrayContent(payload));
         return answer.StatusCode != HttpStatusCode.TooManyRequests && answer.EnsureSuccessStatusCode().IsSuccessStatusCode;
+    }
+
+    /// <summary>Returns the number of items that have become dead letters since the start.</summary>
+    public Task<double> CountFailedAsync() => TrafficServers.MetricAsync(_ports, "throttle_work_total{", "\"failed\"");
+
+    /// <summary>Retries the dead letters of all keys with one call.</summary>
+    public async Task RetryAllAsync()
+    {
+        using var answer = await PostAsync("rules/work/retry-failed", JsonContent.Create(new { allKeys = true }));
+        if (!answer.IsSuccessStatusCode)
+        {
+            throw new InvalidOperationException($"The retry has failed: {await answer.Content.ReadAsStringAsync()}");
+        }
     }
 
     /// <summary>Takes one credit of a customer, and tells whether that worked.</summary>

@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using System.Net;
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
+using Throttle.Testing;
 
 namespace Throttle.Benchmarks.Scenarios;
 
@@ -27,27 +29,59 @@ internal static class Backlogs
             await server.StartAsync(SmallHeap);
             table.Rows.Add([$"{accepted * (ItemBytes / 1e6):N0} MB", $"{keys:N0}", $"{accepted:N0} of {items:N0}", .. await DrainAsync(server, accepted)]);
         }
+
+        session.Progress($"{items / 16:N0} keys, as dead letters");
+        table.Rows.Add(await RetryDeadLettersAsync(items, keys: items / 16));
     }
 
-    private static async Task<string[]> DrainAsync(QueueServer server, int accepted)
+    /// <summary>Lets all items fail under the small heap, kills the server, and retries them with one call.</summary>
+    private static async Task<string[]> RetryDeadLettersAsync(int items, int keys)
     {
-        var (began, ids, deliveries) = (Stopwatch.GetTimestamp(), new HashSet<string>(StringComparer.Ordinal), 0);
-        using var done = new CancellationTokenSource();
-        var charging = ChargeAsync(server, done.Token);
-        for (; ids.Count < accepted; deliveries++)
+        using var server = new QueueServer();
+        await server.StartAsync(SmallHeap);
+        var payload = new byte[ItemBytes];
+        new Random(1).NextBytes(payload);
+        var enqueuing = Parallel.ForAsync(0, items, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (id, _) =>
+            await Eventually.IsTrueAsync(() => server.EnqueueAsync($"key-{id * keys / items}", id, payload), $"{id} is accepted"));
+        await Task.WhenAll(enqueuing, AnswerAsync(server, items, HttpStatusCode.NotFound));
+        await Eventually.IsTrueAsync(async () => await server.CountFailedAsync() >= items, "all items are dead letters");
+
+        await server.StartAsync(SmallHeap);
+        var draining = DrainAsync(server, items);
+        await server.RetryAllAsync();
+        return [$"{items * (ItemBytes / 1e6):N0} MB of dead letters", $"{keys:N0}", $"{items:N0} of {items:N0}", .. await draining];
+    }
+
+    /// <summary>Answers until so many different items have arrived.</summary>
+    /// <returns>The number of deliveries.</returns>
+    private static async Task<int> AnswerAsync(QueueServer server, int items, HttpStatusCode status)
+    {
+        var ids = new HashSet<string>(StringComparer.Ordinal);
+        var deliveries = 0;
+        for (; ids.Count < items; deliveries++)
         {
             var delivery = await server.ReceiveAsync();
             await delivery.Request.InputStream.CopyToAsync(Stream.Null, CancellationToken.None);
             Loops.Must(delivery.Request.ContentLength64 == ItemBytes);
             ids.Add(delivery.Request.Headers["Throttle-Id"]!);
+            delivery.Response.StatusCode = (int)status;
             delivery.Response.ContentLength64 = 0;
             delivery.Response.Close();
         }
 
+        return deliveries;
+    }
+
+    private static async Task<string[]> DrainAsync(QueueServer server, int accepted)
+    {
+        var began = Stopwatch.GetTimestamp();
+        using var done = new CancellationTokenSource();
+        var charging = ChargeAsync(server, done.Token);
+        var deliveries = await AnswerAsync(server, accepted, HttpStatusCode.OK);
         await done.CancelAsync();
         using var process = Process.GetProcessById(server.ProcessId);
         var (seconds, megabytes) = (Stopwatch.GetElapsedTime(began).TotalSeconds, process.PeakWorkingSet64 / 1e6);
-        return [$"{ids.Count:N0}", $"{deliveries - ids.Count:N0}", $"{seconds:0} s", $"{megabytes:0} MB", await charging];
+        return [$"{accepted:N0}", $"{deliveries - accepted:N0}", $"{seconds:0} s", $"{megabytes:0} MB", await charging];
     }
 
     /// <summary>Charges ten new balances a second, and counts those that fail.</summary>

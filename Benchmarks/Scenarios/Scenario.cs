@@ -39,6 +39,13 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
         new("latency", "Response times while requests arrive at a fixed rate", Latency.RunAsync),
         new("overload", "What a server still decides when it is asked for twice as much as it can", Overload.RunAsync),
         new("queues", "Enqueue and delivery in a queue of 10,000 items, against one of 10", QueueDepth.RunAsync),
+        new("bullmq", "Persisted enqueue and delivery over 1,000 keys, against BullMQ", QueueSpeed.CompareAsync),
+        new("drain", "One key with a receiver of 0.3 s at 25/s and 500/s, beside BullMQ", QueueSpeed.DrainAsync) { RunsOnce = true },
+        new("outage", "10,000 items on three silos while their receiver fails, with a kill, a restart and one retry", QueueOutage.RunAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
         new("backlogs", "A server with a heap of 256 MiB that is flooded with work, or starts on 1 GB of it", Backlogs.RunAsync)
         {
             MeasuresSpeed = false,
