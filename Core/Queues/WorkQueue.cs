@@ -64,7 +64,7 @@ public sealed partial class WorkQueue
 
     /// <summary>An estimate of the memory that the items, the dead letters and the remembered ids take.</summary>
     internal long MemoryBytes =>
-        Bytes + Letters.RecentBytes + (Letters.Older?.MemoryBytes ?? 0)
+        Letters.RecentBytes + Math.Max(Bytes + (Letters.Older?.MemoryBytes ?? 0), ReturningBytes)
         + ((long)(Length + Letters.RecentCount) * ItemOverhead)
         + ((long)_ledger.CountOf(WorkState.Delivered) * RememberedIdBytes);
 
@@ -86,6 +86,9 @@ public sealed partial class WorkQueue
 
     /// <summary>Learns of each failure, in the middle of a call of the queue. It must not use the queue, and must not throw.</summary>
     internal Action<WorkFailureKind, WorkItem, Exception?>? OnFailure { get; set; }
+
+    // They count before their pages are read. Otherwise a silo would wake far more queues than fit a moment later.
+    private long ReturningBytes => Letters is { Retrying: > 0, Older: { } older } ? Math.Min(older.Bytes, WorkLimits.MaxBytes) : 0;
 
     private int Delivering => _ledger.CountOf(WorkState.Delivering);
 

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
 using Throttle.Core.Failures;
-using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
@@ -39,6 +38,28 @@ public sealed class StoredDrainTests
     }
 
     [Fact]
+    public async Task OtherRule_ThatFailsOpen_LetsNothingPass()
+    {
+        var worker = new Worker();
+        Rule[] rules = [Mail with { Deliver = new() { CountsAgainst = "daily" } }, LimitBy.FixedWindow("daily", 10, "1d")];
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = rules, Processor = worker });
+        var daily = cluster.Bucket("daily").GetGrainId();
+        var failures = 0;
+        cluster.Storage.Break((_, grain) =>
+        {
+            Interlocked.Add(ref failures, grain == daily ? 1 : 0);
+            return grain == daily ? StorageFault.FailsBefore : StorageFault.None;
+        });
+
+        await FillAsync(cluster, 0, 5, bytes: 0);
+        await cluster.AdvanceUntilAsync(() => Volatile.Read(ref failures) >= 4, "the other rule has failed several times");
+
+        Assert.Empty(worker.Of("1"));
+        cluster.Storage.Break(null);
+        await cluster.AdvanceUntilAsync(() => worker.Of("1").Count == 5, "the work is delivered");
+    }
+
+    [Fact]
     public async Task DeadLetters_LeaveMemory_AndTheirRetryGoesOnAfterACrash()
     {
         var worker = new Worker { Answer = (_, _) => new(WorkResult.Failed("404")) };
@@ -51,6 +72,7 @@ public sealed class StoredDrainTests
             Assert.Equal(Enumerable.Range(151, 9).Select(i => $"{i}"), newest.DeadLetters.Select(letter => letter.Id));
             await first.Rules.ReplaceAsync([Mail with { Deliver = new() { Paused = true } }]);
             Assert.Equal(160, await first.Queues.RetryDeadLettersAsync("mail", "1"));
+            Assert.InRange(MemoryOf(first), WorkLimits.MaxBytes, 2 * WorkLimits.MaxBytes);
             worker = new();
             setup = new() { Silos = 1, Processor = worker, Storage = first.Storage.Copy(), Start = first.Time.GetUtcNow() };
         }
