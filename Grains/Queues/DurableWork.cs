@@ -310,7 +310,10 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
             return null;
         }
 
-        var error = await owner.Durable.EnsureStoredAsync() ?? await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
+        // The stored bucket must cover future slots, or the next owner could grant them again. Any other is stored before its delivery.
+        var hasFutureSlots = Queue?.Slots.Line is { Count: > 0 } slots && slots.Last > owner.Now;
+        var error = hasFutureSlots ? await owner.Durable.EnsureStoredAsync() : null;
+        error ??= await storage.SaveAsync().InTimeAsync(_silo, CancellationToken.None);
         if (storage.Letters.Count > 0)
         {
             // Dead letters may have left memory.
