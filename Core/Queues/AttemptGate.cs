@@ -17,6 +17,9 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
     // A permit that has waited longer for a connection could be used together with later ones.
     private const long FreshTicks = 20 * TimeSpan.TicksPerMillisecond;
 
+    // Deliveries take different times to their receiver, so late ones arrive together with later ones.
+    private const long HeadroomTicks = Ticks.PerSecond / 10;
+
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<LineName, Line> _lines = [];
@@ -45,21 +48,23 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
         try
         {
             await line.First.WaitAsync(cancellationToken).ConfigureAwait(false);
-            try
+        }
+        catch (OperationCanceledException)
+        {
+            Leave(name, line);
+            throw;
+        }
+
+        try
+        {
+            if (await PassAsFirstAsync(line, request, attempt, cancellationToken).ConfigureAwait(false))
             {
-                if (await PassAsFirstAsync(line, request, attempt, cancellationToken).ConfigureAwait(false))
-                {
-                    return true;
-                }
-            }
-            finally
-            {
-                line.First.Release();
+                return true;
             }
         }
         finally
         {
-            Leave(name, line);
+            _ = AdmitNextAsync(name, line, RestAfter(attempt.Permit?.Decision));
         }
 
         await Task.Delay(TimerDelay.OfTask(LongestPause), time, cancellationToken).ConfigureAwait(false);
@@ -77,6 +82,32 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
     {
         var values = (other?.Key ?? []).Select(part => part.Normalize(request.Attributes.Find(part.Attribute) ?? ""));
         return new(rule.Id, request.Rule!, BucketKey.Of([.. values]));
+    }
+
+    /// <summary>
+    /// Returns the ticks until a bucket has its headroom again: the refill of a moment, and half of its burst at most. This costs no rate.
+    /// </summary>
+    private static long RestAfter(Decision? grant)
+    {
+        if (grant?.Rule is not { Mode: RuleMode.Enforce, Limit.SteadyRates: [var rate] })
+        {
+            return 0;
+        }
+
+        var interval = rate.TicksFor(1);
+        var headroom = Math.Min(grant.Limit / 2, HeadroomTicks / interval);
+        return Math.Max(0, headroom - grant.Remaining) * interval;
+    }
+
+    private async Task AdmitNextAsync(LineName name, Line line, long restTicks)
+    {
+        if (restTicks > 0)
+        {
+            await Task.Delay(TimerDelay.OfTask(restTicks), time, CancellationToken.None).ConfigureAwait(false);
+        }
+
+        line.First.Release();
+        Leave(name, line);
     }
 
     private Rule? FindRule(ThrottleRequest request)

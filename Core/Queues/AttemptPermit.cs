@@ -5,6 +5,8 @@ internal sealed class AttemptPermit(IThrottle throttle, Decision decision) : IAs
 {
     private readonly PermitLease _lease = new(throttle, decision);
 
+    public Decision Decision => decision;
+
     /// <summary>Gives the permit back, because no attempt has used it.</summary>
     public async Task ReturnAsync()
     {

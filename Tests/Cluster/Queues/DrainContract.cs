@@ -165,6 +165,19 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task OtherRule_WithAFastRefill_KeepsHeadroomForLateArrivals()
+    {
+        string[] keys = [.. Ids(30)];
+        await UseAsync(new() { CountsAgainst = "all" }, other: LimitBy.TokenBucket("all", 20, "100/s"));
+
+        await FillAsync(1, keys);
+        await Eventually.IsTrueAsync(() => keys.Sum(key => _worker.Of(key).Count) >= 11, "half of the burst is used");
+
+        Assert.InRange((await Throttle.PeekAsync(new([]) { Rule = "all", Cost = 0 })).Remaining, 8, 9);
+        await RunUntilAsync(() => keys.Sum(key => _worker.Of(key).Count) == 30, TimeSpan.FromMilliseconds(10));
+    }
+
+    [Fact]
     public async Task OtherRule_ThatCannotPassABurstInTime_GetsTheRestRefused()
     {
         await UseAsync(new() { CountsAgainst = "all", Paused = true }, other: LimitBy.SlidingLog("all", 5, "20m"));
