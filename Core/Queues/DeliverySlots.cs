@@ -6,7 +6,8 @@ namespace Throttle.Core.Queues;
 /// <summary>Keeps one slot of the bucket for each waiting item, and tells when the next delivery may start.</summary>
 /// <remarks>
 /// A slot that is used more than an interval late could exceed the rate, so it lapses, and another one is taken. Timers and pauses of the
-/// process are longer than the interval of a fast drain. Such a drain may therefore catch up, as far as no second gets too many starts.
+/// process are longer than the interval of a fast drain. With concurrent deliveries, such a drain may therefore catch up. They can
+/// also overtake one another on their way, so no second gets more of their starts than the drain.
 /// </remarks>
 internal sealed class DeliverySlots(long intervalTicks)
 {
@@ -21,12 +22,12 @@ internal sealed class DeliverySlots(long intervalTicks)
     private const long RoundingTicks = 2;
 
     private long _interval = intervalTicks;
-    private bool _catchesUp;
+    private bool _isConcurrent;
 
     // The bucket follows each drain, so the slots no longer fit it even if a second edit has restored theirs.
     private bool _hasDrainChanged;
 
-    // The starts of the last second, if the drain catches up.
+    // The starts of the last second, if deliveries are concurrent.
     private Ring<long> _starts;
 
     /// <summary>The unused slots.</summary>
@@ -35,13 +36,15 @@ internal sealed class DeliverySlots(long intervalTicks)
     /// <summary>The slot that was used last.</summary>
     public long Used { get; private set; }
 
-    private long GraceTicks => _catchesUp ? CatchUpTicks : _interval;
+    private bool CatchesUp => _isConcurrent && _interval < CatchUpTicks;
 
-    public void Change(long interval, bool mayCatchUp)
+    private long GraceTicks => CatchesUp ? CatchUpTicks : _interval;
+
+    public void Change(long interval, bool isConcurrent)
     {
         _hasDrainChanged |= interval != _interval;
         _interval = interval;
-        _catchesUp = mayCatchUp && interval < CatchUpTicks;
+        _isConcurrent = isConcurrent;
     }
 
     /// <summary>Drops the slots, because the bucket that has granted them is gone.</summary>
@@ -87,7 +90,7 @@ internal sealed class DeliverySlots(long intervalTicks)
             _starts.RemoveFirst();
         }
 
-        var isSecondFull = _catchesUp && _starts.Count * _interval >= Ticks.PerSecond;
+        var isSecondFull = _isConcurrent && _starts.Count * _interval >= Ticks.PerSecond;
         return isSecondFull ? Math.Max(at, _starts[0] + Ticks.PerSecond) : at;
     }
 
@@ -100,11 +103,12 @@ internal sealed class DeliverySlots(long intervalTicks)
     /// <summary>Notes that the delivery of the used slot starts. Beside a late start, the slots that have come would exceed the rate.</summary>
     public void NoteStart(long now)
     {
-        if (_catchesUp)
+        if (_isConcurrent)
         {
             _starts.Add(now);
         }
-        else if (now - Used > _interval)
+
+        if (!CatchesUp && now - Used > _interval)
         {
             DropBefore(now);
         }

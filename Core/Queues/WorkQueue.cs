@@ -141,7 +141,7 @@ public sealed partial class WorkQueue
     {
         ArgumentNullException.ThrowIfNull(spec);
         _spec = spec;
-        Slots.Change(spec.IntervalTicks, mayCatchUp: _delivery.Concurrency > 1);
+        Slots.Change(spec.IntervalTicks, isConcurrent: _delivery.Concurrency > 1);
     }
 
     /// <summary>Takes over the numbers and the delivery settings of a <c>queue</c> rule.</summary>

@@ -28,7 +28,7 @@ public sealed class SlowReceiverTests
         bench.Run(4);
 
         Assert.InRange(bench.Starts.Count, drain * 4 * 0.98, (drain * 4) + 1);
-        Assert.InRange(bench.MostStartsIn(Ticks.PerSecond), drain, drain + 1);
+        Assert.Equal(drain, bench.MostStartsIn(Ticks.PerSecond));
         Assert.Equal(Enumerable.Range(0, bench.Starts.Count).Select(i => $"{i}"), bench.Starts.Select(start => start.Id));
         Assert.Null(bench.Status.Warning);
     }
