@@ -123,7 +123,8 @@ internal sealed class QueueOutage(Session session, WorkReceiver receiver, List<T
         Row("dead letters in the one retry", retried);
         Row("items that never arrived", Items - arrived, 0);
         Row("items that arrived once more", done.Length - arrived);
-        Row("– of one key", done.GroupBy(arrival => arrival.Key).Max(key => key.Count() - key.DistinctBy(a => a.Id).Count()), Concurrency);
+        var mostRepeats = done.GroupBy(arrival => arrival.Key).Max(key => key.Count() - key.DistinctBy(a => a.Id).Count());
+        Row("– of one key", mostRepeats, Concurrency);
         Row("busiest second of one key", busiestOfAKey, Drain + 2);
         Row("busiest second of all keys", Arrival.CountBusiestSecond(receiver.Arrivals), TotalRate + TotalBurst);
     }
