@@ -40,7 +40,8 @@ internal sealed class ClusterWorkQueues(
         (await LookAsync(ruleId, key, (grain, version, token) => grain.InspectQueueAsync(version, token), cancellationToken).ConfigureAwait(false))
         .ToStatus();
 
-    public async ValueTask<IReadOnlyList<WorkItem>> ListFailedAsync(string ruleId, string key, CancellationToken cancellationToken = default) =>
+    public async ValueTask<IReadOnlyList<WorkItem>> ListFailedAsync(
+        string ruleId, string key, CancellationToken cancellationToken = default) =>
         await ReadDeadLettersAsync(ruleId, key, 0, cancellationToken).ToArrayAsync(cancellationToken).ConfigureAwait(false);
 
     public async IAsyncEnumerable<WorkItem> ReadDeadLettersAsync(

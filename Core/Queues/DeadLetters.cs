@@ -4,7 +4,9 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Queues;
 
 /// <summary>The dead letters of one key, the oldest first. A store can take the older ones out of memory.</summary>
-/// <remarks>Each letter has a later <see cref="WorkItem.FailedAt"/> than the one before it, so an instant marks a place among them.</remarks>
+/// <remarks>
+/// Each letter has a later <see cref="WorkItem.FailedAt"/> than the one before it, so an instant marks a place among them.
+/// </remarks>
 internal sealed class DeadLetters(WorkLedger ledger)
 {
     /// <summary>The number of letters in a store at which a key refuses new work.</summary>

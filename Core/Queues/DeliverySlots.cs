@@ -100,7 +100,9 @@ internal sealed class DeliverySlots(long intervalTicks)
         Line.RemoveFirst();
     }
 
-    /// <summary>Notes that the delivery of the used slot starts. Beside a late start, the slots that have come would exceed the rate.</summary>
+    /// <summary>
+    /// Notes that the delivery of the used slot starts. Beside a late start, the slots that have come would exceed the rate.
+    /// </summary>
     public void NoteStart(long now)
     {
         if (_isConcurrent)
@@ -124,7 +126,9 @@ internal sealed class DeliverySlots(long intervalTicks)
         }
     }
 
-    /// <summary>Returns when the last of some items goes. Missing slots, and those that lapse before the start, follow the others.</summary>
+    /// <summary>
+    /// Returns when the last of some items goes. Missing slots, and those that lapse before the start, follow the others.
+    /// </summary>
     public long LastAt(int items, long start)
     {
         var usable = Line.Count - Line.CountBefore(start - GraceTicks);

@@ -30,6 +30,8 @@ public sealed record SavedWork
     /// <inheritdoc cref="DeadLetters.Retrying"/>
     internal int Retrying { get; init; }
 
-    /// <summary>The dead letters before <see cref="Failed"/>, which stay in their store; null if this state was not read from one.</summary>
+    /// <summary>
+    /// The dead letters before <see cref="Failed"/>, which stay in their store; null if this state was not read from one.
+    /// </summary>
     internal IOlderLetters? OlderLetters { get; init; }
 }

@@ -45,7 +45,9 @@ public sealed record WorkItem
 
     internal WorkReceipt Receipt => new(Id, EnqueuedAt, DueAt);
 
-    /// <summary>The state of an item that waits in the queue. A returned one keeps <see cref="FailedAt"/>, so storage knows it, too.</summary>
+    /// <summary>
+    /// The state of an item that waits in the queue. A returned one keeps <see cref="FailedAt"/>, so storage knows it, too.
+    /// </summary>
     internal WorkState WaitingState => FailedAt > 0 ? WorkState.Returned : WorkState.Waiting;
 
     /// <summary>The latest slot in which the item may be delivered.</summary>

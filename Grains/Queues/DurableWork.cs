@@ -116,7 +116,9 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
 
     private WorkStorage? Storage => _home == Home.Storage ? _storage : null;
 
-    /// <summary>Whether the queue stays in storage even under a <c>memory</c> rule. Its pages of dead letters may not fit in memory.</summary>
+    /// <summary>
+    /// Whether the queue stays in storage even under a <c>memory</c> rule. Its pages of dead letters may not fit in memory.
+    /// </summary>
     private bool KeepsStorage => IsSleeping || StoredLetters is { Count: > 0 };
 
     private QueueMemory Memory => queues.Memory;
@@ -178,7 +180,8 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     }
 
     /// <summary>Whether the queue is in memory or in storage, as the rule requires.</summary>
-    public bool IsLoaded(Rule rule) => Queue is not null && (Storage is not null ? rule.IsPersisted() || KeepsStorage : !rule.IsPersisted());
+    public bool IsLoaded(Rule rule) =>
+        Queue is not null && (Storage is not null ? rule.IsPersisted() || KeepsStorage : !rule.IsPersisted());
 
     /// <summary>Loads or creates the queue.</summary>
     public async Task LoadAsync(Rule rule)

@@ -2,7 +2,6 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Interfaces;
@@ -206,7 +205,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
             return await UseAsync(rulesVersion, ResumeAsync, cancellationToken);
         }
 
-        var reply = await _queues.Memory.TryWakeAsync(_work.Resident.Rule, () => UseAsync(rulesVersion, ResumeAsync, cancellationToken), cancellationToken);
+        var reply = await _queues.Memory.TryWakeAsync(
+            _work.Resident.Rule, () => UseAsync(rulesVersion, ResumeAsync, cancellationToken), cancellationToken);
         if (reply is null && _work.State == QueueState.Absent && Owner.OpenCalls == 0)
         {
             _work.Sleep();
@@ -315,7 +315,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
         return Reply(WorkOutcome.Done);
     }
 
-    private async ValueTask<WorkReply> EditLetterAsync(string id, long rulesVersion, Func<WorkQueue, WorkEdit> edit, CancellationToken token)
+    private async ValueTask<WorkReply> EditLetterAsync(
+        string id, long rulesVersion, Func<WorkQueue, WorkEdit> edit, CancellationToken token)
     {
         ArgumentNullException.ThrowIfNull(id);
         await UseAsync(rulesVersion, AdoptRecordAsync, token);

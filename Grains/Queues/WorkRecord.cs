@@ -9,7 +9,9 @@ namespace Throttle.Grains.Queues;
 [Alias("throttle.WorkRecord")]
 public sealed class WorkRecord : IKeyedRecord
 {
-    /// <summary>The waiting work, in order. If there are <see cref="Pages"/>, these are only the items that were tried, or the first.</summary>
+    /// <summary>
+    /// The waiting work, in order. If there are <see cref="Pages"/>, these are only the items that were tried, or the first.
+    /// </summary>
     [Id(0)]
     public WorkItemWire[] Items { get; set; } = [];
 

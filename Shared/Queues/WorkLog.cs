@@ -46,7 +46,9 @@ internal sealed partial class WorkLog(ILogger log, TimeProvider time) : IDisposa
         }
     }
 
-    /// <summary>Logs that a rule does not reach its drain, at most once a minute. It is safe for concurrent use, and does not throw.</summary>
+    /// <summary>
+    /// Logs that a rule does not reach its drain, at most once a minute. It is safe for concurrent use, and does not throw.
+    /// </summary>
     public void WriteSlow(string rule, string reason)
     {
         lock (_slowRules)

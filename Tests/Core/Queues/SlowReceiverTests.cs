@@ -110,7 +110,8 @@ public sealed class SlowReceiverTests
         Assert.Equal((34 * concurrency, 34 * concurrency, concurrency), (accepted.Length, bench.Starts.Count, bench.MostAtOnce));
         Assert.All(accepted.Zip(bench.Starts), pair => Assert.InRange(pair.Second.At - pair.First.Receipt.DueAt, 0, 100 * Millisecond));
         Assert.Equal(
-            $"A delivery takes about 300 ms, so deliver.concurrency {concurrency} does not reach the drain of 25/s; raise it to at least 8.",
+            $"A delivery takes about 300 ms, so deliver.concurrency {concurrency} does not reach the drain of 25/s; "
+                + "raise it to at least 8.",
             warning);
         Assert.EndsWith(warning, answers[^1].Reason, StringComparison.Ordinal);
         Assert.Equal(warning, Assert.Single(logged));
