@@ -20,11 +20,6 @@ public sealed partial class WorkQueue
             return WorkEdit.Unknown;
         }
 
-        if (Length == 0)
-        {
-            _pausedUntil = 0;
-        }
-
         if (Return(letter, WorkState.Waiting, slots, now).IsAccepted)
         {
             return WorkEdit.Done;
@@ -40,11 +35,6 @@ public sealed partial class WorkQueue
         if (Letters.Find(id) is not { } letter)
         {
             return WorkEdit.Unknown;
-        }
-
-        if (Length == 0 && letter.FailedAt == Letters.NewestAt)
-        {
-            _pausedUntil = 0;
         }
 
         Letters.Remove(letter);

@@ -102,6 +102,19 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    public void PutBack_IntoAnEmptyQueue_WaitsForThePauseOfTheReceiver()
+    {
+        Use(maxAge: null, attempts: 1);
+        Enqueue("a", Start);
+        Try(Start, WorkResult.Retry("busy", TimeSpan.FromSeconds(60)));
+
+        _queue.PutBack("a", _slots, Start + Second);
+
+        Assert.Null(_queue.Next(_slots, Start + (60 * Second) - 1));
+        Assert.Equal("a", Try(Start + (60 * Second), WorkResult.Done));
+    }
+
+    [Fact]
     public void Enqueue_IdOfADeadLetterThatIsGone_IsNewWork()
     {
         Use(maxAge: null);
