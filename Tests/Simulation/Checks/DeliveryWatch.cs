@@ -1,5 +1,6 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
 using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
 
@@ -43,11 +44,25 @@ internal sealed class DeliveryWatch(Rule rule, Cluster cluster)
         from item in _deliveries.GroupBy(delivery => (delivery.Key, delivery.Id))
         from repeated in item.SkipLast(1)
         where repeated.IsDone || repeated.Result is null
+        where rule.IsPersisted() || !HasLostItsIds(repeated, item.Last().From)
         group repeated by (repeated.Key, repeated.Silo) into repeats
-        let most = repeats.Key.Silo.IsAlive ? 0 : MostTogetherOn(repeats.Key.Silo)
+        let most = repeats.Key.Silo.IsAlive && !repeats.All(MeetsASecondOwner) ? 0 : MostTogetherOn(repeats.Key.Silo)
         where repeats.Count() > most
         let items = string.Join(", ", repeats.Select(attempt => $"{attempt.Id} at {Run.Seconds(attempt.From)}"))
         select $"{repeats.Key.Silo} delivers {items} of '{repeats.Key.Key}'. These come again, and at most {most} may";
+
+    /// <summary>A queue in memory ends with its silo. An enqueue that was sent twice then counts as new work.</summary>
+    private bool HasLostItsIds(Attempt first, long againAt)
+    {
+        var queue = BucketGrainKey.Of(rule.Id, first.Key);
+        return cluster.CrashedBuckets.Any(lost => lost.GrainKey == queue && first.From <= lost.At && lost.At <= againAt)
+            || cluster.Splits.Exists(split => split.Silo == first.Silo && split.From <= againAt);
+    }
+
+    /// <summary>A write of a silo that was declared dead ends the activation of its successor, as a crash would.</summary>
+    private bool MeetsASecondOwner(Attempt attempt) => cluster.Splits.Exists(
+        split => split.From <= attempt.To && attempt.From <= (split.Silo.EndedAt ?? long.MaxValue)
+            && split.Silo.Received.Contains(BucketGrainKey.Of(rule.Id, attempt.Key)));
 
     private IEnumerable<string> BeyondTheOtherRule()
     {
