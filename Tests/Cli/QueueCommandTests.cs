@@ -39,9 +39,9 @@ public sealed class QueueCommandTests
         Assert.Matches("1 +job-239 ", (await RunAsync("failed", "mail", "--key", "1", "-n", "120")).Output);
         Assert.Matches(" 120 dead letters", (await RunAsync("queue", "retry-failed", "mail", "0")).Output);
         await queues.EnqueueAsync("mail", "0", new("waiting", default));
-        Assert.Matches("(?s)^1 item.*120 being retried.*paused", (await RunAsync("queue", "show", "mail", "0")).Output);
-        Assert.Matches(" 1 item", (await RunAsync("queue", "clear", "mail", "0", "--yes")).Output);
-        Assert.Matches(" 240 dead letters", (await RunAsync("queue", "remove-failed", "mail", "--all-keys", "--yes")).Output);
+        Assert.Matches("(?s)^2 items.*119 being retried.*paused", (await RunAsync("queue", "show", "mail", "0")).Output);
+        Assert.Matches(" 2 items", (await RunAsync("queue", "clear", "mail", "0", "--yes")).Output);
+        Assert.Matches(" 239 dead letters", (await RunAsync("queue", "remove-failed", "mail", "--all-keys", "--yes")).Output);
 
         Task<CommandRun> RunAsync(params string[] arguments) => CommandRun.RunAsync([.. arguments, "--server", node.Addresses[0]]);
     }

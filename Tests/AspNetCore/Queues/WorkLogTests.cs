@@ -44,7 +44,7 @@ public sealed class WorkLogTests : ILogger, IWorkProcessor
             }
         }
 
-        Assert.Contains("was dropped, because its key has too many dead letters (entries left out: 42;", _lines[^1], StringComparison.Ordinal);
+        Assert.Contains("was dropped, because its retention time is over (entries left out: 42;", _lines[^1], StringComparison.Ordinal);
         _time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(WorkLog.MostEntries + 1, _lines.Count);
     }
@@ -63,9 +63,11 @@ public sealed class WorkLogTests : ILogger, IWorkProcessor
         }
 
         _time.Advance(TimeSpan.FromSeconds(3));
+        Assert.Equal((WorkLog.MostEntries, 0), (Count("has expired"), Count("was dropped")));
+        _time.Advance(Delivery.Default.Retention);
 
         Assert.Contains("Work 0 of rule mail has failed, and is tried again", _lines[0], StringComparison.Ordinal);
-        Assert.Equal((WorkLog.MostEntries, 2), (Count("has expired"), Count("was dropped")));
+        Assert.Equal(2, Count("was dropped"));
     }
 
     bool IWorkProcessor.CanProcess(Rule rule) => true;

@@ -21,7 +21,7 @@ public sealed class StoredDrainTests
     {
         var release = new TaskCompletionSource<WorkResult>();
         var worker = new Worker { Answer = (_, _) => new(release.Task) };
-        var rule = Mail with { Deliver = new() { Concurrency = 3, Timeout = TimeSpan.FromMinutes(10) } };
+        var rule = Mail with { Deliver = new() { Concurrency = 3 } };
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [rule], Processor = worker });
         await FillAsync(cluster, 0, 50, bytes: 0);
         await cluster.AdvanceUntilAsync(() => worker.Of("1").Count == 3, "three deliveries run");

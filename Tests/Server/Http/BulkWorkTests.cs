@@ -23,8 +23,8 @@ public sealed class BulkWorkTests : IAsyncLifetime
     public async Task DisposeAsync() => await _node.DisposeAsync();
 
     [Theory]
-    [InlineData("retry-failed", """ "key":"a" """, 2, 3, 5)]
-    [InlineData("retry-failed", """ "allKeys":true """, 5, 3, 5)]
+    [InlineData("retry-failed", """ "key":"a" """, 2, 3, 4)]
+    [InlineData("retry-failed", """ "allKeys":true """, 5, 3, 3)]
     [InlineData("remove-failed", """ "key":"a" """, 2, 1, 3)]
     [InlineData("remove-failed", """ "key":"" """, 0, 1, 5)]
     [InlineData("remove-failed", """ "allKeys":true """, 5, 1, 0)]
@@ -100,7 +100,8 @@ public sealed class BulkWorkTests : IAsyncLifetime
 
         var shown = await GetAsync("/v1/queues/mail/a");
 
-        Assert.Equal(200, shown.GetProperty("retrying").GetInt32());
+        Assert.Equal(1, shown.GetProperty("length").GetInt32());
+        Assert.Equal(199, shown.GetProperty("retrying").GetInt32());
         Assert.Contains("paused", shown.GetProperty("warning").GetString(), StringComparison.Ordinal);
     }
 
