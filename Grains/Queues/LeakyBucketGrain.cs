@@ -2,7 +2,6 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
-using Throttle.Core.Time;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
@@ -11,15 +10,12 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Queues;
 
 /// <summary>
-/// Holds the queued work of one client key under a <c>queue</c> rule, and drains it at the rule's rate. Each item gets a slot, an instant at
-/// which to start, when it is enqueued. The timer only wakes the grain: the time alone decides which item is due.
+/// Holds the queued work of one client key under a <c>queue</c> rule, and drains it at the rule's rate. Each item gets a slot, an
+/// instant at which to start, when it is enqueued. The timer only wakes the grain: the time alone decides which item is due.
 /// </summary>
 [GrainType("throttle-leaky-bucket")]
 internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWorkGrain, IAdoptingGrain, IGrainMigrationParticipant
 {
-    // The size at which a reply takes no further dead letter.
-    private const int ReplyBytes = WorkLimits.MaxFailedBytes;
-
     private readonly QueueContext _queues;
     private readonly DurableWork _work;
     private readonly WorkSlots _slots;
@@ -60,7 +56,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
             // The item takes the next free slot. It counts as accepted only when storage has it, if the rule is persisted.
             var answer = queue.Enqueue(item, _slots, Now, _queues.Memory.RefusalOf(_work.Resident.Rule, item.Payload.Length));
             _work.Changed();
-            if (answer.Status != WorkAnswerStatus.Full && await StoreAsync(queue, item.Id, isNew: answer.Status == WorkAnswerStatus.Queued) is { } error)
+            var isNew = answer.Status == WorkAnswerStatus.Queued;
+            if (answer.Status != WorkAnswerStatus.Full && await StoreAsync(queue, item.Id, isNew) is { } error)
             {
                 return Failed(error);
             }
@@ -71,7 +68,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
     }
 
     /// <summary>Delivers due work, or writes again after a back-off.</summary>
-    /// <remarks>The end of each turn sets the timer to <see cref="DurableWork.WakeAt"/>: the first item's slot, or the back-off's end.</remarks>
+    /// <remarks>The end of each turn sets the timer to <see cref="DurableWork.WakeAt"/>: the next slot, or the back-off's end.</remarks>
     public override void OnTimer()
     {
         using var turn = Owner.Enter();
@@ -164,28 +161,17 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
         }
 
         // Each step puts the letters of one more page in front.
-        WorkItem[] newest = [];
-        var reply = await InspectAsync(rulesVersion, FindOverduePage, queue => Prepend(queue.ListFailed()), cancellationToken);
+        var newest = new LetterReply();
+        var reply = await InspectAsync(rulesVersion, FindOverduePage, queue => newest.Prepend(queue.ListFailed()), cancellationToken);
         var count = reply.Failed;
-        while (reply.Outcome == WorkOutcome.Done && HasRoom() && FindPage() is not null)
+        while (reply.Outcome == WorkOutcome.Done && newest.HasRoom && FindPage() is not null)
         {
-            reply = await InspectAsync(rulesVersion, FindPage, _ => Prepend(FindPage()?.Letters ?? []), cancellationToken);
+            reply = await InspectAsync(rulesVersion, FindPage, _ => newest.Prepend(FindPage()?.Letters ?? []), cancellationToken);
         }
 
         return reply with { Failed = count };
 
-        long FirstAt() => newest is [var first, ..] ? first.FailedAt : Ticks.Never;
-
-        LetterPage? FindPage() => _work.StoredLetters?.FindBefore(FirstAt());
-
-        bool HasRoom() => newest.Length < WorkLimits.MaxFailed && newest.Sum(letter => letter.Bytes) < ReplyBytes;
-
-        WorkItem[] Prepend(IEnumerable<WorkItem> older)
-        {
-            var letters = older.Where(letter => letter.FailedAt < FirstAt()).Concat(newest).TakeLast(WorkLimits.MaxFailed);
-            newest = [.. FillReply(letters.Reverse()).Reverse()];
-            return newest;
-        }
+        LetterPage? FindPage() => _work.StoredLetters?.FindBefore(newest.OldestAt);
     }
 
     public ValueTask<QueueReply> ReadFailedAsync(long failedAfter, long rulesVersion, CancellationToken cancellationToken)
@@ -194,8 +180,11 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
 
         LetterPage? FindPage() => _work.StoredLetters?.FindAfter(failedAfter);
 
-        IEnumerable<WorkItem> ListNext(WorkQueue queue) =>
-            FillReply(FindPage()?.Letters.Where(letter => letter.FailedAt > failedAfter) ?? queue.Letters.ListRecent(failedAfter));
+        IEnumerable<WorkItem> ListNext(WorkQueue queue)
+        {
+            var stored = FindPage()?.Letters.Where(letter => letter.FailedAt > failedAfter);
+            return LetterReply.TakeFitting(stored ?? queue.Letters.ListRecent(failedAfter));
+        }
     }
 
     public async ValueTask<WorkReply> WakeAsync(long rulesVersion, CancellationToken cancellationToken)
@@ -247,18 +236,9 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
     private static QueueReply QueueReplyOf(WorkReply reply) =>
         new() { Outcome = reply.Outcome, Reason = reply.Reason, RulesVersion = reply.RulesVersion };
 
-    private static IEnumerable<WorkItem> FillReply(IEnumerable<WorkItem> letters)
-    {
-        var bytes = 0;
-        foreach (var letter in letters.TakeWhile(_ => bytes < ReplyBytes))
-        {
-            bytes += letter.Bytes;
-            yield return letter;
-        }
-    }
-
     /// <summary>
-    /// Stores accepted work. If this fails, new work leaves the queue again. But if its caller has repeated the call meanwhile, the last call decides.
+    /// Stores accepted work. If this fails, new work leaves the queue again. But if its caller has repeated the call meanwhile,
+    /// the last call decides.
     /// </summary>
     /// <returns>The reason for a failure, or null.</returns>
     private async Task<Failure?> StoreAsync(WorkQueue queue, string id, bool isNew)
@@ -304,7 +284,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
     {
         while (_work.MayHaveRecord)
         {
-            if (await Owner.RunOrJoinLoadAsync(_ => _work.AdoptRecordAsync()).InTimeAsync(Context.Silo, CancellationToken.None) is { } error)
+            var adopting = Owner.RunOrJoinLoadAsync(_ => _work.AdoptRecordAsync());
+            if (await adopting.InTimeAsync(Context.Silo, CancellationToken.None) is { } error)
             {
                 return Failed(error);
             }
@@ -392,10 +373,12 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
     }
 
     /// <summary>Loads the bucket and its work, and begins to use the queue without an await in between.</summary>
-    private async ValueTask<WorkReply> UseAsync(long rulesVersion, Func<WorkQueue, Task<WorkReply>> use, CancellationToken cancellationToken)
+    private async ValueTask<WorkReply> UseAsync(
+        long rulesVersion, Func<WorkQueue, Task<WorkReply>> use, CancellationToken cancellationToken)
     {
         using var call = Admit();
-        var (used, failure) = await Owner.ExecuteAsync(new(rulesVersion), _ => _work.UsableQueue is { } queue ? use(queue) : null, cancellationToken);
+        var (used, failure) = await Owner.ExecuteAsync(
+            new(rulesVersion), _ => _work.UsableQueue is { } queue ? use(queue) : null, cancellationToken);
         if (failure is { } failed)
         {
             var outcome = failed.Status == BucketStatus.Stale ? WorkOutcome.Stale : WorkOutcome.Failed;
@@ -405,7 +388,8 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
         return used is null ? Reply(Owner.Key.Rule?.Limit is QueueSpec ? WorkOutcome.IsOff : WorkOutcome.NoQueue) : await used;
     }
 
-    private WorkReply Reply(WorkOutcome outcome, string? reason = null) => new() { Outcome = outcome, Reason = reason, RulesVersion = RulesVersion };
+    private WorkReply Reply(WorkOutcome outcome, string? reason = null) =>
+        new() { Outcome = outcome, Reason = reason, RulesVersion = RulesVersion };
 
     private WorkReply Failed(Failure error) => Reply(WorkOutcome.Failed, error.ToString());
 }

@@ -19,8 +19,8 @@ internal sealed class FailedWorkEndpoint(IWorkQueues queues, IRules rules)
     private const int PageBytes = 1 << 20;
 
     // A page of a rule does not split a key of up to this size, for callers that pass the last key as after.
-    private const int WholeKeyItems = 100;
-    private const int WholeKeyBytes = 512 << 10;
+    private const int WholeKeyItems = WorkLimits.MaxFailed;
+    private const int WholeKeyBytes = WorkLimits.MaxFailedBytes;
 
     /// <summary>Adds the endpoints to the server's routes.</summary>
     public static void Map(IEndpointRouteBuilder routes, IWorkQueues queues, IRules rules)
