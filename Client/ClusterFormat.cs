@@ -110,7 +110,11 @@ internal sealed partial class ClusterFormat(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Error, "A silo that reads only format {Format} has joined a cluster that has used format {Before}. It may lose data that was stored since. Upgrade it")]
+    [LoggerMessage(
+        1,
+        LogLevel.Error,
+        "A silo that reads only format {Format} has joined a cluster that has used format {Before}. "
+            + "It may lose data that was stored since. Upgrade it")]
     private static partial void LogOlderSilo(ILogger log, int format, int before);
 
     private sealed record Seen(ClusterManifest? Manifest, ClusterMembershipSnapshot? Members, int Format);

@@ -80,7 +80,11 @@ public sealed record Delivery
                 (d, v) => d with { Attempts = (int)Math.Clamp(v, int.MinValue, int.MaxValue) },
                 "How often delivery is tried, the first time included."),
             new Field<Delivery, long>(
-                "backoff", new DurationKind(MinBackoffTicks, MaxBackoffTicks), d => d.BackoffTicks, (d, v) => d with { BackoffTicks = v }, "The time before the second attempt; it doubles, up to an hour."),
+                "backoff",
+                new DurationKind(MinBackoffTicks, MaxBackoffTicks),
+                d => d.BackoffTicks,
+                (d, v) => d with { BackoffTicks = v },
+                "The time before the second attempt; it doubles, up to an hour."),
             new Field<Delivery, long>(
                 "concurrency",
                 new NumberKind(1, MaxConcurrency),

@@ -11,7 +11,8 @@ namespace Throttle.Grains.Hosting;
 /// Warns once of each rule with a URL that no processor of this silo accepts. Its queues can come here from a server, with work that is already
 /// accepted. A queue without a URL may only serve callers that wait in line, so it gets no warning.
 /// </summary>
-internal sealed partial class ProcessorCheck(QueueContext context, ClusterRules rules, ILogger<ProcessorCheck> log) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed partial class ProcessorCheck(QueueContext context, ClusterRules rules, ILogger<ProcessorCheck> log)
+    : ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly HashSet<string> _checked = new(StringComparer.Ordinal);
 

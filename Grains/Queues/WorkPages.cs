@@ -5,8 +5,8 @@ using Throttle.Grains.Storage;
 namespace Throttle.Grains.Queues;
 
 /// <summary>
-/// Stores the middle of a long queue on pages, so that a write does not grow with the queue. The record holds the first items, which change with
-/// each attempt, the ranges of pages that follow them, and the newest items. Use it only on the grain's scheduler.
+/// Stores the middle of a long queue on pages, so that a write does not grow with the queue. The record holds the first items, which
+/// change with each attempt, the ranges of pages that follow them, and the newest items. Use it only on the grain's scheduler.
 /// </summary>
 /// <remarks>The items behind the front never change, and keep their order. So a stored item is recognized by its reference.</remarks>
 internal sealed class WorkPages(SiloContext context, GrainId owner)
@@ -71,7 +71,8 @@ internal sealed class WorkPages(SiloContext context, GrainId owner)
         record.Tail = _ranges.Count == 0 ? null : Wires(unpaged, queue.Length);
         record.DroppedPages = PageNumbers.ToRuns(Store.Dropped);
 
-        WorkItemWire[] Wires(int start, int end) => [.. Enumerable.Range(start, end - start).Select(place => WorkItemWire.From(queue.Line[place]))];
+        WorkItemWire[] Wires(int start, int end) =>
+            [.. Enumerable.Range(start, end - start).Select(place => WorkItemWire.From(queue.Line[place]))];
     }
 
     private static IEnumerable<(long Page, int Start, int Count)> RangesOf(WorkRecord record) => (record.Pages ?? []).Chunk(3).Select(
