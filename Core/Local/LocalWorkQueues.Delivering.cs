@@ -47,7 +47,7 @@ public sealed partial class LocalWorkQueues
     {
         while (rule is not null)
         {
-            var attempt = await _attempt.PrepareAsync(rule, queue.Name.Key, queue.Preparing!.Token).ConfigureAwait(false);
+            var attempt = await _attempt.PrepareAsync(rule, queue.Name.Key, queue.Work.Pace, queue.Preparing!.Token).ConfigureAwait(false);
             var startedAt = _clock.Now;
             if (Start(queue, isReady: attempt is not null) is not { } item)
             {

@@ -99,6 +99,14 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
         return Math.Max(0, headroom - grant.Remaining) * interval;
     }
 
+    private static string? ObstacleOf(Decision decision) => decision switch
+    {
+        { Error: not null } => "That rule cannot answer at the moment.",
+        { IsAllowed: false, NeverFits: true, Rule.Limit: CreditsSpec } => $"That rule refuses them: the balance is {decision.Remaining}.",
+        { IsAllowed: false, NeverFits: true } => $"That rule refuses them: {decision.NoWaitHelps}.",
+        _ => null,
+    };
+
     private async Task AdmitNextAsync(LineName name, Line line, long restTicks)
     {
         if (restTicks > 0)
@@ -121,7 +129,7 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
     {
         for (var refusals = 0; ;)
         {
-            var decision = await TryAcquireAsync(request, token).ConfigureAwait(false);
+            var decision = await TryAcquireAsync(request, attempt, token).ConfigureAwait(false);
 
             // Work can wait, so a rule that fails open lets nothing pass here.
             if (decision is { IsAllowed: true, Error: null })
@@ -160,15 +168,18 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
     }
 
     /// <returns>Null if the request cannot be made, as when its rule was just removed.</returns>
-    private async ValueTask<Decision?> TryAcquireAsync(ThrottleRequest request, CancellationToken token)
+    private async ValueTask<Decision?> TryAcquireAsync(ThrottleRequest request, PreparedAttempt attempt, CancellationToken token)
     {
         try
         {
-            return await throttle().AcquireAsync(request, token).ConfigureAwait(false);
+            var decision = await throttle().AcquireAsync(request, token).ConfigureAwait(false);
+            attempt.Pace?.Obstacle = ObstacleOf(decision);
+            return decision;
         }
-        catch (Exception)
+        catch (Exception e)
         {
             token.ThrowIfCancellationRequested();
+            attempt.Pace?.Obstacle = $"That rule cannot be asked: {e.GetType().Name}: {e.Message}";
             return null;
         }
     }

@@ -14,6 +14,13 @@ internal sealed class DeliveryPace
     private RuleTimes? _ofRule;
     private string _key = "";
 
+    /// <summary>Why the other rule gives no permit and names no time; else null. The thread that prepares a start sets it.</summary>
+    public string? Obstacle
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     private long DeliveryTicks => _deliveries.Mean ?? _ofRule?.Guess(_key) ?? 0;
 
     private long PreparationTicks => _preparations.Mean ?? 0;
@@ -44,7 +51,11 @@ internal sealed class DeliveryPace
     public void AddPreparation(long ticks) => _preparations.Add(ticks);
 
     /// <summary>Forgets those times after an idle spell, in which the other rule may have refilled.</summary>
-    public void ForgetPreparations() => _preparations.Clear();
+    public void ForgetPreparations()
+    {
+        _preparations.Clear();
+        Obstacle = null;
+    }
 
     /// <summary>Returns the ticks that a new item waits for the items in front, however fast the drain is.</summary>
     public long WaitBehind(int waiting, int delivering, int concurrency)

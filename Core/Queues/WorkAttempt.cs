@@ -47,7 +47,7 @@ public sealed class WorkAttempt
     /// <returns>The result, or null when the process is stopping, which does not count as a failure of the work.</returns>
     public async ValueTask<WorkResult?> MakeAsync(Rule rule, string key, WorkItem item, CancellationToken stopping)
     {
-        var attempt = await PrepareAsync(rule, key, stopping).ConfigureAwait(false);
+        var attempt = await PrepareAsync(rule, key, pace: null, stopping).ConfigureAwait(false);
         return attempt is null ? null : await attempt.RunAsync(item, stopping).ConfigureAwait(false);
     }
 
@@ -61,9 +61,9 @@ public sealed class WorkAttempt
 
     /// <summary>Waits until an attempt can start at once. It does not throw.</summary>
     /// <returns>Null if the wait was cancelled or given up.</returns>
-    internal async Task<PreparedAttempt?> PrepareAsync(Rule rule, string key, CancellationToken cancellationToken)
+    internal async Task<PreparedAttempt?> PrepareAsync(Rule rule, string key, DeliveryPace? pace, CancellationToken cancellationToken)
     {
-        var attempt = new PreparedAttempt(rule, key, _openScope, _time);
+        var attempt = new PreparedAttempt(rule, key, _openScope, _time) { Pace = pace };
         try
         {
             if (GateOf(rule) is { } gate)

@@ -118,6 +118,10 @@ public sealed partial class WorkQueue
             Slots.NoteStart(now);
             Pace.AddPreparation(now - preparation.Since);
         }
+        else if (ExplainObstacle() is { } obstacle)
+        {
+            OnSlow?.Invoke(obstacle);
+        }
 
         _preparation = null;
     }

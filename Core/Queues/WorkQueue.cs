@@ -188,7 +188,7 @@ public sealed partial class WorkQueue
     public WorkStatus Inspect(long now)
     {
         var head = Length > 0 ? Line[0] : null;
-        var isNextKnown = Waiting > 0 && !_delivery.Paused && Delivering < _delivery.Concurrency;
+        var isNextKnown = Waiting > 0 && !_delivery.Paused && Pace.Obstacle is null && Delivering < _delivery.Concurrency;
         return new()
         {
             Length = Length,
@@ -310,6 +310,11 @@ public sealed partial class WorkQueue
             return "The receiver has asked for a pause; a reset of the key ends it.";
         }
 
+        if (ExplainObstacle() is { } obstacle)
+        {
+            return obstacle;
+        }
+
         var isGateSlower = Gate.LeastTicksFor(Waiting + 1) > (Int128)Waiting * _spec.IntervalTicks;
         if (isGateSlower || Gate.ClosedUntil > now || now - _preparation?.Since > PreparationLeeway)
         {
@@ -318,6 +323,9 @@ public sealed partial class WorkQueue
 
         return Waiting > 0 ? Pace.Explain(_spec, _delivery) : null;
     }
+
+    private string? ExplainObstacle() =>
+        Waiting > 0 && Pace.Obstacle is { } obstacle ? $"{DeliveryPace.ExplainPreparation(_delivery)} {obstacle}" : null;
 
     /// <summary>Returns when a new item will start, whose slot was just added.</summary>
     private long EstimateStart(long now)

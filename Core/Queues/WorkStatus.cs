@@ -24,7 +24,7 @@ public readonly record struct WorkStatus
     /// <summary>Whether the first item is being delivered.</summary>
     public bool IsDelivering { get; init; }
 
-    /// <summary>The ticks until the next delivery; null when the queue is empty, or when it depends on the current delivery.</summary>
+    /// <summary>The ticks until the next delivery; null when the queue is empty, or when the time is unknown, as in a delivery.</summary>
     public long? NextDeliveryTicks { get; init; }
 
     /// <summary>The number of permanently failed items.</summary>

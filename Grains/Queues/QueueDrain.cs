@@ -143,7 +143,8 @@ internal sealed class QueueDrain(BucketOwner owner, DurableWork work, WorkSlots 
         }
 
         var key = work.Resident.Key;
-        return await RunOutsideAsync(() => attempts.PrepareAsync(rule, key, token));
+        var pace = queue.Pace;
+        return await RunOutsideAsync(() => attempts.PrepareAsync(rule, key, pace, token));
     }
 
     /// <returns>The item to deliver; null if none may go any more.</returns>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
@@ -14,6 +15,7 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly Worker _worker = new();
+    private readonly ConcurrentQueue<string> _logged = new();
     private ThrottleCluster? _cluster;
     private LocalThrottle? _local;
     private VirtualTimeProvider _time = new(new DateTimeOffset(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
@@ -26,7 +28,7 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
         if (durability is null)
         {
             _local = new([], new LocalThrottleOptions { TimeProvider = _time });
-            _queues = new LocalWorkQueues(_local, _worker);
+            _queues = new LocalWorkQueues(_local, _worker) { OnSlow = (_, reason) => _logged.Enqueue(reason) };
             return;
         }
 
@@ -162,6 +164,28 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
 
         await RunUntilAsync(() => _worker.Of("a").Count == 3, Second);
         Assert.Equal(["0", "1", "3"], _worker.Of("a"));
+    }
+
+    [Theory]
+    [InlineData(true, "nothing is allowed")]
+    [InlineData(false, "the balance is 0")]
+    public async Task OtherRule_ThatNoWaitOpens_IsExplained_UntilItAllows(bool isBlock, string cause)
+    {
+        var closed = isBlock ? LimitBy.Block("paid") : LimitBy.Credits("paid", max: 10, initial: 0, "user");
+        await UseAsync(new() { CountsAgainst = "paid" }, other: closed);
+        await FillAsync(2, "a");
+
+        await UntilAsync("a", status => status.Warning?.Contains(cause, StringComparison.Ordinal) == true);
+        Assert.Null((await _queues.InspectAsync("mail", "a")).NextDeliveryTicks);
+        if (_local is not null)
+        {
+            await RunUntilAsync(() => !_logged.IsEmpty, Second);
+            Assert.Contains(cause, _logged.First(), StringComparison.Ordinal);
+        }
+
+        await UseAsync(new() { CountsAgainst = "paid" }, other: closed with { Mode = RuleMode.Shadow });
+        await RunUntilAsync(() => _worker.Of("a").Count == 2, Second);
+        await UntilAsync("a", status => status is { Length: 0, Failed: 0, Warning: null });
     }
 
     [Fact]
