@@ -105,7 +105,17 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
             return new(WorkAnswer.Full(noRoom, Ticks.PerSecond));
         }
 
-        return new(Use(rule, key, (queue, now) => queue.Work.Enqueue(work, queue, now, noRoom)));
+        var hasGate = rule.Deliver?.CountsAgainst is not null;
+        var stale = hasGate ? Use(rule, key, static (queue, now) => queue.Work.NeedsNewReading(now) ? queue.Work.Pace : null) : null;
+        return stale is null ? new(Enqueue()) : RefreshAndEnqueueAsync(stale);
+
+        WorkAnswer Enqueue() => Use(rule, key, (queue, now) => queue.Work.Enqueue(work, queue, now, noRoom));
+
+        async ValueTask<WorkAnswer> RefreshAndEnqueueAsync(DeliveryPace pace)
+        {
+            await _attempt.Gate!.RefreshAsync(rule, key, pace, cancellationToken).ConfigureAwait(false);
+            return Enqueue();
+        }
     }
 
     /// <inheritdoc/>

@@ -38,6 +38,26 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
         }
     }
 
+    /// <summary>Looks at the bucket before work is refused because of it. It may have been reset or raised since its last answer.</summary>
+    public async Task RefreshAsync(Rule rule, string key, DeliveryPace pace, CancellationToken cancellationToken)
+    {
+        var request = RequestOf(rule, key) with { MaxWait = TimeSpan.Zero };
+        if (FindRule(request) is not { } other)
+        {
+            return;
+        }
+
+        var askedAt = clock.Now;
+        var decision = await throttle().PeekAsync(request, cancellationToken).ConfigureAwait(false);
+        var reading = GateReading.Of(decision, askedAt, isPeek: true);
+        pace.Reading = reading;
+        var name = LineOf(rule, other, request);
+        lock (_lines)
+        {
+            _lines.GetValueOrDefault(name)?.ClosedUntil = reading is { Left: 0 } ? reading.MoreAt : 0;
+        }
+    }
+
     /// <summary>Waits until an attempt has a permit, and has entered its processor.</summary>
     /// <returns>False, after a pause, if no wait helps, as with a blocked key or an empty balance.</returns>
     public async Task<bool> PassAsync(Rule rule, string key, PreparedAttempt attempt, CancellationToken cancellationToken)
@@ -172,7 +192,9 @@ internal sealed class AttemptGate(Func<IThrottle> throttle, IRules rules, TimePr
     {
         try
         {
+            var askedAt = clock.Now;
             var decision = await throttle().AcquireAsync(request, token).ConfigureAwait(false);
+            attempt.Pace?.Reading = GateReading.Of(decision, askedAt, isPeek: false);
             attempt.Pace?.Obstacle = ObstacleOf(decision);
             return decision;
         }

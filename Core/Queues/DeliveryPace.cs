@@ -21,6 +21,13 @@ internal sealed class DeliveryPace
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>The last answer of that rule, or null. Any thread can set it.</summary>
+    public GateReading? Reading
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     private long DeliveryTicks => _deliveries.Mean ?? _ofRule?.Guess(_key) ?? 0;
 
     private long PreparationTicks => _preparations.Mean ?? 0;

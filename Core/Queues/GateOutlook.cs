@@ -12,19 +12,22 @@ internal readonly record struct GateOutlook(long ClosedUntil, LimiterSpec? Limit
     /// <summary>Returns the ticks that so many attempts take at least, even if the bucket is full.</summary>
     public long LeastTicksFor(int attempts)
     {
-        // A window or a refill can begin in the next moment, and then gives a second quota.
-        var quotasAtOnce = Limit switch
-        {
-            SlidingLogSpec or GcraSpec => 1,
-            TokenBucketSpec or FixedWindowSpec or SlidingWindowSpec => 2,
-            _ => 0,
-        };
-        if (quotasAtOnce == 0 || Limit!.Quota is not { Permits: > 0 } quota)
+        if (Limit?.Quota is not { Permits: > 0 } quota || attempts <= quota.Permits)
         {
             return 0;
         }
 
-        var delayed = Math.Max(0, attempts - (quotasAtOnce * quota.Permits));
-        return Ticks.Saturate(delayed * quota.WindowTicks / quota.Permits);
+        var furtherQuotas = (attempts - 1) / quota.Permits;
+        var ticks = Limit switch
+        {
+            TokenBucketSpec or GcraSpec or LeakyBucketSpec or SlidingWindowSpec =>
+                (attempts - quota.Permits) * quota.WindowTicks / quota.Permits,
+            SlidingLogSpec => furtherQuotas * quota.WindowTicks,
+
+            // The next window can begin in the next moment.
+            FixedWindowSpec => (furtherQuotas - 1) * quota.WindowTicks,
+            _ => 0,
+        };
+        return Ticks.Saturate(ticks);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class PreparedAttempt(Rule rule, string key, Func<IProcessorScop
     /// <summary>The permit of the rule that <see cref="Delivery.CountsAgainst"/> names, or null.</summary>
     public AttemptPermit? Permit { get; set; }
 
-    /// <summary>Learns why that rule gives no permit; null outside of an engine.</summary>
+    /// <summary>Learns the answers of that rule; null outside of an engine.</summary>
     public DeliveryPace? Pace { get; init; }
 
     /// <summary>Whether <see cref="EnterAsync"/> has ended since the last <see cref="GiveUpAsync"/>.</summary>

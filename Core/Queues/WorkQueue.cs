@@ -133,6 +133,9 @@ public sealed partial class WorkQueue
         return answer;
     }
 
+    /// <summary>Whether the last answers of the other rule would get new work refused. The owner then asks that rule again.</summary>
+    internal bool NeedsNewReading(long now) => GateOpensAt(now) - now > _spec.MaxAgeTicks;
+
     /// <summary>
     /// Changes the numbers of the queue, as its bucket has done. Items beyond the new capacity stay queued. With another drain, the next call
     /// that has the bucket gives the slots back, and takes new ones.
@@ -265,7 +268,7 @@ public sealed partial class WorkQueue
         Slots.Line.Add(decision.Grant.ValidAt);
         item = item with { DueAt = EstimateStart(now) };
         var lateTicks = item.DueAt - item.LatestSlot(_spec.MaxAgeTicks);
-        var isGateClosed = Gate.ClosedUntil > now;
+        var isGateClosed = GateOpensAt(now) > now;
         if (lateTicks > 0 && (Length > 0 || isGateClosed))
         {
             Slots.GiveBackSurplus(slots, WantedSlots, now);
@@ -315,8 +318,10 @@ public sealed partial class WorkQueue
             return obstacle;
         }
 
-        var isGateSlower = Gate.LeastTicksFor(Waiting + 1) > (Int128)Waiting * _spec.IntervalTicks;
-        if (isGateSlower || Gate.ClosedUntil > now || now - _preparation?.Since > PreparationLeeway)
+        var drainTicks = (Int128)Waiting * _spec.IntervalTicks;
+        var isGateSlower = Gate.LeastTicksFor(Waiting + 1) > drainTicks;
+        var isGateClosed = Gate.ClosedUntil > now || GateOpensAt(now) - now > drainTicks + _spec.IntervalTicks;
+        if (isGateSlower || isGateClosed || now - _preparation?.Since > PreparationLeeway)
         {
             return DeliveryPace.ExplainPreparation(_delivery);
         }
@@ -334,8 +339,20 @@ public sealed partial class WorkQueue
         var start = Math.Max(now, Math.Max(HeldUntil, blockedUntil));
         var byDrain = Slots.LastAt(WantedSlots + 1, start);
         var byReceiver = Ticks.Add(start, Pace.WaitBehind(Waiting, Delivering, _delivery.Concurrency));
-        var byGate = Ticks.Add(start, Gate.LeastTicksFor(Waiting + 1));
+        var byGate = Math.Max(GateOpensAt(now), Ticks.Add(start, Gate.LeastTicksFor(Waiting + 1)));
         return Math.Max(byDrain, Math.Max(byReceiver, byGate));
+    }
+
+    /// <summary>Returns the earliest instant at which a new item can pass the other rule, by that rule's last answers.</summary>
+    private long GateOpensAt(long now)
+    {
+        if (Pace.Reading is not { } reading || reading.Limit != Gate.Limit)
+        {
+            return Gate.ClosedUntil;
+        }
+
+        // The start that is being prepared may have its permit already.
+        return Math.Max(Gate.ClosedUntil, reading.EarliestFor(WantedSlots + 1, now));
     }
 
     private long NextGoesAt(long now)

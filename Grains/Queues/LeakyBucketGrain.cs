@@ -44,7 +44,21 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
         ArgumentNullException.ThrowIfNull(work);
         var item = work.ToWork();
         Owner.Key.Check(rulesVersion);
-        return UseAsync(rulesVersion, () => _work.StoredLetters?.FindUnread(item.Id), EnqueueAsync, cancellationToken);
+        return UseAsync(rulesVersion, FindPage, RefreshAndEnqueueAsync, cancellationToken);
+
+        LetterPage? FindPage() => _work.StoredLetters?.FindUnread(item.Id);
+
+        async Task<WorkReply> RefreshAndEnqueueAsync(WorkQueue queue)
+        {
+            _work.FollowLimit();
+            if (!queue.NeedsNewReading(Now))
+            {
+                return await EnqueueAsync(queue);
+            }
+
+            await _drain.RefreshGateAsync(queue, cancellationToken);
+            return await UseAsync(rulesVersion, FindPage, EnqueueAsync, cancellationToken);
+        }
 
         async Task<WorkReply> EnqueueAsync(WorkQueue queue)
         {

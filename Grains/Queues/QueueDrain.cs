@@ -59,6 +59,17 @@ internal sealed class QueueDrain(BucketOwner owner, DurableWork work, WorkSlots 
         Continue();
     }
 
+    /// <summary>Gives the queue the present state of the rule that its deliveries count against.</summary>
+    public async Task RefreshGateAsync(WorkQueue queue, CancellationToken cancellationToken)
+    {
+        RequestContext.Clear();
+        var rule = owner.Key.Rule!;
+        var key = work.Resident.Key;
+        var pace = queue.Pace;
+        await Task.Run(() => attempts.Gate!.RefreshAsync(rule, key, pace, cancellationToken), cancellationToken);
+        work.FollowLimit();
+    }
+
     /// <summary>Interrupts the deliveries, because the activation ends.</summary>
     public async Task StopAsync(bool waitsForDeliveries)
     {

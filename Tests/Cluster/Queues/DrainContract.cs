@@ -150,8 +150,10 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
     [Fact]
     public async Task OtherRule_WithAUsedUpQuota_HoldsOnlyThatKey_WhoseItemsCanBeCancelled()
     {
-        await UseAsync(new() { CountsAgainst = "daily" }, other: LimitBy.FixedWindow("daily", 2, "1d", "user"));
+        var daily = LimitBy.FixedWindow("daily", 2, "1d", "user");
+        await UseAsync(new() { CountsAgainst = "daily", Paused = true }, other: daily);
         await FillAsync(4, "a");
+        await UseAsync(new() { CountsAgainst = "daily" }, other: daily);
         await RunUntilAsync(() => _worker.Of("a").Count == 2, Second);
         await FillAsync(2, "b");
         await RunUntilAsync(() => _worker.Of("b").Count == 2, Second);
@@ -208,6 +210,64 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
         await FillAsync(20, "a");
 
         Assert.Equal(WorkAnswerStatus.Full, (await _queues.EnqueueAsync("mail", "a", new("late", default))).Status);
+    }
+
+    [Theory]
+    [InlineData("fixed-window", 1)]
+    [InlineData("fixed-window", 5)]
+    [InlineData("token-bucket", 1)]
+    [InlineData("token-bucket", 3)]
+    [InlineData("gcra", 3)]
+    [InlineData("leaky-bucket", 3)]
+    public async Task OtherRule_ThatIsPartlyUsed_GetsExactlyTheRestAccepted(string algorithm, int used)
+    {
+        var daily = algorithm switch
+        {
+            "fixed-window" => LimitBy.FixedWindow("daily", 5, "1d"),
+            "token-bucket" => LimitBy.TokenBucket("daily", 5, "5/d"),
+            "leaky-bucket" => LimitBy.LeakyBucket("daily", 5, "5/d"),
+            _ => LimitBy.Gcra("daily", "5/d", 5),
+        };
+        await UseAsync(new() { CountsAgainst = "daily" }, other: daily);
+        await FillAsync(used, "a");
+        await RunUntilAsync(() => _worker.Of("a").Count == used, TimeSpan.FromMilliseconds(10));
+        await UseAsync(new() { CountsAgainst = "daily", Paused = true }, other: daily);
+
+        var answers = new List<WorkAnswer>();
+        foreach (var id in Ids(12))
+        {
+            answers.Add(await _queues.EnqueueAsync("mail", "a", new($"new-{id}", default)));
+        }
+
+        Assert.Equal(5 - used, answers.Count(answer => answer.IsAccepted));
+        Assert.True(answers[^1].RetryAfterTicks > 3 * TimeSpan.TicksPerHour);
+    }
+
+    [Theory]
+    [InlineData(true, "a")]
+    [InlineData(true, "new")]
+    [InlineData(false, "a")]
+    [InlineData(false, "new")]
+    public async Task OtherRule_ThatWasJustResetOrRaised_GetsNoWorkRefused(bool isReset, string key)
+    {
+        var daily = LimitBy.FixedWindow("daily", 2, "1d");
+        await UseAsync(new() { CountsAgainst = "daily" }, other: daily);
+        await Throttle.AcquireAsync(new([]) { Rule = "daily", Cost = 2 });
+        await FillAsync(1, "a");
+        await UntilAsync("a", status => status.NextDeliveryTicks > TimeSpan.TicksPerHour);
+        Assert.Equal(WorkAnswerStatus.Full, (await _queues.EnqueueAsync("mail", key, new("late", default))).Status);
+
+        if (isReset)
+        {
+            await Throttle.ResetAsync("daily", "");
+        }
+        else
+        {
+            await UseAsync(new() { CountsAgainst = "daily" }, other: LimitBy.FixedWindow("daily", 200, "1d"));
+        }
+
+        Assert.Equal(WorkAnswerStatus.Queued, (await _queues.EnqueueAsync("mail", key, new("late", default))).Status);
+        await RunUntilAsync(() => _worker.Of(key).Contains("late"), Second);
     }
 
     [Fact]
