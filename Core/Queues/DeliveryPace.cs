@@ -7,12 +7,16 @@ namespace Throttle.Core.Queues;
 /// <summary>Measures how fast the deliveries of one key really go, for honest answers to new work.</summary>
 internal sealed class DeliveryPace
 {
+    // If the first delivery after an idle spell is this many times faster than those before, they no longer count.
+    private const int RecoveryFactor = 4;
+
     private readonly RecentTimes _deliveries = new(mostSamples: 16);
 
     // Under a rule with windows, only one start in many waits.
     private readonly RecentTimes _preparations = new(mostSamples: 256);
     private RuleTimes? _ofRule;
     private string _key = "";
+    private bool _wasIdle;
 
     /// <summary>Why the other rule gives no permit and names no time; else null. The thread that prepares a start sets it.</summary>
     public string? Obstacle
@@ -47,6 +51,14 @@ internal sealed class DeliveryPace
     /// <summary>Counts a successful delivery. Failures say nothing about a receiver that works.</summary>
     public void AddDelivery(long ticks)
     {
+        var hasRecovered = _wasIdle && ticks < DeliveryTicks / RecoveryFactor;
+        _wasIdle = false;
+        if (hasRecovered)
+        {
+            _deliveries.Clear();
+            _ofRule?.Note(_key, ticks);
+        }
+
         _deliveries.Add(ticks);
         if (_deliveries.Mean is { } mean)
         {
@@ -57,9 +69,10 @@ internal sealed class DeliveryPace
     /// <summary>Counts the time from the use of a slot to the start of its delivery.</summary>
     public void AddPreparation(long ticks) => _preparations.Add(ticks);
 
-    /// <summary>Forgets those times after an idle spell, in which the other rule may have refilled.</summary>
-    public void ForgetPreparations()
+    /// <summary>Notes an idle spell, in which the other rule may have refilled, and the receiver may have recovered.</summary>
+    public void NoteIdleSpell()
     {
+        _wasIdle = true;
         _preparations.Clear();
         Obstacle = null;
     }

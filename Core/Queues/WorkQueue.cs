@@ -262,7 +262,7 @@ public sealed partial class WorkQueue
 
         if (Length == 0)
         {
-            Pace.ForgetPreparations();
+            Pace.NoteIdleSpell();
         }
 
         Slots.Line.Add(decision.Grant.ValidAt);

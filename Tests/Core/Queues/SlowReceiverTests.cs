@@ -118,6 +118,26 @@ public sealed class SlowReceiverTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Admission_AfterTheReceiverHasRecovered_ForgetsItsSlowSpell(bool hasLeftMemory)
+    {
+        var bench = new QueueBench("25/s", new(), maxAgeSeconds: 10) { DeliveryTime = Slow };
+        bench.Enqueue(10);
+        bench.Run(60);
+        bench.Queue = hasLeftMemory ? new((QueueSpec)bench.Rule.Limit) : bench.Queue;
+        bench.DeliveryTime = Slow / 100;
+        bench.Enqueue(1);
+        bench.Run(1);
+
+        var answers = bench.Enqueue(200);
+        bench.Run(20);
+
+        Assert.All(answers, answer => Assert.True(answer.IsAccepted));
+        Assert.Equal(211, bench.Starts.Count);
+    }
+
+    [Theory]
     [InlineData(2, 200)]
     [InlineData(3, 34)]
     public void Admission_OfANewKey_BelievesOnlySeveralSlowKeys(int slowKeys, int accepted)
