@@ -18,7 +18,9 @@ public sealed class KeyCostTests
     public async Task RareKey_OnAServerWithData_CostsNoMoreBytesThanItsBudget(string what, int keys, int optimized, int inDebug)
     {
         var budget = IsDebug ? inDebug : optimized;
-        await using var run = TestProcess.Start("dotnet", FaultTests.Harness, "key-cost", what, $"{keys}");
+
+        // Code that is not optimized yet allocates more, and a busy machine optimizes it later.
+        await using var run = TestProcess.StartOptimized("dotnet", FaultTests.Harness, "key-cost", what, $"{keys}");
 
         Assert.True(await run.WaitForExitAsync() == 0, run.Error);
         Assert.InRange(double.Parse(run.Output.TrimEnd().Split('\n')[^1], CultureInfo.InvariantCulture), budget / 2, budget);

@@ -81,6 +81,14 @@ public sealed class TestProcess : IAsyncDisposable
         return new(start);
     }
 
+    /// <summary>As <see cref="Start"/>, for a .NET program whose methods are optimized before their first call.</summary>
+    public static TestProcess StartOptimized(string program, params IEnumerable<string> arguments)
+    {
+        var start = InfoOf(program, arguments);
+        start.Environment["DOTNET_TieredCompilation"] = "0";
+        return new(start);
+    }
+
     /// <summary>Runs a program to its end.</summary>
     public static Task<ProgramRun> RunAsync(string program, params IEnumerable<string> arguments) => EndOfAsync(Start(program, arguments));
 
