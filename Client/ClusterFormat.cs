@@ -28,6 +28,9 @@ internal sealed partial class ClusterFormat(
     /// <summary>From this format on, a rule's delivery can have concurrency, paused, retention and counts-against.</summary>
     public const int DeliveryFields = 4;
 
+    /// <summary>From this format on, the rule grain keeps earlier overrides, and can erase them.</summary>
+    public const int PastOverrides = 4;
+
     /// <summary>From this format on, hosts find and open shards without the shards' grains.</summary>
     public const int GrainlessShards = 4;
 

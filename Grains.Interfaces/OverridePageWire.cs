@@ -15,4 +15,8 @@ public sealed record OverridePageWire([property: Id(0)] int Number, [property: I
     /// <summary>The instants until which earlier overrides of this page may have left quotas in storage; null for none.</summary>
     [Id(3)]
     public Dictionary<string, long>? StoredUntil { get; init; }
+
+    /// <summary>The earlier overrides of this page, the oldest first, which idle keys may not have followed yet; null for none.</summary>
+    [Id(4)]
+    public OverrideWire[]? Past { get; init; }
 }

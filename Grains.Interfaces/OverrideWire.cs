@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Grains.Interfaces;
 
@@ -24,6 +25,10 @@ public sealed record OverrideWire(
     [Id(5)]
     public long SetAt { get; init; }
 
+    /// <summary>The instant in ticks at which it was removed or replaced; 0 if it is still set.</summary>
+    [Id(6)]
+    public long RemovedAt { get; init; }
+
     /// <summary>Converts an override to its wire form.</summary>
     public static OverrideWire From(KeyOverride value)
     {
@@ -35,4 +40,6 @@ public sealed record OverrideWire(
     /// <summary>Converts the wire form back to an override.</summary>
     /// <exception cref="FormatException">The override uses something that this version does not know.</exception>
     public KeyOverride ToOverride() => OverrideFields.Unpack(Rule, Key, Author, Numbers, Texts);
+
+    internal DatedOverride ToDated() => new(ToOverride(), SetAt, RemovedAt == 0 ? Ticks.Never : RemovedAt);
 }

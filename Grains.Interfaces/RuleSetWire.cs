@@ -30,6 +30,10 @@ public sealed record RuleSetWire(
     [Id(4)]
     public Dictionary<string, long>? MemorySince { get; init; }
 
+    /// <summary>The earlier limits of the rules, the oldest first; null for none.</summary>
+    [Id(5)]
+    public PastLimitsWire[]? Past { get; init; }
+
     /// <summary>Converts a set to its wire form.</summary>
     public static RuleSetWire From(RuleSet set)
     {
@@ -63,6 +67,7 @@ public sealed record RuleSetWire(
         return new(rules, Version)
         {
             Purges = (Purges ?? []).ToImmutableDictionary(StringComparer.Ordinal),
+            Past = [.. Past?.Select(past => past.ToLimits()) ?? []],
             Resets = rules.Zip(Rules).ToImmutableDictionary(pair => pair.First.BucketsId, pair => MarksOf(pair.Second), StringComparer.Ordinal),
         };
     }

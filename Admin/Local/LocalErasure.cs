@@ -27,6 +27,7 @@ internal sealed class LocalErasure(LocalThrottle throttle, IWorkQueues queues, I
             region?.Erase(customer.Has);
             throttle.Instruments.Usage.Monitor?.Erase(customer.Has);
             throttle.Rules.Overrides.Erase(overrides);
+            throttle.Rules.Overrides.ForgetPast(past => customer.HasPattern(past.Value.Rule, past.Value.Key));
             ((LocalAuditLog)audit).Erase(customer);
         }
 

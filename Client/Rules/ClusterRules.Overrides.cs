@@ -99,13 +99,7 @@ public sealed partial class ClusterRules
             {
                 LeftRecords.Take(_pages.GetValueOrDefault(page.Number)?.StoredUntil, page.StoredUntil);
                 MemorySince.Take(_pages.GetValueOrDefault(page.Number)?.Overrides ?? [], page.Overrides);
-                var names = page.Overrides.Select(one => (one.Rule, one.Key)).ToHashSet();
-                foreach (var gone in (_pages.GetValueOrDefault(page.Number)?.Overrides ?? []).Where(one => !names.Contains((one.Rule, one.Key))))
-                {
-                    Overrides.Remove(gone.Rule, gone.Key);
-                }
-
-                Array.ForEach(page.Overrides, Take);
+                Take(_pages.GetValueOrDefault(page.Number), page);
                 _pages[page.Number] = page;
             }
 
@@ -114,20 +108,21 @@ public sealed partial class ClusterRules
         }
     }
 
-    private void Take(OverrideWire wire)
+    private void Take(OverridePageWire? before, OverridePageWire page)
     {
-        try
+        var present = page.Overrides.ToLookup(one => (one.Rule, one.Key));
+        var past = (page.Past ?? []).ToLookup(one => (one.Rule, one.Key));
+        OverrideWire[] all = [.. before?.Overrides ?? [], .. before?.Past ?? [], .. page.Overrides, .. page.Past ?? []];
+        foreach (var name in all.Select(one => (one.Rule, one.Key)).Distinct())
         {
-            // The others in the page have not changed, and their buckets need not look at them again.
-            var value = wire.ToOverride();
-            if (!value.Equals(Overrides.Get(value.Rule, value.Key, now: 0)))
+            try
             {
-                Overrides.Set(value);
+                Overrides.Put(name.Rule, name.Key, present[name].LastOrDefault()?.ToDated(), [.. past[name].Select(one => one.ToDated())]);
             }
-        }
-        catch (FormatException e)
-        {
-            LogUnreadableOverride(_log, e, wire.Rule, wire.Key);
+            catch (FormatException e)
+            {
+                LogUnreadableOverride(_log, e, name.Rule, name.Key);
+            }
         }
     }
 

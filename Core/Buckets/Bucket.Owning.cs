@@ -29,6 +29,9 @@ public abstract partial class Bucket
     /// <summary>Whether the state of the present limit equals a new one, whatever else the bucket remembers.</summary>
     internal abstract bool IsUnused(long now);
 
+    /// <summary>Returns an instant, or a later one that the state has seen.</summary>
+    internal abstract long LatestOf(long instant);
+
     /// <summary>Returns a bucket that has only the state of the present limit.</summary>
     internal abstract Bucket CopyState();
 

@@ -156,6 +156,8 @@ internal sealed class Bucket<TState> : Bucket
 
     internal override bool IsUnused(long now) => At(now).IsUnused;
 
+    internal override long LatestOf(long instant) => Math.Max(instant, Limiter.Peek(_state, 0, instant).Grant.ValidAt);
+
     internal override Bucket CopyState() =>
         new Bucket<TState>(_shared, RuntimeHelpers.IsReferenceOrContainsReferences<TState>() && !IsBalance ? Limiter.Restore(Limiter.Save(_state)) : _state);
 

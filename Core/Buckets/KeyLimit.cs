@@ -35,11 +35,12 @@ internal static class KeyLimit
     /// <returns>The same object for as long as the choice stays the same.</returns>
     public static Rule Choose(PlacedRule rule, string key, string? caller, KeyOverrides overrides, long now, bool isForBucket = true)
     {
-        if (overrides.Find(rule.Rule, key, now) is { } own && (own.Limit.HasBuckets || !isForBucket))
-        {
-            return own;
-        }
+        return overrides.Find(rule.Rule, key, now, isForBucket) ?? OfPlan(rule, key, caller, isForBucket);
+    }
 
+    /// <summary>The same as <see cref="Choose"/> for a key without an override.</summary>
+    public static Rule OfPlan(PlacedRule rule, string key, string? caller, bool isForBucket)
+    {
         var planned = rule.For(key, caller);
         return planned.Limit.HasBuckets || !isForBucket ? planned : rule.For(key, null);
     }

@@ -47,7 +47,7 @@ internal sealed partial class BucketMap<TState>
             if (!typed.IsFresh(now))
             {
                 stripe.Table.Add(key, hash, typed.State);
-                stripe.SetOwn(key, OwnLimiterOf(typed));
+                stripe.SetOwn(key, OwnLimitOf(key, typed, now));
                 Context.Share.Move();
                 KeepWaiting(stripe, key, null, null, typed.Ledger);
             }
@@ -73,16 +73,16 @@ internal sealed partial class BucketMap<TState>
 
     private void ChangeNumbers(MapStripe stripe, RuleMarks edit, long now)
     {
-        var previous = new SharedLimiter.With<TState>(stripe.Spec, stripe.Limiter);
+        var previous = stripe.Shared;
         (stripe.Spec, stripe.Limiter) = (_spec, _limiter);
         for (var place = 0; place < stripe.Table.Places; place++)
         {
             ref var state = ref stripe.Table.At(place, out var key);
             if (key is not null)
             {
-                var changed = _rule.CatchUp(stripe.BucketOf(key, previous, state), key, null, edit, now);
+                var changed = _rule.CatchUp(stripe.BucketOf(key, previous, ref state), key, null, edit, now);
                 Replace(stripe, key, ref state, changed);
-                stripe.SetOwn(key, OwnLimiterOf(changed));
+                stripe.SetOwn(key, OwnLimitOf(key, changed, now));
             }
         }
 
@@ -93,8 +93,11 @@ internal sealed partial class BucketMap<TState>
         }
     }
 
-    private SharedLimiter.With<TState>? OwnLimiterOf(Bucket bucket) =>
-        ReferenceEquals(bucket.Spec, Rule.Limit) ? null : (SharedLimiter.With<TState>)SharedLimiter.Of(bucket.Spec);
+    private OwnLimit OwnLimitOf(string key, Bucket bucket, long now)
+    {
+        var own = ReferenceEquals(bucket.Spec, Rule.Limit) ? null : (SharedLimiter.With<TState>)SharedLimiter.Of(bucket.Spec);
+        return new(own, _rule.LastChange(key, now));
+    }
 
     /// <summary>Puts a changed bucket back into the table. Its timer is not set.</summary>
     private void Replace(MapStripe stripe, string key, ref TState state, Bucket changed)
@@ -123,8 +126,9 @@ internal sealed partial class BucketMap<TState>
                     ref var state = ref stripe.Table.At(place, out var key);
                     if (key is not null)
                     {
-                        var bucket = stripe.BucketOf(key, shared, state);
-                        other.Adopt(key, rule.CatchUp(bucket.Detach(), key, null, edit, now), now);
+                        var bucket = stripe.BucketOf(key, shared, ref state).Detach();
+                        bucket = _rule.Replay(bucket, stripe.Own.GetValueOrDefault(key).OverridesAt, key, null, now).Bucket;
+                        other.Adopt(key, rule.CatchUp(bucket, key, null, edit, now), now);
                     }
                 }
 

@@ -7,32 +7,40 @@ namespace Throttle.Core.Local;
 /// <content>Keys with a limit of their own. The map looks for it at each call, because an override can come or end at any time.</content>
 internal sealed partial class BucketMap<TState>
 {
-    /// <summary>Whether any key may have another limiter than the map.</summary>
-    private bool HasOverrides(MapStripe stripe) => Context.Overrides.Count > 0 || stripe.Own.Count > 0;
+    /// <summary>Whether a key may have another limiter than the map, or may have had one.</summary>
+    private bool HasOverrides(MapStripe stripe, string key, long now) =>
+        stripe.Own.Count > 0 || (!Context.Overrides.IsEmpty && (Context.Overrides.Count > 0 || _rule.LastChange(key, now) > 0));
 
-    /// <summary>
-    /// Returns the limiter of a key that has one of its own; null for that of the map. If it has changed since the last call, the bucket is
-    /// carried over as the rule says. The lock of the stripe is held.
-    /// </summary>
-    private SharedLimiter.With<TState>? Follow(MapStripe stripe, string key, int hash, long now)
+    /// <summary>Lets the bucket of a key follow its overrides, and returns the result. The lock of the stripe is held.</summary>
+    private OwnLimit Follow(MapStripe stripe, string key, int hash, long now)
     {
-        if (!HasOverrides(stripe))
+        if (!HasOverrides(stripe, key, now))
         {
-            return null;
+            return default;
         }
 
         var present = stripe.Own.GetValueOrDefault(key);
+        var changedAt = _rule.LastChange(key, now);
         var limit = _rule.Choose(key, null, now) is { Override: not null } own ? own.Limit : null;
-        if (ReferenceEquals(present?.Spec, limit))
+        if (ReferenceEquals(present.Shared?.Spec, limit) && changedAt <= present.OverridesAt)
         {
             return present;
         }
 
-        var next = limit is null ? null : SharedLimiter.Of(limit) as SharedLimiter.With<TState>;
+        var next = new OwnLimit(limit is null ? null : SharedLimiter.Of(limit) as SharedLimiter.With<TState>, changedAt);
         ref var state = ref stripe.Table.Find(key, hash);
-        if (!Unsafe.IsNullRef(ref state))
+        if (Unsafe.IsNullRef(ref state))
         {
-            ChangeLimiter(stripe, key, ref state, next, now);
+            return next;
+        }
+
+        var (bucket, followedAt) = _rule.Replay(stripe.BucketOf(key, stripe.Shared, ref state), present.OverridesAt, key, null, now);
+        next = next with { OverridesAt = followedAt };
+        Replace(stripe, key, ref state, KeyLimit.Follow(bucket, next.Shared?.Spec ?? stripe.Spec, Rule.OnChange, now));
+        stripe.SetOwn(key, next);
+        if (stripe.TimedOf(key) is { } timed)
+        {
+            KeepWaiting(stripe, key, timed, timed.Waiting, timed.Ledger);
         }
 
         return next;
@@ -41,14 +49,11 @@ internal sealed partial class BucketMap<TState>
     protected override void Remove(Stripe<TState> stripe, string key, int hash)
     {
         base.Remove(stripe, key, hash);
-        Unsafe.As<MapStripe>(stripe).SetOwn(key, null);
+        Unsafe.As<MapStripe>(stripe).SetOwn(key, default);
     }
 
-    private void ChangeLimiter(MapStripe stripe, string key, ref TState state, SharedLimiter.With<TState>? next, long now)
-    {
-        var bucket = stripe.BucketOf(key, new(stripe.Spec, stripe.Limiter), state);
-        Replace(stripe, key, ref state, KeyLimit.Follow(bucket, next?.Spec ?? stripe.Spec, Rule.OnChange, now));
-        stripe.SetOwn(key, next);
-        KeepWaiting(stripe, key, stripe.TimedOf(key), bucket.Waiting, bucket.Ledger);
-    }
+    /// <summary>The effect of overrides on one bucket.</summary>
+    /// <param name="Shared">The limiter of its override; null for that of the map.</param>
+    /// <param name="OverridesAt">See <see cref="Followed.OverridesAt"/>.</param>
+    private readonly record struct OwnLimit(SharedLimiter.With<TState>? Shared, long OverridesAt);
 }

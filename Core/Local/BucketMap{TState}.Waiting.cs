@@ -77,7 +77,9 @@ internal sealed partial class BucketMap<TState>
         private BucketRef<TState> At(ref TState gone)
         {
             var now = map.Context.Clock.Now;
-            ref var state = ref stripe.Table.Find(key, BucketTable<TState>.HashOf(key));
+            var hash = BucketTable<TState>.HashOf(key);
+            map.Follow(stripe, key, hash, now);
+            ref var state = ref stripe.Table.Find(key, hash);
             if (!Unsafe.IsNullRef(ref state))
             {
                 return new(ref state, stripe.LimiterOf(key), Waiting, Ledger, now);

@@ -58,13 +58,13 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         using (stripe.Lock.Hold())
         {
             ref var state = ref stripe.Table.Find(key, hash);
-            if (!Unsafe.IsNullRef(ref state) && !stripe.IsRetired && stripe.Waiting.Count == 0 && !HasOverrides(stripe))
+            if (!Unsafe.IsNullRef(ref state) && !stripe.IsRetired && stripe.Waiting.Count == 0 && !HasOverrides(stripe, key, now))
             {
                 decision = stripe.Limiter.Acquire(ref state, permits, now);
                 return true;
             }
 
-            return Unsafe.IsNullRef(ref state) && !stripe.IsRetired && !HasOverrides(stripe)
+            return Unsafe.IsNullRef(ref state) && !stripe.IsRetired && !HasOverrides(stripe, key, now)
                 ? TryAcquireFirst(stripe, key, hash, permits, now, out decision)
                 : TryAcquireAmongWaiters(stripe, key, hash, permits, now, out decision);
         }
@@ -112,7 +112,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
                 return Answer<LimiterDecision>.Stale;
             }
 
-            var limiter = Follow(stripe, key, hash, now)?.Limiter ?? stripe.Limiter;
+            var limiter = Follow(stripe, key, hash, now).Shared?.Limiter ?? stripe.Limiter;
             ref var state = ref stripe.Table.Find(key, hash);
             var timed = stripe.TimedOf(key);
             return new(Unsafe.IsNullRef(ref state)
@@ -167,7 +167,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         }
 
         var timed = stripe.TimedOf(key);
-        var bucket = new BucketRef<TState>(ref state, own?.Limiter ?? stripe.Limiter, timed?.Waiting, timed?.Ledger, now) { Context = new(Context.Ids.IsFull) };
+        var bucket = new BucketRef<TState>(ref state, own.Shared?.Limiter ?? stripe.Limiter, timed?.Waiting, timed?.Ledger, now) { Context = new(Context.Ids.IsFull) };
         var result = call.Run(ref bucket);
         var waiting = bucket.Waiting;
         if (TCall.MayMakeNew && bucket.IsFresh)
@@ -186,11 +186,11 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     /// capacity as a debt. The clock is read again, because the bucket may have been forgotten after the caller read it.
     /// </summary>
     private Answer<TResult> RunFirst<TCall, TResult>(
-        MapStripe stripe, SharedLimiter.With<TState>? own, string key, int hash, TCall call, long now)
+        MapStripe stripe, OwnLimit own, string key, int hash, TCall call, long now)
         where TCall : struct, ICall<TResult>
     {
         now = Math.Max(now, Context.Clock.Now);
-        var limiter = own?.Limiter ?? stripe.Limiter;
+        var limiter = own.Shared?.Limiter ?? stripe.Limiter;
         var state = limiter.Create(now);
         var bucket = new BucketRef<TState>(ref state, limiter, null, null, now) { Context = new(Context.Ids.IsFull) };
         var result = call.Run(ref bucket);
@@ -213,6 +213,11 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     protected override bool IsFresh(Stripe<TState> stripe, string key, in TState entry, long now)
     {
         var mapStripe = Unsafe.As<MapStripe>(stripe);
+        if (HasOverrides(mapStripe, key, now))
+        {
+            Follow(mapStripe, key, BucketTable<TState>.HashOf(key), now);
+        }
+
         return mapStripe.LimiterOf(key).IsFresh(entry, now) && mapStripe.TimedOf(key) is null;
     }
 
@@ -224,6 +229,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         var mapStripe = Unsafe.As<MapStripe>(stripe);
         foreach (var (key, timed) in mapStripe.Waiting.ToArray())
         {
+            Follow(mapStripe, key, BucketTable<TState>.HashOf(key), now);
             timed.Waiting?.CompleteDue(now);
             timed.Ledger?.ForgetEnded(now);
             KeepWaiting(mapStripe, key, timed, timed.Waiting, timed.Ledger);
@@ -284,14 +290,16 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
 
         public bool IsRetired { get; set; }
 
-        /// <summary>The limiters of the buckets with an override.</summary>
-        public Dictionary<string, SharedLimiter.With<TState>> Own { get; } = new(0, StringComparer.Ordinal);
+        /// <summary>The buckets that have or had an override.</summary>
+        public Dictionary<string, OwnLimit> Own { get; } = new(0, StringComparer.Ordinal);
 
-        public ILimiter<TState> LimiterOf(string key) => Own.Count > 0 && Own.TryGetValue(key, out var own) ? own.Limiter : Limiter;
+        public SharedLimiter.With<TState> Shared => new(Spec, Limiter);
 
-        public void SetOwn(string key, SharedLimiter.With<TState>? own)
+        public ILimiter<TState> LimiterOf(string key) => Own.Count > 0 && Own.GetValueOrDefault(key).Shared is { } own ? own.Limiter : Limiter;
+
+        public void SetOwn(string key, OwnLimit own)
         {
-            if (own is not null)
+            if (own != default)
             {
                 Own[key] = own;
             }
@@ -304,7 +312,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         public TimedWaiting? TimedOf(string key) => Waiting.Count > 0 ? Waiting.GetValueOrDefault(key) : null;
 
         /// <summary>Returns a bucket as an object, for a change of its limit.</summary>
-        public Bucket<TState> BucketOf(string key, SharedLimiter.With<TState> shared, in TState state) =>
-            new(Own.GetValueOrDefault(key, shared), state, TimedOf(key)?.Waiting, TimedOf(key)?.Ledger);
+        public Bucket<TState> BucketOf(string key, SharedLimiter.With<TState> shared, ref TState state) =>
+            new(Own.GetValueOrDefault(key).Shared ?? shared, state, TimedOf(key)?.Waiting, TimedOf(key)?.Ledger);
     }
 }

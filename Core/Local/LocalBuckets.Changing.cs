@@ -76,14 +76,25 @@ internal sealed partial class LocalBuckets
         }
 
         return map is not null && left.Remove(map)
-            ? map.ChangeTo(placed, now)
+            ? Change(map, placed, now)
             : RuleBuckets.Create(placed, _context with { Share = ShareOf(rule.Id) }, _sequence++);
     }
 
-    /// <summary>Ends the map of a removed rule, and returns one with its balances and quotas; null if there are none.</summary>
-    private static IRuleBuckets? Rest(IRuleBuckets map, long now)
+    private IRuleBuckets Change(IRuleBuckets map, PlacedRule next, long now)
     {
-        map = map.Count == 0 ? map : map.ChangeTo(PlacedRule.Removed(map.Rule.BucketsId, map.Rule.Key), now);
+        // The sweep lets idle keys follow their overrides under the rule that they had until now.
+        if (!_rules.Overrides.IsEmpty && !PastLimits.HasSameLimits(map.Rule, next.Rule))
+        {
+            map.Sweep(now);
+        }
+
+        return map.ChangeTo(next, now);
+    }
+
+    /// <summary>Ends the map of a removed rule, and returns one with its balances and quotas; null if there are none.</summary>
+    private IRuleBuckets? Rest(IRuleBuckets map, long now)
+    {
+        map = map.Count == 0 ? map : Change(map, PlacedRule.Removed(map.Rule.BucketsId, map.Rule.Key), now);
         if (map.Count > 0)
         {
             return map;

@@ -13,6 +13,7 @@ internal sealed partial class MixedBucketMap
         var (before, next, edit) = (Rule, new MapRule(rule, Context.Overrides), RuleMarks.OfEdit(Rule, rule.Rule));
         if (!RuleBuckets.IsMixed(next.Rule, Context))
         {
+            Sweep(now);
             var other = RuleBuckets.Create(rule, Context, Sequence);
             End(own => other.Adopt(own.Key, next.CatchUp(own.Bucket.Detach(), own.Key, null, edit, now), now));
             return other;
@@ -47,7 +48,11 @@ internal sealed partial class MixedBucketMap
         {
             if (!bucket.IsFresh(now))
             {
-                var own = new OwnBucket(this, stripe, key, bucket) { Caller = KeyLimit.PlanOf(Rule, bucket) };
+                var own = new OwnBucket(this, stripe, key, bucket)
+                {
+                    Caller = KeyLimit.PlanOf(Rule, bucket),
+                    OverridesAt = _rule.LastChange(key, now),
+                };
                 stripe.Table.Add(key, hash, new(own));
                 Context.Share.Move();
                 own.Arm();

@@ -78,6 +78,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
                 return new(KeyLimit.WithCycle(Bucket.Create(call.Rule.Limit, now), call.Caller, now).Peek(call.Permits, now, maxWaitTicks));
             }
 
+            FollowOverrides(entry.Own, now);
+
             // A look changes nothing, so only a copy follows the caller.
             var (bucket, limit) = (entry.Own.Bucket, LimitOf(call, KeyLimit.Recall(Rule, call.Caller, entry.Own.Caller), now));
             bucket = ReferenceEquals(bucket.Spec, limit) ? bucket : KeyLimit.Follow(bucket.CopyToLookAt(now), limit, Rule.OnChange, now);
@@ -89,9 +91,21 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
         ? (Answer<TResult>)(object)Peek(call with { Permits = peek.Permits }, now, peek.MaxWaitTicks)
         : Run(call, now, 0, (OwnBucket own, in BucketCall _, long now, long _) => own.Bucket.Run(op, now, ContextOf(own), out var _));
 
-    protected override bool IsFresh(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Own.Bucket.IsFresh(now);
+    protected override bool IsFresh(Stripe<Entry> stripe, string key, in Entry entry, long now)
+    {
+        FollowOverrides(entry.Own, now);
+        return entry.Own.Bucket.IsFresh(now);
+    }
 
     protected override LimiterDecision Show(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Own.Bucket.Peek(0, now);
+
+    private void FollowOverrides(OwnBucket own, long now)
+    {
+        if (!Context.Overrides.IsEmpty && !_isRetired)
+        {
+            (own.Bucket, own.OverridesAt) = _rule.Replay(own.Bucket, own.OverridesAt, own.Key, own.Caller, now);
+        }
+    }
 
     private OpContext ContextOf(OwnBucket own) => new(Context.Ids.IsFull, Context.Overrides.Count == 0 ? null : _rule.Placed.For(own.Key, own.Caller).Limit);
 
@@ -120,6 +134,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             }
 
             var own = entry.Own;
+            FollowOverrides(own, now);
             own.Caller = KeyLimit.Recall(Rule, call.Caller, own.Caller);
             own.Bucket = KeyLimit.Follow(own.Bucket, LimitOf(call, own.Caller, now), Rule.OnChange, now);
             KeyLimit.WithCycle(own.Bucket, call.Caller, now);
@@ -138,7 +153,11 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
         var now = Context.Clock.Now;
         var caller = KeyLimit.Recall(Rule, call.Caller, null);
         var bucket = Bucket.Create(call.Rule.Limit.HasBuckets ? LimitOf(call, caller, now) : call.Rule.Limit, now);
-        var own = new OwnBucket(this, stripe, call.Key, KeyLimit.WithCycle(bucket, call.Caller, now)) { Caller = caller };
+        var own = new OwnBucket(this, stripe, call.Key, KeyLimit.WithCycle(bucket, call.Caller, now))
+        {
+            Caller = caller,
+            OverridesAt = _rule.LastChange(call.Key, now),
+        };
         var result = use(own, call, now, maxWaitTicks);
         if (!call.Rule.Limit.HasBuckets)
         {
@@ -181,6 +200,9 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
         /// <summary>The value that chooses the limit; see <see cref="BucketCall.Caller"/>. Null until a caller gives it.</summary>
         public string? Caller { get; set; }
 
+        /// <inheritdoc cref="Followed.OverridesAt"/>
+        public long OverridesAt { get; set; }
+
         /// <summary>Waits for a caller's answer. On cancellation the caller leaves, and those behind it move up.</summary>
         public async Task<Answer<LimiterDecision>> WaitAsync(BucketWaiter waiter, CancellationToken cancellationToken)
         {
@@ -203,7 +225,9 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
 
         protected override void Serve()
         {
-            Bucket.Serve(map.Context.Clock.Now);
+            var now = map.Context.Clock.Now;
+            map.FollowOverrides(this, now);
+            Bucket.Serve(now);
             Arm();
         }
 
@@ -212,6 +236,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             using (stripe.Lock.Hold())
             {
                 var now = map.Context.Clock.Now;
+                map.FollowOverrides(this, now);
                 Bucket.Leave(waiter, now, token);
                 map.Keep(stripe, this, now);
             }

@@ -18,6 +18,7 @@ public sealed class KeyOverrides
     private readonly Lock _changing = new();
     private readonly ConcurrentDictionary<string, RuleOverrides> _rules = new(StringComparer.Ordinal);
     private volatile int _count;
+    private volatile int _pastCount;
 
     /// <summary>
     /// Raised after each change, in order and under a lock, with the name of the override and the override, which is null if it was removed.
@@ -31,6 +32,12 @@ public sealed class KeyOverrides
     /// <summary>The number of overrides, including those that have ended and were not removed yet.</summary>
     public int Count => _count;
 
+    /// <summary>Whether there are neither present nor earlier overrides.</summary>
+    internal bool IsEmpty => _count == 0 && _pastCount == 0;
+
+    /// <summary>Dates the changes for the buckets of this process; null if it has none, or if a cluster dates them.</summary>
+    internal ChangeClock? Clock { get; set; }
+
     /// <summary>Returns a rule with the limit of the override for a key; null if there is none.</summary>
     /// <param name="rule">The rule. The result is the same object for each call with the same one.</param>
     /// <param name="key">The key of the bucket.</param>
@@ -38,12 +45,12 @@ public sealed class KeyOverrides
     public Rule? Find(Rule rule, string key, long now)
     {
         ArgumentNullException.ThrowIfNull(rule);
-        return _count > 0 && _rules.TryGetValue(rule.BucketsId, out var overrides) ? overrides.Find(rule, key, now) : null;
+        return Find(rule, key, now, isForBucket: false);
     }
 
     /// <summary>Returns the override with this name; null if there is none, or if it has ended.</summary>
     public KeyOverride? Get(string rule, string key, long now) =>
-        _rules.TryGetValue(rule, out var overrides) && overrides.Get(key) is { } value && value.IsInForce(now) ? value : null;
+        _rules.TryGetValue(rule, out var overrides) && overrides.Get(key)?.Value is { } value && value.IsInForce(now) ? value : null;
 
     /// <summary>Lists overrides by rule and key.</summary>
     /// <param name="rule">Only those of this rule; null for all.</param>
@@ -68,10 +75,7 @@ public sealed class KeyOverrides
         ArgumentNullException.ThrowIfNull(value);
         lock (_changing)
         {
-            var before = _rules.GetOrAdd(value.Rule, static _ => new()).Set(value);
-            _count += before is null ? 1 : 0;
-            Changed?.Invoke(value.Rule, value.Key, value);
-            return before;
+            return Change(value.Rule, value.Key, value);
         }
     }
 
@@ -81,14 +85,7 @@ public sealed class KeyOverrides
     {
         lock (_changing)
         {
-            var before = _rules.GetValueOrDefault(rule)?.Remove(key);
-            if (before is not null)
-            {
-                _count--;
-                Changed?.Invoke(rule, key, null);
-            }
-
-            return before;
+            return Change(rule, key, null);
         }
     }
 
@@ -113,6 +110,83 @@ public sealed class KeyOverrides
         }
     }
 
+    /// <summary>Finds the override of a key. For a bucket, it passes over <c>block</c> and <c>unlimited</c>.</summary>
+    internal Rule? Find(Rule rule, string key, long now, bool isForBucket) =>
+        _count > 0 && _rules.TryGetValue(rule.BucketsId, out var overrides) ? overrides.Find(rule, key, now, isForBucket) : null;
+
+    /// <summary>Returns the latest instant at which an override of a key has begun or ended; 0 if none is known.</summary>
+    internal long LastChange(string bucketsId, string key, long now) =>
+        !IsEmpty && _rules.TryGetValue(bucketsId, out var overrides) ? overrides.Trace(key, now, null) : 0;
+
+    /// <summary>Returns the present and earlier overrides of a key, without blocks, the most specific first.</summary>
+    internal DatedOverride[] HistoryOf(string bucketsId, string key)
+    {
+        if (!_rules.TryGetValue(bucketsId, out var overrides))
+        {
+            return [];
+        }
+
+        // No change may be seen half done.
+        var found = new List<(int Rank, DatedOverride Override)>();
+        lock (overrides)
+        {
+            overrides.Trace(key, 0, found);
+        }
+
+        return [.. found.OrderByDescending(one => one.Rank).Select(one => one.Override)];
+    }
+
+    /// <summary>Returns the overrides that were removed or replaced, in no order.</summary>
+    internal IEnumerable<DatedOverride> AllPast() => _rules.Values.SelectMany(overrides => overrides.AllPast());
+
+    /// <summary>Replaces the override of a key or pattern, and its earlier ones.</summary>
+    /// <returns>The override before, or null.</returns>
+    internal KeyOverride? Put(string rule, string key, DatedOverride? present, DatedOverride[] past)
+    {
+        lock (_changing)
+        {
+            var overrides = _rules.GetOrAdd(rule, static _ => new());
+            var before = overrides.Get(key);
+            lock (overrides)
+            {
+                _pastCount += past.Length - overrides.GetPast(key).Length;
+                overrides.SetPast(key, past);
+                if (present == before)
+                {
+                    return before?.Value;
+                }
+
+                if (present is { } next)
+                {
+                    overrides.Set(next.Value, next.SetAt);
+                    _count += before is null ? 1 : 0;
+                }
+                else
+                {
+                    overrides.Remove(key);
+                    _count--;
+                }
+            }
+
+            Changed?.Invoke(rule, key, present?.Value);
+            return before?.Value;
+        }
+    }
+
+    /// <summary>Forgets earlier overrides.</summary>
+    internal void ForgetPast(Func<DatedOverride, bool> isForgotten)
+    {
+        lock (_changing)
+        {
+            foreach (var value in AllPast().Where(isForgotten).Select(one => one.Value).ToArray())
+            {
+                var overrides = _rules[value.Rule];
+                var kept = Array.FindAll(overrides.GetPast(value.Key), one => !isForgotten(one));
+                Put(value.Rule, value.Key, overrides.Get(value.Key), kept);
+            }
+        }
+    }
+
     /// <summary>Returns the overrides of one rule, in no order.</summary>
     internal IEnumerable<KeyOverride> Of(string bucketsId) => _rules.GetValueOrDefault(bucketsId)?.All() ?? [];
 
@@ -128,6 +202,31 @@ public sealed class KeyOverrides
 
             Erased?.Invoke();
         }
+    }
+
+    private KeyOverride? Change(string rule, string key, KeyOverride? value)
+    {
+        var overrides = _rules.GetValueOrDefault(rule);
+        var before = overrides?.Get(key);
+        if (before is null && value is null)
+        {
+            return null;
+        }
+
+        if (_pastCount >= MaxCount)
+        {
+            var median = AllPast().Select(one => one.RemovedAt).Order().ElementAt(MaxCount / 2);
+            ForgetPast(one => one.RemovedAt <= median);
+        }
+
+        var at = Clock?.Next() ?? 0;
+        var past = overrides?.GetPast(key) ?? [];
+        if (at > 0 && before is { LeavesTrace: true } ended)
+        {
+            past = [.. past.TakeLast(PastLimits.MostKept - 1), ended with { RemovedAt = at }];
+        }
+
+        return Put(rule, key, value is null ? null : new(value, at), past);
     }
 
     private static int Compare((string Rule, string Key) a, (string Rule, string Key) b) =>

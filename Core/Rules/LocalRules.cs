@@ -80,6 +80,11 @@ public sealed class LocalRules : IRules
             }
 
             var next = change(_current);
+            if (Overrides.Clock is { } clock)
+            {
+                next.Past = PastLimits.After(_current.Past, _current.Rules, next, clock.Next());
+            }
+
             _history?.Add(next, note ?? EditNote.Program);
             _current = next;
             _unannounced.Enqueue(next);

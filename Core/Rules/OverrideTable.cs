@@ -9,6 +9,9 @@ internal sealed class OverrideTable
     private readonly ConcurrentDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Entry>.AlternateLookup<ReadOnlySpan<char>> _byPart;
 
+    // The overrides that were removed or replaced, the oldest first; null until there is one.
+    private volatile ConcurrentDictionary<string, DatedOverride[]>? _past;
+
     // How many texts have each length. A key is looked up once for each length that occurs, and not once for each pattern.
     private readonly SortedDictionary<int, int> _counts = new(Comparer<int>.Create((a, b) => b.CompareTo(a)));
     private volatile int[] _lengths = [];
@@ -18,18 +21,19 @@ internal sealed class OverrideTable
     public IEnumerable<KeyOverride> All() => _entries.Values.Select(entry => entry.Value);
 
     /// <summary>Returns the rule with the limit of the override that has the longest text, and the length of the text; -1 if there is none.</summary>
-    public (int Length, Rule? Rule) Find(Rule rule, string key, long now)
+    public (int Length, Rule? Rule) Find(Rule rule, string key, long now, bool isForBucket)
     {
         if (_kind == KeyPatternKind.Whole)
         {
-            return _entries.TryGetValue(key, out var own) && own.RuleFor(rule, now) is { } whole ? (key.Length, whole) : (-1, null);
+            var whole = _entries.TryGetValue(key, out var own) ? own.RuleFor(rule, now, isForBucket) : null;
+            return (whole is null ? -1 : key.Length, whole);
         }
 
         foreach (var length in _lengths)
         {
             if (length <= key.Length
-                && _byPart.TryGetValue(_kind == KeyPatternKind.Start ? key.AsSpan(0, length) : key.AsSpan(key.Length - length), out var entry)
-                && entry.RuleFor(rule, now) is { } found)
+                && _byPart.TryGetValue(PartOf(key, length), out var entry)
+                && entry.RuleFor(rule, now, isForBucket) is { } found)
             {
                 return (length, found);
             }
@@ -38,13 +42,59 @@ internal sealed class OverrideTable
         return (-1, null);
     }
 
-    public KeyOverride? Get(string text) => _entries.GetValueOrDefault(text)?.Value;
+    /// <summary>Returns a rule with the limit of an override, whether that is in force or not; null if the rule cannot have it.</summary>
+    public static Rule? Apply(KeyOverride value, Rule rule) => new Entry(value, 0).RuleFor(rule, long.MinValue, isForBucket: false);
+
+    /// <summary>Visits the present and earlier overrides that match a key, and returns the latest of their changes; 0 for none.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="now">The current instant in ticks.</param>
+    /// <param name="found">Receives each override with its precedence; null to allocate nothing.</param>
+    public long Trace(string key, long now, List<(int Rank, DatedOverride Override)>? found)
+    {
+        if (_kind == KeyPatternKind.Whole)
+        {
+            return Trace(key, int.MaxValue, now, found);
+        }
+
+        var last = 0L;
+        foreach (var length in _lengths)
+        {
+            if (length <= key.Length)
+            {
+                last = Math.Max(last, Trace(PartOf(key, length), length, now, found));
+            }
+        }
+
+        return last;
+    }
+
+    public DatedOverride? Get(string text) => _entries.GetValueOrDefault(text)?.Dated;
+
+    public IEnumerable<DatedOverride> AllPast() => _past?.Values.SelectMany(past => past) ?? [];
+
+    public DatedOverride[] GetPast(string text) => _past?.GetValueOrDefault(text) ?? [];
+
+    public void SetPast(string text, DatedOverride[] past)
+    {
+        var change = Math.Sign(past.Length) - Math.Sign(GetPast(text).Length);
+        if (past.Length > 0)
+        {
+            _past ??= new(StringComparer.Ordinal);
+            _past[text] = past;
+        }
+        else
+        {
+            _past?.TryRemove(text, out _);
+        }
+
+        Count(text.Length, change);
+    }
 
     /// <returns>The override before, or null.</returns>
-    public KeyOverride? Set(string text, KeyOverride value)
+    public KeyOverride? Set(string text, KeyOverride value, long setAt)
     {
-        var before = Get(text);
-        _entries[text] = new(value);
+        var before = Get(text)?.Value;
+        _entries[text] = new(value, setAt);
         if (before is null)
         {
             Count(text.Length, 1);
@@ -63,6 +113,30 @@ internal sealed class OverrideTable
 
         Count(text.Length, -1);
         return before.Value;
+    }
+
+    private ReadOnlySpan<char> PartOf(string key, int length) =>
+        _kind == KeyPatternKind.Start ? key.AsSpan(0, length) : key.AsSpan(key.Length - length);
+
+    private long Trace(ReadOnlySpan<char> text, int rank, long now, List<(int Rank, DatedOverride Override)>? found)
+    {
+        var last = 0L;
+        if (_byPart.TryGetValue(text, out var entry) && entry.Dated.LeavesTrace)
+        {
+            last = entry.Dated.LastChange(now);
+            found?.Add((rank, entry.Dated));
+        }
+
+        if (_past is { } all && all.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(text, out var past))
+        {
+            foreach (var earlier in past)
+            {
+                last = Math.Max(last, earlier.LastChange(now));
+                found?.Add((rank, earlier));
+            }
+        }
+
+        return last;
     }
 
     private void Count(int length, int change)
@@ -85,14 +159,16 @@ internal sealed class OverrideTable
     }
 
     /// <summary>An override, with the rule that it has changed last.</summary>
-    private sealed class Entry(KeyOverride value)
+    private sealed class Entry(KeyOverride value, long setAt)
     {
         private volatile Changed? _changed;
 
         public KeyOverride Value => value;
 
+        public DatedOverride Dated => new(value, setAt);
+
         /// <summary>Returns the rule with the limit of the override; null if it has ended, or if the rule cannot have this limit.</summary>
-        public Rule? RuleFor(Rule rule, long now)
+        public Rule? RuleFor(Rule rule, long now, bool isForBucket)
         {
             if (!value.IsInForce(now))
             {
@@ -105,7 +181,7 @@ internal sealed class OverrideTable
                 _changed = changed = new(rule, value.ObstacleIn(rule) is null ? Change(rule) : null);
             }
 
-            return changed.Rule;
+            return isForBucket && changed.Rule is { Limit.HasBuckets: false } ? null : changed.Rule;
         }
 
         private Rule Change(Rule rule)

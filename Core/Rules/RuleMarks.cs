@@ -11,6 +11,12 @@ internal readonly record struct RuleMarks(long BucketsSince, long QuotasSince, l
     /// <summary>Returns the marks of one edit, for buckets that have followed version 0.</summary>
     public static RuleMarks OfEdit(Rule before, Rule rule) => default(RuleMarks).After(before, rule, version: 1);
 
+    /// <summary>Returns the marks without those of later versions.</summary>
+    public RuleMarks UpTo(long version) => new(
+        BucketsSince <= version ? BucketsSince : 0,
+        QuotasSince <= version ? QuotasSince : 0,
+        PurgedAt <= version ? PurgedAt : 0);
+
     /// <summary>Returns the marks after an edit. A rule that loses its buckets or gets them back resets no quota, so that a rollback is whole.</summary>
     public RuleMarks After(Rule before, Rule rule, long version)
     {

@@ -17,6 +17,12 @@ public sealed partial class RuleSet
     /// <summary>The edits that have reset buckets, by <see cref="Rule.BucketsId"/>. Only a cluster has them, whose buckets follow an edit later.</summary>
     internal ImmutableDictionary<string, RuleMarks> Resets { get; init; } = ImmutableDictionary<string, RuleMarks>.Empty;
 
+    /// <summary>The earlier limits of all rules, the oldest first. The keeper of the rules sets them before it shares the set.</summary>
+    internal ImmutableArray<PastLimits> Past { get; set; } = [];
+
+    /// <summary>The same by <see cref="Rule.BucketsId"/>.</summary>
+    internal ILookup<string, PastLimits> PastById => field ??= Past.ToLookup(one => one.Rule.Id, StringComparer.Ordinal);
+
     /// <summary>Returns the versions that have ended state of these buckets.</summary>
     internal RuleMarks MarksOf(string bucketsId) => Resets.GetValueOrDefault(bucketsId) with { PurgedAt = PurgedAt(bucketsId) };
 

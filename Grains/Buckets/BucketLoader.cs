@@ -155,7 +155,7 @@ internal static partial class BucketLoader
         using var turn = owner.Enter();
         if (durable.MustRead)
         {
-            durable.Merge(SinceWritten(earlier, record, turn.Now), record?.RulesVersion ?? 0, turn.Now);
+            durable.Merge(SinceWritten(earlier, record, turn.Now), record?.Followed ?? default, turn.Now);
         }
     }
 

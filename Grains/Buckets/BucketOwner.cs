@@ -153,6 +153,7 @@ internal sealed class BucketOwner
         }
 
         CatchUpWithRules();
+        CatchUpWhileIdle(turn.Now);
         Durable.Bucket?.Serve(turn.Now);
         WaitQueue?.RemoveAbsentCallers();
         if (Durable.Storage is { } storage && storage.FlushAt <= turn.Now)
@@ -187,6 +188,7 @@ internal sealed class BucketOwner
     public void LeaveForRoom()
     {
         using var turn = Enter();
+        CatchUpWhileIdle(turn.Now);
         if (OpenCalls == 0 && LeavePolicy.Decide(LeaveReason.Room, this, turn.Now) != Departure.Stay)
         {
             Leave(isIdle: true);
@@ -247,6 +249,7 @@ internal sealed class BucketOwner
     public void End()
     {
         using var turn = Enter();
+        CatchUpWhileIdle(turn.Now);
         State = OwnerState.Ended;
         CloseWaitQueue();
     }
@@ -269,6 +272,7 @@ internal sealed class BucketOwner
         CheckOwnership(now);
         Direct.BusyUntil = now;
         FollowRules(now);
+        Durable.FollowOverrides(now);
         if (access.MaySkipBucket && Key.FindBucketless(access.Caller, now) is { } bucketless)
         {
             return new(this, Bucket.Create(bucketless.Limit, now), now, bucketless);
@@ -346,6 +350,16 @@ internal sealed class BucketOwner
 
         Tenancy.TakeRoom();
         return Key.Marks.PurgedAt <= Durable.BucketVersion;
+    }
+
+    /// <summary>Keeps the bucket from refilling, being stored or being dropped under a limit that its key no longer has.</summary>
+    private void CatchUpWhileIdle(long now)
+    {
+        if (Work is null && State != OwnerState.Ended && !Key.IsInline && Durable.Bucket is not null)
+        {
+            FollowRules(now);
+            Durable.FollowOverrides(now);
+        }
     }
 
     /// <summary>

@@ -29,6 +29,8 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
 
     public override string? Caller => owner.Key.Followed.Caller;
 
+    public override long OverridesAt => owner.Durable.OverridesAt;
+
     public override long LastRemaining => _remaining;
 
     /// <summary>The instant of the last call, or a later one if the owner cannot leave before. Any thread may read it.</summary>
@@ -117,14 +119,14 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
         return decision;
     }
 
-    public override LimiterSpec? UnstoredLimitBefore(long rulesVersion)
+    public override bool IsUnstoredBefore(long rulesVersion)
     {
         var version = owner.Durable.BucketVersion;
         var isBehind = version > 0 && version < rulesVersion;
-        return isBehind && owner.Durable.Home != BucketHome.Storage ? owner.Key.Rule?.Limit : null;
+        return owner.Durable.MustRead || (isBehind && owner.Durable.Home != BucketHome.Storage);
     }
 
-    public override bool TryEnd(long now, bool isUrgent)
+    public override bool TryEnd(string bucketsId, string key, long now, bool isUrgent)
     {
         // A spent bucket stays if it can, because it refuses without a read, also while calls are shed.
         (var wasUsed, _isUsed) = (_isUsed, false);

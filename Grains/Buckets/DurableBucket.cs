@@ -29,6 +29,8 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
 
     public long BucketVersion { get; private set; }
 
+    public long OverridesAt { get; private set; }
+
     public BucketHome Home { get; private set; }
 
     /// <summary>The permits that the bucket had used when it began to need its record.</summary>
@@ -96,6 +98,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     {
         Bucket = bucket;
         BucketVersion = Key.Version;
+        OverridesAt = Key.LastOverrideChange(owner.Now);
         Home = home;
         UsedUnread = 0;
         PresumedAt = presumedAt;
@@ -109,27 +112,29 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     {
         Bucket = bucket;
         BucketVersion = record?.RulesVersion ?? Key.Version;
+        OverridesAt = record?.Followed.OverridesAt ?? Key.LastOverrideChange(owner.Now);
         Heard = RegionShare.FromWire(record?.Heard);
         IsRestored = isRestored;
     }
 
     /// <summary>Adds the balance and the quotas of the record to a bucket that <see cref="MustRead"/> it.</summary>
     /// <param name="earlier">The record's bucket; null if there is none.</param>
-    /// <param name="rulesVersion">The version of the rules that applied to it.</param>
+    /// <param name="followed">The changes that have applied to it.</param>
     /// <param name="now">The current instant in ticks.</param>
-    public void Merge(Bucket? earlier, long rulesVersion, long now)
+    public void Merge(Bucket? earlier, Followed followed, long now)
     {
         Home = BucketHome.Memory;
         if (earlier is not null)
         {
             var rule = Key.Rule ?? LimitBy.Unlimited("removed") with { OnChange = OnChange.KeepUse };
+            earlier = Key.Replay(earlier, ref followed, now);
             if (KeyLimit.IsLasting(earlier, now))
             {
                 EndPresumption(now);
             }
 
             MoveToStorage().Touch(now);
-            KeyLimit.Merge(Bucket!, UsedUnread, (earlier, rulesVersion), rule, Key.Marks, now);
+            KeyLimit.Merge(Bucket!, UsedUnread, (earlier, followed.Version), rule, Key.Marks, now);
         }
 
         Adapt(now);
@@ -145,6 +150,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             Set = set,
             Rule = Key.IsInline ? null : rule,
             Caller = caller,
+            OverridesAt = OverridesAt,
             UsedUnread = UsedUnread,
             PresumedAt = PresumedAt,
             Record = Storage?.Describe(bucket, now),
@@ -167,6 +173,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         Key.Followed = (facts.Set, Key.IsInline ? InlineCalls.RuleOf(owner, facts.Limit) : facts.Rule, facts.Caller);
         Bucket = snapshot.Unpack();
         BucketVersion = facts.RulesVersion;
+        OverridesAt = facts.OverridesAt;
         Home = facts.Home;
         UsedUnread = facts.UsedUnread;
         PresumedAt = facts.PresumedAt;
@@ -214,9 +221,10 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
     }
 
-    /// <summary>Applies the edits and purges that the bucket has missed, and moves it into storage or out of it, as its rule requires.</summary>
+    /// <summary>Applies the edits, overrides and purges that the bucket has missed, and moves it into storage or out of it.</summary>
     public void Adapt(long now)
     {
+        Key.FollowOverrides(now);
         if (Bucket is not { } bucket || Key.Rule is not { } rule)
         {
             return;
@@ -232,7 +240,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
 
         // An equal limit is replaced, too, so that all buckets of a rule share one object.
-        Bucket = Key.IsInline ? InlineCalls.ChangeLimit(Key.Name.RuleId, bucket, rule, now) : KeyLimit.CatchUp(bucket, version, rule, marks, now);
+        Bucket = Key.IsInline ? InlineCalls.ChangeLimit(Key.Name.RuleId, bucket, rule, now) : CatchUp(bucket, now);
         if (Math.Max(marks.PurgedAt, marks.BucketsSince) > version)
         {
             // The old record would be reset again at its next read, so new use needs a new write.
@@ -241,7 +249,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
         else if (Bucket.Spec != before && (Key.Plans is null || Key.PlanName is not null))
         {
-            // The next owner would convert the old record at a later instant. A conversion to a plan that is only guessed is not worth keeping.
+            // The history of limits is not kept for ever. A conversion to a plan that is only guessed is not worth keeping.
             Storage?.Touch(now);
         }
 
@@ -251,6 +259,15 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         if (Storage is null && !MustRead && rule.IsPersisted())
         {
             MoveToStorage().Touch(now);
+        }
+    }
+
+    /// <summary>Applies the starts and ends of overrides that the bucket has missed.</summary>
+    public void FollowOverrides(long now)
+    {
+        if (Bucket is not null && Key.LastOverrideChange(now) > OverridesAt)
+        {
+            Adapt(now);
         }
     }
 
@@ -427,6 +444,23 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         {
             Storage?.FlushAsync().Ignore();
         }
+    }
+
+    private Bucket CatchUp(Bucket bucket, long now)
+    {
+        var followed = new Followed(BucketVersion, OverridesAt);
+        if (PresumedAt > 0)
+        {
+            // Presumed use must not reach a quota that the key has had meanwhile.
+            OverridesAt = Key.LastOverrideChange(now);
+        }
+        else
+        {
+            bucket = Key.Replay(bucket, ref followed, now);
+            OverridesAt = followed.OverridesAt;
+        }
+
+        return KeyLimit.CatchUp(bucket, followed.Version, Key.Rule!, Key.Marks, now);
     }
 
     /// <summary>Call this before the bucket changes to the rule's limit, so that presumed use never reaches a quota or a record.</summary>

@@ -7,7 +7,7 @@ using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Buckets;
 
-/// <summary>Finds the rule of one key, with the limit of the key's override or its caller's plan. It never changes a bucket.</summary>
+/// <summary>Finds the rule of one key, with the limit of the key's override or its caller's plan. It holds no bucket.</summary>
 /// <param name="rules">The silo's rules.</param>
 /// <param name="activation">The activation, whose key names the rule.</param>
 /// <param name="isQueue">Whether the grain holds queued work, which only the rules of queues need.</param>
@@ -60,6 +60,15 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
     public bool MayHaveRecord(long now) => rules.LeftRecords is { IsEmpty: false } left && Name is var (id, key) && left.MayHaveRecord(id, key, now)
         && _set?.IndexOfBuckets(id) is >= 0 and var index && _set.Rules[index] is { Durability: Durability.Auto, Limit: not QueueSpec };
 
+    /// <inheritdoc cref="KeyOverrides.LastChange"/>
+    public long LastOverrideChange(long now) =>
+        IsInline || rules.Overrides.IsEmpty ? 0 : rules.Overrides.LastChange(Name.RuleId, Name.Key, now);
+
+    /// <inheritdoc cref="LimitHistory.Replay"/>
+    public Bucket Replay(Bucket bucket, ref Followed followed, long now) => !IsInline && PlacedRule.Find(_set!, Name.RuleId) is { } rule
+        ? LimitHistory.Replay(bucket, ref followed, rule, Name.Key, _caller, rules.Overrides, now)
+        : bucket;
+
     /// <summary>Looks the rule up in the silo's current rules.</summary>
     public void FollowRules(long now)
     {
@@ -67,6 +76,15 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
         if (!IsInline)
         {
             Rule = Find(_caller, now) is { } rule && rule.Limit is QueueSpec == isQueue ? rule : null;
+        }
+    }
+
+    /// <summary>Gives the rule the limit that the key has now for its last caller.</summary>
+    public void FollowOverrides(long now)
+    {
+        if (Rule is not null && !IsInline)
+        {
+            Rule = Find(_caller, now);
         }
     }
 
@@ -90,6 +108,8 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
     {
         if (Plans is null)
         {
+            // The rule may have had plans until an edit that the bucket has missed.
+            _caller ??= plan;
             return;
         }
 

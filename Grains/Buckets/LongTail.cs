@@ -60,6 +60,7 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
             Set = call.Set,
             Rule = rule,
             Caller = caller,
+            OverridesAt = rules.Overrides.LastChange(rule.BucketsId, call.Key, now),
         };
         var row = new BucketRow(new(owned.Share(facts), Bucket.Create(rule.Limit, now)), now, needsGrain: false);
         return TryAdd(shard, table, call.Key, row) ? row : table.Entries.Find(call.Key);

@@ -1,6 +1,5 @@
 using Throttle.Client;
 using Throttle.Client.Buckets;
-using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
@@ -107,7 +106,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
             {
                 left += CheckedForChange;
             }
-            else if (persisted is { } rule && LacksRecord(rule, key, bucket, now))
+            else if (persisted is { } rule && bucket.Room > 0 && bucket.IsUnstoredBefore(rule.Set.Version))
             {
                 due.Add(new(table, key, bucket, LacksRecord: true));
                 _checkedVersions.Remove(table);
@@ -120,18 +119,6 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
         var set = silo.Rules.Current;
         var index = set.IndexOfBuckets(table.Owner);
         return index >= 0 && set.Rules[index] is { Limit: not QueueSpec } rule && rule.IsPersisted() ? new(set, index) : null;
-    }
-
-    /// <summary>A changed limit is left to the key's next call, because the instant of the conversion changes its result.</summary>
-    private bool LacksRecord(PlacedRule rule, string key, OwnedBucket bucket, long now)
-    {
-        if (bucket.Room == 0 || bucket.UnstoredLimitBefore(rule.Set.Version) is not { } limit)
-        {
-            return false;
-        }
-
-        var own = KeyLimit.Choose(rule, key, bucket.Caller, silo.Rules.Overrides, now);
-        return own.IsPersisted() && own.Limit == limit;
     }
 
     private bool TryShrink(Row row, long now)

@@ -21,6 +21,9 @@ internal sealed record BucketFacts(OwnedBuckets Owned, LimiterSpec Limit, long R
     /// <summary>The value that chose the last caller's limit.</summary>
     public string? Caller { get; init; }
 
+    /// <inheritdoc cref="Core.Buckets.Followed.OverridesAt"/>
+    public long OverridesAt { get; init; }
+
     /// <summary>The permits that the bucket had used when it began to need its record.</summary>
     public long UsedUnread { get; init; }
 
@@ -56,8 +59,8 @@ internal sealed record BucketFacts(OwnedBuckets Owned, LimiterSpec Limit, long R
         && ReferenceEquals(Rule, other.Rule)
         && ReferenceEquals(Limit, other.Limit)
         && (RulesVersion, Home, Caller) == (other.RulesVersion, other.Home, other.Caller)
-        && (UsedUnread, PresumedAt) == (other.UsedUnread, other.PresumedAt)
+        && (UsedUnread, PresumedAt, OverridesAt) == (other.UsedUnread, other.PresumedAt, other.OverridesAt)
         && (Record, Heard, Own) == (other.Record, other.Heard, other.Own);
 
-    public override int GetHashCode() => HashCode.Combine(RuntimeHelpers.GetHashCode(Limit), Caller, RulesVersion, UsedUnread);
+    public override int GetHashCode() => HashCode.Combine(RuntimeHelpers.GetHashCode(Limit), Caller, RulesVersion, UsedUnread, OverridesAt);
 }

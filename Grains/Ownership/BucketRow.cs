@@ -1,5 +1,6 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Grains.Ownership;
@@ -30,6 +31,8 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
     public override bool IsAsleep => true;
 
     public override string? Caller => Facts.Caller;
+
+    public override long OverridesAt => Facts.OverridesAt;
 
     public override long WakeAt => needsGrain ? EndsAt : base.WakeAt;
 
@@ -87,17 +90,17 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
         return decision;
     }
 
-    public override LimiterSpec? UnstoredLimitBefore(long rulesVersion) =>
-        Facts.Home != BucketHome.Storage && Facts.RulesVersion < rulesVersion ? Facts.Limit : null;
+    public override bool IsUnstoredBefore(long rulesVersion) =>
+        Facts.Home == BucketHome.MustRead || (Facts.Home != BucketHome.Storage && Facts.RulesVersion < rulesVersion);
 
-    public override bool TryEnd(long now, bool isUrgent)
+    public override bool TryEnd(string bucketsId, string key, long now, bool isUrgent)
     {
         if (isUrgent && Facts is { Record.CoversGrants: true, Own: null })
         {
             return true;
         }
 
-        if (needsGrain || now < EndsAt)
+        if (needsGrain || now < EndsAt || TryExtend(bucketsId, key, now))
         {
             return false;
         }
@@ -107,13 +110,42 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
 
     public override ShardItem? ToItem(string owner, string key, long now)
     {
-        if (TryEnd(now, isUrgent: false))
+        if (TryEnd(owner, key, now, isUrgent: false))
         {
             return null;
         }
 
         var bucket = Snapshot.Unpack();
         return new(owner, key, Snapshot.ToWire(bucket.FreshAfter(now)), bucket.Peek(0, now).Remaining, EndsAt, needsGrain);
+    }
+
+    /// <summary>Keeps the row if an edit or an override has made its use count for longer.</summary>
+    private bool TryExtend(string bucketsId, string key, long now)
+    {
+        var rules = Facts.Owned.Rules;
+        if (Facts.Home == BucketHome.Storage || rules is null)
+        {
+            return false;
+        }
+
+        if (!rules.Ready.IsCompletedSuccessfully)
+        {
+            return true;
+        }
+
+        var followed = new Followed(Facts.RulesVersion, Facts.OverridesAt);
+        if (PlacedRule.Find(rules.Current, bucketsId) is not { } rule || !LimitHistory.IsBehind(followed, rule, key, rules.Overrides, now))
+        {
+            return false;
+        }
+
+        var ticks = LimitHistory.TimeInUse(Snapshot.Unpack(), followed, rule, key, Facts.Caller, rules.Overrides, now);
+        if (ticks > 0)
+        {
+            EndsAt = Ticks.Add(now, ticks);
+        }
+
+        return ticks > 0;
     }
 
     private Bucket Unpack()

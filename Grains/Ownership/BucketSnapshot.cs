@@ -32,6 +32,7 @@ internal readonly record struct BucketSnapshot(BucketFacts Facts, object State)
         State = State as byte[] ?? ((Bucket)State).Save(),
         ResetAfterTicks = fullAfterTicks,
         RulesVersion = Facts.RulesVersion,
+        OverridesAt = Facts.OverridesAt,
         Caller = Facts.Caller,
         IsPresumed = Facts.PresumedAt > 0,
         PresumedAt = Facts.PresumedAt,

@@ -103,7 +103,7 @@ internal sealed class BucketTable(string owner, BucketRoom room)
     {
         lock (bucket)
         {
-            var freed = bucket.Room > 0 && bucket.TryEnd(now, isUrgent) ? Vacate(bucket) : 0;
+            var freed = bucket.Room > 0 && bucket.TryEnd(owner, key, now, isUrgent) ? Vacate(bucket) : 0;
             if (freed > 0 && bucket.IsAsleep)
             {
                 TryReplace(key, bucket, null);

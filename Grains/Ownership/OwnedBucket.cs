@@ -32,6 +32,9 @@ internal abstract class OwnedBucket
     /// <summary>The value that chose the limit of the last caller that the owner has seen, such as its plan. Any thread may read it.</summary>
     public virtual string? Caller => null;
 
+    /// <summary>See <see cref="Core.Buckets.Followed.OverridesAt"/>. Any thread may read it.</summary>
+    public virtual long OverridesAt => 0;
+
     /// <summary>Whether that caller has named a plan, which a new bucket would not know.</summary>
     public bool HasPlan => CallerText.PlanOf(Caller) is { Length: > 0 };
 
@@ -57,16 +60,16 @@ internal abstract class OwnedBucket
     /// <summary>Takes the permits that <see cref="TryPeekLocked"/> has just allowed, or none. The caller still locks this object.</summary>
     public virtual LimiterDecision TakeLocked(long permits, long now) => throw new UnreachableException();
 
-    /// <summary>
-    /// Returns the limit of a bucket that is only in memory and has not followed these rules yet, or else null. It can be out of date.
-    /// </summary>
-    public virtual LimiterSpec? UnstoredLimitBefore(long rulesVersion) => null;
+    /// <summary>Whether the bucket is only in memory, and has not finished following these rules. It can be out of date.</summary>
+    public virtual bool IsUnstoredBefore(long rulesVersion) => false;
 
     /// <summary>Gives the bucket up if it is full or stored, and its grain does not work with it. The caller locks this object.</summary>
+    /// <param name="bucketsId">The first part of the grain's key.</param>
+    /// <param name="key">The client key.</param>
     /// <param name="now">The current instant in ticks, by the silo's clock.</param>
     /// <param name="isUrgent">Whether to end even a bucket that is spent, or was used since the last such call.</param>
     /// <returns>Whether the bucket leaves memory. Its activation, if any, ends soon.</returns>
-    public abstract bool TryEnd(long now, bool isUrgent);
+    public abstract bool TryEnd(string bucketsId, string key, long now, bool isUrgent);
 
     /// <summary>Ends an owner after its open calls, so that it leaves a row. Safe for concurrent use.</summary>
     public virtual Task EvictAsync() => throw new UnreachableException();

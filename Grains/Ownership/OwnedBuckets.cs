@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
@@ -14,7 +15,7 @@ namespace Throttle.Grains.Ownership;
 
 /// <summary>The buckets that live on this silo. Safe for concurrent use.</summary>
 internal sealed partial class OwnedBuckets(
-    MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options, ILogger<OwnedBuckets> log)
+    MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options, ILogger<OwnedBuckets> log, ClusterRules? rules = null)
     : IOwnedBuckets
 {
     private readonly ConcurrentDictionary<string, BucketTable> _rules = new(StringComparer.Ordinal);
@@ -58,6 +59,9 @@ internal sealed partial class OwnedBuckets(
     public HostedShards Shards => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(this, options.Value.IsAlone));
 
     public BucketRoom Room => room;
+
+    /// <summary>The rules of the silo; null without a silo.</summary>
+    public ClusterRules? Rules => rules;
 
     public SnapshotReader Reader => field ??= new(this, log);
 
@@ -189,6 +193,12 @@ internal sealed partial class OwnedBuckets(
         if (!_rules.TryGetValue(call.Rule.BucketsId, out var table) || table.Entries.Find(call.Key) is not { } bucket)
         {
             return LongTail?.TryCreateRow(table ?? TableOf(call.Rule.BucketsId), call);
+        }
+
+        // An override may have come and gone since the last call.
+        if (rules?.Overrides is { IsEmpty: false } overrides && overrides.LastChange(table.Owner, call.Key, clock.Now) > bucket.OverridesAt)
+        {
+            return null;
         }
 
         // Under an override, all plans have the same rule. The owner must still learn the plan that applies afterwards.

@@ -299,7 +299,7 @@ internal sealed class Shard(int number, OwnedBuckets owned)
         {
             LostAt = owned.Clock.Now;
         }
-        else if (!row.TryEnd(owned.Clock.Now, isUrgent: false))
+        else if (!row.TryEnd(item.Owner, item.Key, owned.Clock.Now, isUrgent: false))
         {
             _hasKeys = true;
             owned.TableOf(item.Owner).AddRow(item.Key, row);

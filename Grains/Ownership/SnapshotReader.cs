@@ -16,6 +16,9 @@ internal sealed partial class SnapshotReader(OwnedBuckets owned, ILogger log)
     private readonly ConditionalWeakTable<LimitWire, LimiterSpec> _limitsOfWires = [];
     private readonly RecentCache<LimiterSpec, LimiterSpec> _limits = new(1_000);
 
+    // Rows with equal instants share their facts.
+    private long ThisSecond => owned.Clock.Now / TimeSpan.TicksPerSecond * TimeSpan.TicksPerSecond;
+
     /// <returns>Null if this version cannot read the bucket.</returns>
     public OwnedBucket? TryReadRow(ShardItem item)
     {
@@ -61,6 +64,7 @@ internal sealed partial class SnapshotReader(OwnedBuckets owned, ILogger log)
         return new(owned, limit, moved.RulesVersion, HomeOf(owner, moved, limit))
         {
             Caller = moved.Caller,
+            OverridesAt = moved.OverridesAt ?? ThisSecond,
             PresumedAt = moved.IsPresumed ? Math.Max(LongAgo, moved.PresumedAt) : 0,
             Heard = moved.Heard,
             Own = moved.Own,

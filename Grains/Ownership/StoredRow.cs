@@ -18,7 +18,7 @@ internal sealed class StoredRow(long remaining, long endsAt, bool needsGrain) : 
     /// <summary>Returns the row to keep after a read that has failed.</summary>
     public StoredRow Retried(long now) => new(remaining, Math.Max(endsAt, now + TimeSpan.TicksPerMinute), needsGrain);
 
-    public override bool TryEnd(long now, bool isUrgent) => isUrgent || (now >= endsAt && !needsGrain);
+    public override bool TryEnd(string bucketsId, string key, long now, bool isUrgent) => isUrgent || (now >= endsAt && !needsGrain);
 
     public override ShardItem ToItem(string owner, string key, long now) => new(owner, key, null, remaining, endsAt, needsGrain);
 }

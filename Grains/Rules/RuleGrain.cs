@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
+using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Failures;
@@ -25,7 +26,8 @@ internal sealed partial class RuleGrain(
     SiloContext context,
     RuleRollout rollout,
     RuleGate gate,
-    ILogger<RuleGrain> log) : IGrainBase, IRuleGrain, IPurgeGrain, IIncomingGrainCallFilter, IDisposable
+    ClusterFormat format,
+    ILogger<RuleGrain> log) : IGrainBase, IRuleGrain, IPurgeGrain, IErasableGrain, IIncomingGrainCallFilter, IDisposable
 {
     /// <summary>The name of the record with the current rules.</summary>
     public const string StateName = "rules";
@@ -35,7 +37,8 @@ internal sealed partial class RuleGrain(
     private static readonly RuleSetWire None = new(0, []);
     private readonly SemaphoreSlim _editing = new(1);
     private readonly StoredRuleHistory _history = new(context.Storage, grainContext.GrainId);
-    private readonly StoredOverrides _overrides = new(context.Storage, grainContext.GrainId);
+    private readonly StoredOverrides _overrides = new(context.Storage, grainContext.GrainId, format);
+    private readonly ChangeClock _changes = new(context.Clock);
     private RuleSetWire _current = None;
     private RuleVersionRecord? _latest;
     private long? _floor;
@@ -137,8 +140,10 @@ internal sealed partial class RuleGrain(
             }
 
             var before = Array.ConvertAll(_current.Rules, rule => rule.ToRule());
+            var past = PastLimits.After(_current.Past?.Select(one => one.ToLimits()) ?? [], before, set, _changes.Next());
             var wire = _current.Follow(set) with
             {
+                Past = past.IsEmpty ? null : [.. past.Select(PastLimitsWire.From)],
                 StoredUntil = LeftRecords.After(_current.StoredUntil, before, set, context.Clock.Now),
                 MemorySince = MemorySince.After(_current.MemorySince, before, set, context.Clock.Now),
             };
@@ -157,10 +162,18 @@ internal sealed partial class RuleGrain(
     {
         var isStored = context.Rules.Current is var set && set.Version == _current.Version && set.IndexOfBuckets(rule) is >= 0 and var index
             && set.Rules[index].IsPersisted();
-        var dated = value is null ? null : value with { SetAt = context.Clock.Now };
-        var before = await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, dated, isMarked: !isStored, context.Clock.Now));
+        var at = _changes.Next();
+        var dated = value is null ? null : value with { SetAt = at };
+        var before = await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, dated, isMarked: !isStored, at));
         await rollout.AwaitOverridesAsync(await _overrides.GetVersionAsync());
         return before;
+    }
+
+    public async Task EraseAsync(string value, string? attribute, string[][]? formerKeys)
+    {
+        var customer = new CustomerKeys(context.Rules.Current, value, attribute, new(formerKeys));
+        await ChangeOverridesAsync(() => _overrides.ErasePastAsync(customer));
+        await rollout.AwaitOverridesAsync(await _overrides.GetVersionAsync());
     }
 
     public async ValueTask OfferOverridesAsync(OverridePageWire[] pages, CancellationToken cancellationToken = default) =>

@@ -1,6 +1,8 @@
 using Orleans.Storage;
+using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Engine;
+using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
 
@@ -10,7 +12,7 @@ namespace Throttle.Grains.Rules;
 /// The cluster's overrides, in memory and in storage. There can be 100,000, so they are in many records, and a change writes and spreads only
 /// one of them. Use it only on the grain's scheduler.
 /// </summary>
-internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : IDisposable
+internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner, ClusterFormat format) : IDisposable
 {
     public const int PageCount = 128;
 
@@ -56,14 +58,33 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : ID
         var before = Array.Find(old.Overrides, one => one.Rule == rule && one.Key == key);
         if (before is not null || value is not null)
         {
-            var kept = old.Overrides.Where(one => !ReferenceEquals(one, before) && one.ToOverride().IsInForce(now));
+            var kept = old.Overrides.Where(one => !ReferenceEquals(one, before) && one.ToOverride().IsInForce(now)).ToArray();
             await WriteAsync(pages, new(old.Number, pages.Max(page => page.Version) + 1, value is null ? [.. kept] : [.. kept, value])
             {
                 StoredUntil = isMarked ? LeftRecords.After(old.StoredUntil, before?.ToOverride(), value?.ToOverride(), now) : old.StoredUntil,
+
+                // An older silo could not erase a customer from these.
+                Past = format.Has(ClusterFormat.PastOverrides) ? PastAfter(old.Past, old.Overrides.Except(kept), now) : null,
             });
         }
 
         return before;
+    });
+
+    /// <summary>Removes the earlier overrides of a customer.</summary>
+    public Task<bool> ErasePastAsync(CustomerKeys customer) => InTurnAsync(async () =>
+    {
+        var pages = await OpenAsync();
+        foreach (var old in pages)
+        {
+            var kept = old.Past?.Where(one => !customer.HasPattern(one.Rule, one.Key)).ToArray();
+            if (kept?.Length < old.Past?.Length)
+            {
+                await WriteAsync(pages, old with { Version = pages.Max(page => page.Version) + 1, Past = kept });
+            }
+        }
+
+        return true;
     });
 
     /// <summary>Takes over pages that a node still knows after storage has lost them.</summary>
@@ -102,6 +123,20 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : ID
     });
 
     public void Dispose() => _turn.Dispose();
+
+    /// <summary>Returns the earlier overrides of a page after some have left it. Their authors and reasons are not kept.</summary>
+    private static OverrideWire[]? PastAfter(OverrideWire[]? past, IEnumerable<OverrideWire> gone, long now)
+    {
+        var all = past?.Where(one => one.RemovedAt > now - PastLimits.KeptTicks).ToList() ?? [];
+        foreach (var ended in gone.Select(one => one.ToDated()).Where(one => one.LeavesTrace))
+        {
+            var bare = OverrideWire.From(ended.Value with { Note = EditNote.Program });
+            all.Add(bare with { SetAt = ended.SetAt, RemovedAt = now });
+        }
+
+        var kept = all.GroupBy(one => (one.Rule, one.Key)).SelectMany(ofKey => ofKey.TakeLast(PastLimits.MostKept));
+        return all.Count == 0 ? null : [.. kept.OrderBy(one => one.RemovedAt).TakeLast(KeyOverrides.MaxCount / PageCount)];
+    }
 
     private static RecordStore<OverrideRecord> StoreOf(IGrainStorage storage, GrainId owner, int number) =>
         new(storage, $"overrides-{number}", owner, (record, attempted) => record?.Page?.Version == attempted?.Page?.Version);

@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Storage;
@@ -54,4 +55,10 @@ public sealed class BucketRecord : IKeyedRecord
     /// <summary>The plan of the last caller; empty for the default, and null if it is unknown. After an edit, <see cref="Limit"/> no longer tells it.</summary>
     [Id(11)]
     public string? Plan { get; set; }
+
+    /// <summary>The instant in ticks before which all starts and ends of overrides have applied; 0 before version 0.4.0.</summary>
+    [Id(12)]
+    public long OverridesBefore { get; set; }
+
+    internal Followed Followed => new(RulesVersion, OverridesBefore > 0 ? OverridesBefore - 1 : WrittenAt);
 }

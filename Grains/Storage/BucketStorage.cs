@@ -337,6 +337,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
             Heard = owner.Heard,
             Plan = owner.Plan,
             RulesVersion = version,
+            OverridesBefore = owner.OverridesAt + 1,
             WrittenAt = _last.At,
             Pages = _pages?.Live,
             DroppedPages = _pages?.Dropped,

@@ -12,6 +12,9 @@ internal interface IStoredBucket
     /// <summary>The version of the rules that last applied to the bucket.</summary>
     long BucketVersion { get; }
 
+    /// <inheritdoc cref="Followed.OverridesAt"/>
+    long OverridesAt { get; }
+
     /// <inheritdoc cref="BucketRecord.Plan"/>
     string? Plan { get; }
 

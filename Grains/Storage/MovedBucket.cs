@@ -76,6 +76,10 @@ internal sealed record MovedBucket
     [Id(16)]
     public long PresumedAt { get; init; }
 
+    /// <summary>See <see cref="Core.Buckets.Followed.OverridesAt"/>; null from version 0.3.0.</summary>
+    [Id(17)]
+    public long? OverridesAt { get; init; }
+
     /// <summary>Whether the record alone would give the next owner all that it needs.</summary>
     internal bool IsReplaceable => IsPersisted && IsStored && Own is null;
 

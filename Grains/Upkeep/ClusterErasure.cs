@@ -115,6 +115,11 @@ internal sealed class ClusterErasure(
             await Task.WhenAll(some.Select(bucket => EraseFromAsync(bucket, formerKeys: null))).ConfigureAwait(false);
         }
 
+        if (context.Rules.Overrides.AllPast().Any(past => customer.HasPattern(past.Value.Rule, past.Value.Key)))
+        {
+            await EraseFromAsync(grains.GetGrain<IRuleGrain>(IRuleGrain.Key), former).ConfigureAwait(false);
+        }
+
         await EraseFromAsync(grains.GetGrain<IAuditGrain>(IAuditGrain.Key), former).ConfigureAwait(false);
         await EraseFromAsync(grains.GetGrain<IAnswerGrain>(IAnswerGrain.Edits), former).ConfigureAwait(false);
 

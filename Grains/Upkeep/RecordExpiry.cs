@@ -10,10 +10,10 @@ namespace Throttle.Grains.Upkeep;
 
 /// <summary>Deletes the records that hold nothing any more, without activating their grains.</summary>
 /// <remarks>
-/// A bucket is judged by the limit in its record, not by its rule. So no later edit or rollback could have found anything in it. A deletion names
+/// A bucket must be full under the limit in its record, and also after the edits and overrides that it has missed. A deletion names
 /// the version that was judged, and so loses against a write of the owner. An owner whose record is gone writes a new one.
 /// </remarks>
-internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<RecordName> reportUnreadable)
+internal sealed class RecordExpiry(IRecords records, RecordCodec codec, KeyOverrides overrides, Action<RecordName> reportUnreadable)
 {
     /// <summary>Deletes the expired records of one page, and returns their number.</summary>
     public async Task<int> SweepAsync(IReadOnlyList<RawRecord> page, RuleSet rules, long now)
@@ -62,12 +62,21 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, Action<R
             return false;
         }
 
-        if (rules.PurgedAt(BucketGrainKey.Parse(name.Key).RuleId) > record.RulesVersion)
+        var (bucketsId, key) = BucketGrainKey.Parse(name.Key);
+        if (rules.PurgedAt(bucketsId) > record.RulesVersion)
         {
             return true;
         }
 
         if (bucket.IsBalance || !HaveEnded(bucket.Ids?.All, then) || !bucket.IsFresh(then))
+        {
+            return false;
+        }
+
+        // The look at the bucket has dropped the quotas that rested in it.
+        if (PlacedRule.Find(rules, bucketsId) is { } rule
+            && LimitHistory.IsBehind(record.Followed, rule, key, overrides, then)
+            && LimitHistory.TimeInUse(codec.Restore(record)!, record.Followed, rule, key, record.Plan, overrides, then) > 0)
         {
             return false;
         }

@@ -26,7 +26,7 @@ internal sealed partial class RecordSweep(
     private static readonly TimeSpan SweepPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RecheckPause = TimeSpan.FromSeconds(10);
 
-    private readonly RecordExpiry _expiry = new(records, codec, unreadable.Report);
+    private readonly RecordExpiry _expiry = new(records, codec, context.Rules.Overrides, unreadable.Report);
     private readonly BackgroundLoops _loops = new(context.RealTime, log);
     private long _expired;
 

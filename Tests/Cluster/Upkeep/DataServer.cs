@@ -111,7 +111,8 @@ internal sealed class DataServer : IAsyncDisposable
     /// <summary>Sweeps as if some time had passed, and returns what is left.</summary>
     public async Task<string[]> SweepAsync(TimeSpan later, RawRecord[]? page = null)
     {
-        await new RecordExpiry(Records, OfflineStore.Codec, name => Assert.Fail($"{name} is unreadable.")).SweepAsync(page ?? await ScanAsync(), Server.Rules.Current, Now + later.Ticks);
+        var expiry = new RecordExpiry(Records, OfflineStore.Codec, Server.Rules.Overrides, name => Assert.Fail($"{name} is unreadable."));
+        await expiry.SweepAsync(page ?? await ScanAsync(), Server.Rules.Current, Now + later.Ticks);
         return await StoredAsync();
     }
 

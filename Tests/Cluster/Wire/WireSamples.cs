@@ -128,6 +128,7 @@ internal static class WireSamples
         .Append(("ExceptionSurrogate", new ExceptionSurrogate("m", "s", [1L, "v"])))
         .Append(("IdPageRecord", new IdPageRecord { Notes = [1, 2, 255] }))
         .Append(("RuleWire.reset", new RuleWire("a", [], [], 5) { QuotasSince = 3 }))
+        .Append(("PastLimitsWire", new PastLimitsWire(Rule, 12, 13)))
         .Append(("MovedBucket.heard", new MovedBucket { Limit = Limit, State = [3, 0, 254], Heard = [Heard], Own = Heard, IsPresumed = true }))
         .ToDictionary(v => v.Name, v => v.Value, StringComparer.Ordinal);
 
