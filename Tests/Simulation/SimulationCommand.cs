@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
+using Throttle.Testing.Book.Laws;
 using Throttle.Tests.Simulation.Mutants;
 using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
@@ -39,8 +40,15 @@ public static class SimulationCommand
         var steps = new Option<double>("--steps") { Description = "Stop after so many events, such as 1e9.", HelpName = "N", DefaultValueFactory = _ => 10_000_000 };
         var only = new Option<int[]>("--only") { Description = "Use only these steps of the story, as a report names them.", HelpName = "N", AllowMultipleArgumentsPerToken = true };
         var byMessage = new Option<bool>("--by-message") { Description = "Let buckets answer by messages only, without the faster ways." };
-        var mode = new Option<SiloMode>("--mode") { Description = "Let idle buckets stay awake, sleep as rows, or also answer from their rows." };
+        var mode = new Option<SiloMode?>("--mode") { Description = "Let idle buckets stay awake, sleep as rows, or also answer from their rows." };
         var book = new Option<bool>("--book") { Description = "Run sequences of the account book instead of stories." };
+        var laws = new Option<Law[]>("--laws")
+        {
+            Description = "Check these laws of plans, or all of them, instead of stories.",
+            Arity = ArgumentArity.ZeroOrMore,
+            AllowMultipleArgumentsPerToken = true,
+        };
+        var inProcess = new Option<bool>("--in-process") { Description = "Check the laws without silos, which is much faster." };
         var outages = new Option<bool>("--outages") { Description = "Run stories of concurrent deliveries to a receiver with outages." };
         var trace = new Option<FileInfo?>("--trace") { Description = "Write every event to a file.", HelpName = "FILE" };
         var enough = new Option<int>("--enough") { Description = "Stop after so many seeds that break a promise.", HelpName = "N", DefaultValueFactory = _ => int.MaxValue };
@@ -48,23 +56,34 @@ public static class SimulationCommand
         var quiet = new Option<bool>("--no-shrink") { Description = "Do not look for a shorter story when a promise is broken." };
         var root = new RootCommand("Run Throttle's cluster on simulated machines, which fail, and check every promise.")
         {
-            seeds, steps, only, byMessage, mode, book, outages, trace, quiet, silent, enough,
+            seeds, steps, only, byMessage, mode, book, laws, inProcess, outages, trace, quiet, silent, enough,
         };
-        root.SetAction(parsed => new SeedRunner(Console.Out)
+        root.SetAction(parsed => parsed.GetResult(laws) is null ? RunSeeds(parsed) : RunLaws(parsed));
+        root.Add(CreateMutants());
+        root.Add(CreateShards());
+        return root;
+
+        int RunLaws(ParseResult parsed) => new LawRunner(Console.Out)
+        {
+            Laws = parsed.GetValue(laws) is { Length: > 0 } some ? some : Enum.GetValues<Law>(),
+            IsInProcess = parsed.GetValue(inProcess),
+            Mode = parsed.GetValue(mode),
+            IsShrinking = !parsed.GetValue(quiet),
+            Enough = parsed.GetValue(enough),
+        }.Run(parsed.GetValue(seeds) ?? Seeds.Parse("1-200"));
+
+        int RunSeeds(ParseResult parsed) => new SeedRunner(Console.Out)
         {
             Only = parsed.GetValue(only),
             IsByMessage = parsed.GetValue(byMessage),
-            Mode = parsed.GetValue(mode),
+            Mode = parsed.GetValue(mode) ?? SiloMode.Awake,
             IsBook = parsed.GetValue(book),
             HasOutages = parsed.GetValue(outages),
             Trace = parsed.GetValue(trace),
             IsShrinking = !parsed.GetValue(quiet),
             HasProgress = !parsed.GetValue(silent),
             Enough = parsed.GetValue(enough),
-        }.Run(parsed.GetValue(seeds) ?? Seeds.Parse("1-"), parsed.GetValue(steps)));
-        root.Add(CreateMutants());
-        root.Add(CreateShards());
-        return root;
+        }.Run(parsed.GetValue(seeds) ?? Seeds.Parse("1-"), parsed.GetValue(steps));
     }
 
     private static Command CreateMutants()

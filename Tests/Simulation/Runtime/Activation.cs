@@ -131,7 +131,7 @@ internal sealed class Activation : IGrainContext, IWorkItemScheduler, IDisposabl
         Deactivate(new(DeactivationReasonCode.Migrating, "Migration was requested."), cancellationToken);
     }
 
-    public void QueueAction(Action action) => Silo.After(1, $"runs an action of {GrainId.Key}", action);
+    public void QueueAction(Action action) => Silo.After(Silo.Cluster.HasLatency ? 1 : 0, $"runs an action of {GrainId.Key}", action);
 
     public void QueueAction(Action<object> action, object state) => QueueAction(() => action(state));
 

@@ -45,6 +45,9 @@ internal sealed class Cluster
 
     public SiloMode Mode { get; init; }
 
+    /// <summary>Whether messages and storage operations take time.</summary>
+    public bool HasLatency { get; init; } = true;
+
     /// <summary>Whether the application has its own directory cache, which knows no shards.</summary>
     public bool HasPlainCache { get; init; }
 

@@ -74,7 +74,7 @@ internal sealed class Network(Cluster cluster)
         var (fate, route) = (cluster.Timeline.Fate, $"{from.Name} to {to.Name}: {what}");
         if (from == to)
         {
-            to.After(fate.Between(route, 1, 10 * Microsecond), what, arrive);
+            to.After(cluster.HasLatency ? fate.Between(route, 1, 10 * Microsecond) : 0, what, arrive);
             return;
         }
 
@@ -94,6 +94,6 @@ internal sealed class Network(Cluster cluster)
         var delay = fate.Happens(route, LatePerMille)
             ? fate.Between(route, 10_000 * Microsecond, 1_000_000 * Microsecond)
             : fate.Between(route, 50 * Microsecond, 1000 * Microsecond);
-        to.After(delay + extra.Value, $"receives from {from.Name}: {what}", arrive);
+        to.After(cluster.HasLatency ? delay + extra.Value : 0, $"receives from {from.Name}: {what}", arrive);
     }
 }

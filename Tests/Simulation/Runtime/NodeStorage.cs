@@ -60,7 +60,8 @@ internal sealed class NodeStorage(Silo silo) : IGrainStorage
         }
 
         var isSlow = fate.Happens(name, Disk.SlowPerMille);
-        var delay = fate.Between(name, Millisecond / 10, isSlow ? 8000 * Millisecond : 2 * Millisecond);
+        var longest = isSlow ? 8000 * Millisecond : 2 * Millisecond;
+        var delay = silo.Cluster.HasLatency ? fate.Between(name, Millisecond / 10, longest) : 0;
         if (!silo.Cluster.Network.ReachesStorage(silo))
         {
             Disk.TimeOuts.Add(timeline.Now + ConnectionTimeout);

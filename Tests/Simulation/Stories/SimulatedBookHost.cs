@@ -1,13 +1,15 @@
 using Throttle.Core;
 using Throttle.Core.Audit;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Testing.Book;
+using Throttle.Testing.Book.Laws;
 using Throttle.Tests.Simulation.Runtime;
 
 namespace Throttle.Tests.Simulation.Stories;
 
-/// <summary>Runs a sequence of the account book on one to three simulated silos and a client.</summary>
-internal sealed class SimulatedBookHost : IBookHost
+/// <summary>Runs a sequence of the account book, or a history of the laws, on one to three simulated silos and a client.</summary>
+internal sealed class SimulatedBookHost : IBookHost, ILawHost
 {
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
     private const long Second = TimeSpan.TicksPerSecond;
@@ -31,6 +33,8 @@ internal sealed class SimulatedBookHost : IBookHost
 
     public DateTimeOffset Now => _client.Clock.GetUtcNow();
 
+    public IBucketList Buckets => _silos[0].Get<IBucketList>();
+
     private Timeline Timeline => _cluster.Timeline;
 
     /// <summary>Runs a sequence to its end, or to the first disagreement.</summary>
@@ -42,6 +46,24 @@ internal sealed class SimulatedBookHost : IBookHost
         timeline.Run(long.MaxValue);
         var violation = timeline.Error is { } error ? $"{Outcome.Failed} {error}" : host._violation;
         return new(timeline.Steps, host._faults, host._happened, timeline.Hash, violation is null ? [] : [violation]);
+    }
+
+    /// <summary>Runs a history. Messages and storage take no time, so that the answers can be compared exactly.</summary>
+    public static Transcript Run(ulong seed, History history, SiloMode mode)
+    {
+        var timeline = new Timeline(seed) { MostSteps = MostEvents };
+        var host = new SimulatedBookHost(new(timeline, RuleSet.Empty) { Mode = mode, HasLatency = false });
+        var transcript = new Transcript { Error = host._violation };
+        timeline.Add(0, "the cluster starts", () => _ = timeline.WatchAsync(RunHistoryAsync()));
+        timeline.Run(long.MaxValue);
+        return timeline.Error is { } error ? new() { Error = $"{Outcome.Failed} {error}" } : transcript;
+
+        async Task RunHistoryAsync()
+        {
+            await host.StartFirstAsync();
+            transcript = await history.RunAsync(host);
+            timeline.Stop();
+        }
     }
 
     public (IThrottle Throttle, IRules Rules, TimeProvider Clock) ProcessOf(int caller)
@@ -70,6 +92,42 @@ internal sealed class SimulatedBookHost : IBookHost
         await PauseAsync(AroundJump);
         Timeline.Jump(time.Ticks);
         await PauseAsync(2 * AroundJump);
+    }
+
+    public async Task AdvanceToAsync(DateTimeOffset instant)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(instant, Now);
+        if ((instant - Now).Ticks > LongestWait)
+        {
+            await PauseAsync(AroundJump);
+            Timeline.Jump((instant - Now).Ticks - AroundJump);
+        }
+
+        await PauseAsync((instant - Now).Ticks);
+    }
+
+    public async Task EvictAsync(Eviction eviction)
+    {
+        if (eviction == Eviction.Restart)
+        {
+            await RestartAsync(_faults, isCrash: false);
+        }
+        else if (eviction == Eviction.FullRestart)
+        {
+            await StopAllAsync();
+            await SweepRecordsAsync();
+            await StartAllAsync(_silos.Length);
+        }
+        else
+        {
+            // A bucket leaves in stages, and each stage waits for a timer.
+            for (var stage = 0; stage < 3; stage++)
+            {
+                await AdvanceToAsync(Now.AddMinutes(2));
+            }
+
+            await SweepRecordsAsync();
+        }
     }
 
     public async Task<bool> RestartAsync(int server, bool isCrash)
@@ -159,6 +217,12 @@ internal sealed class SimulatedBookHost : IBookHost
         await RestartAsync((int)Timeline.Fate.Between("the silo that crashes", 0, _silos.Length - 1), isCrash: true);
     }
 
+    private Task SweepRecordsAsync() =>
+        _cluster.IsOfServers ? new DiskRecords(_cluster.Disk).SweepAsync(_client.Rules, Now) : Task.CompletedTask;
+
+    private Task StartFirstAsync() =>
+        StartAllAsync((_cluster.Mode == SiloMode.Awake ? 2 : 1) + (Timeline.Fate.Happens("a third silo", 250) ? 1 : 0));
+
     private async Task StartAllAsync(int silos)
     {
         _silos = Array.ConvertAll(Story.Silos[..silos], _cluster.Start);
@@ -181,7 +245,7 @@ internal sealed class SimulatedBookHost : IBookHost
 
     private async Task RunAsync(BookSequence sequence)
     {
-        await StartAllAsync((_cluster.Mode == SiloMode.Awake ? 2 : 1) + (Timeline.Fate.Happens("a third silo", 250) ? 1 : 0));
+        await StartFirstAsync();
         _violation = await sequence.RunAsync(this, kind =>
         {
             Timeline.Note($"book: {kind} is done");
