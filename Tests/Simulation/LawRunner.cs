@@ -16,6 +16,9 @@ internal sealed class LawRunner(TextWriter output)
     /// <summary>The mode of the silos; null to let the seeds take the modes in turn.</summary>
     public SiloMode? Mode { get; init; }
 
+    /// <summary>The file that receives every event of the last run on silos; null for none.</summary>
+    public FileInfo? Trace { get; init; }
+
     public bool IsShrinking { get; init; } = true;
 
     /// <inheritdoc cref="SeedRunner.Enough"/>
@@ -54,10 +57,16 @@ internal sealed class LawRunner(TextWriter output)
         {
             var modes = Enum.GetValues<SiloMode>();
             var mode = Mode ?? modes[seed % (ulong)modes.Length];
-            broken.AddRange(Check(seed, Laws.Except(broken), $"on silos ({mode})", history => SimulatedBookHost.Run(seed, history, mode)));
+            broken.AddRange(Check(seed, Laws.Except(broken), $"on silos ({mode})", history => RunOnSilos(seed, history, mode)));
         }
 
         return broken;
+    }
+
+    private Transcript RunOnSilos(ulong seed, History history, SiloMode mode)
+    {
+        using var trace = Trace?.CreateText();
+        return SimulatedBookHost.Run(seed, history, mode, trace is null ? null : trace.WriteLine);
     }
 
     private List<Law> Check(ulong seed, IEnumerable<Law> laws, string engineName, Func<History, Transcript> engine)

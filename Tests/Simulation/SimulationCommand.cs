@@ -67,6 +67,7 @@ public static class SimulationCommand
         {
             Laws = parsed.GetValue(laws) is { Length: > 0 } some ? some : Enum.GetValues<Law>(),
             IsInProcess = parsed.GetValue(inProcess),
+            Trace = parsed.GetValue(trace),
             Mode = parsed.GetValue(mode),
             IsShrinking = !parsed.GetValue(quiet),
             Enough = parsed.GetValue(enough),

@@ -46,7 +46,7 @@ internal sealed class Cluster
     public SiloMode Mode { get; init; }
 
     /// <summary>Whether messages and storage operations take time.</summary>
-    public bool HasLatency { get; init; } = true;
+    public bool HasLatency { get; set; } = true;
 
     /// <summary>Whether the application has its own directory cache, which knows no shards.</summary>
     public bool HasPlainCache { get; init; }

@@ -49,9 +49,9 @@ internal sealed class SimulatedBookHost : IBookHost, ILawHost
     }
 
     /// <summary>Runs a history. Messages and storage take no time, so that the answers can be compared exactly.</summary>
-    public static Transcript Run(ulong seed, History history, SiloMode mode)
+    public static Transcript Run(ulong seed, History history, SiloMode mode, Action<string>? trace)
     {
-        var timeline = new Timeline(seed) { MostSteps = MostEvents };
+        var timeline = new Timeline(seed) { Trace = trace, MostSteps = MostEvents };
         var host = new SimulatedBookHost(new(timeline, RuleSet.Empty) { Mode = mode, HasLatency = false });
         var transcript = new Transcript { Error = host._violation };
         timeline.Add(0, "the cluster starts", () => _ = timeline.WatchAsync(RunHistoryAsync()));
@@ -146,7 +146,7 @@ internal sealed class SimulatedBookHost : IBookHost, ILawHost
         }
         else
         {
-            await silo.StopAsync();
+            await StopAsync(silo);
         }
 
         await UntilAsync(() => _cluster.Members.GetSiloStatus(silo.Address) == SiloStatus.Dead);
@@ -232,13 +232,22 @@ internal sealed class SimulatedBookHost : IBookHost, ILawHost
         await UntilAsync(HaveSameRules);
     }
 
+    private async Task StopAsync(Silo silo)
+    {
+        // A stopping silo answers long polls at once. Without latency, its callers would poll for ever in one instant.
+        var hadLatency = _cluster.HasLatency;
+        _cluster.HasLatency = true;
+        await silo.StopAsync();
+        _cluster.HasLatency = hadLatency;
+    }
+
     private async Task StopAllAsync()
     {
         _faults++;
         _client.Crash();
         foreach (var silo in _silos)
         {
-            await silo.StopAsync();
+            await StopAsync(silo);
             await PauseAsync(Second);
         }
     }
