@@ -26,6 +26,25 @@ public abstract partial class Bucket
     /// <summary>Whether the bucket has waiting callers, reservations or prefetched permits, which <see cref="Save"/> leaves out.</summary>
     internal abstract bool HasWaiting { get; }
 
+    /// <summary>The instants of the key's use; empty unless it has a quota.</summary>
+    internal abstract UseLog Log { get; }
+
+    /// <summary>Replaces the <see cref="Log"/>. The bucket keeps it only if its limit is a quota, or if one rests.</summary>
+    internal abstract void KeepLog(in UseLog log);
+
+    /// <summary>Saves the <see cref="Log"/> with the permits that are spent ahead; null if it is empty.</summary>
+    internal abstract byte[]? SaveLog(long ahead, long now);
+
+    /// <summary>Returns the bytes of <see cref="Save"/> with the <see cref="Log"/>. Version 0.3.0 cannot restore them.</summary>
+    internal byte[] Pack() => BucketFormat.WithLog(Save(), Log.Save());
+
+    /// <inheritdoc cref="BucketRef{TState}.Used"/>
+    internal abstract long Used(long now);
+
+    /// <summary>Counts permits that were used elsewhere. A window counts all of them, and a level as many as it has left.</summary>
+    /// <returns>The permits that were counted.</returns>
+    internal abstract long Count(long permits, long now);
+
     /// <summary>Whether the state of the present limit equals a new one, whatever else the bucket remembers.</summary>
     internal abstract bool IsUnused(long now);
 
@@ -81,6 +100,7 @@ public abstract partial class Bucket
         Peek(0, now);
         var copy = Resting is null ? CopyState() : Restore(Spec, BucketFormat.Write(CopyState().Save(), null, Resting));
         copy.Pause = Pause;
+        copy.KeepLog(Log);
         return copy;
     }
 
@@ -89,6 +109,7 @@ public abstract partial class Bucket
     {
         var detached = CopyState();
         (detached.Ledger, Ledger) = (Ledger, null);
+        detached.KeepLog(Log);
         return detached;
     }
 }

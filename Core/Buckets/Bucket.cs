@@ -162,7 +162,7 @@ public abstract partial class Bucket
         ReferenceEquals(spec, Spec) ? this : ChangeTo(spec, IsFresh(now) ? OnChange.Reset : onChange, now);
 
     /// <summary>Returns a copy without the waiting callers and the reservations.</summary>
-    public Bucket Copy() => Restore(Spec, Save());
+    public Bucket Copy() => Restore(Spec, Pack());
 
     /// <summary>
     /// Returns the exact state as bytes for <see cref="Restore"/>. Waiting callers and the holders of reservations are not included. If

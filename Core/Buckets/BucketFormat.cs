@@ -45,6 +45,21 @@ internal static class BucketFormat
     public static byte[] WithPause(byte[] saved, Pause? pause) =>
         pause is null ? saved : [.. new StateWriter(Paused).Add(pause.Until).Add(pause.NextAt).Add(pause.IntervalTicks).ToArray(), .. saved];
 
+    /// <summary>Puts a saved <see cref="UseLog"/>, if there is one, before a saved bucket.</summary>
+    public static byte[] WithLog(byte[] saved, byte[]? log) => log is null ? saved : [.. log, .. saved];
+
+    public static byte[] WithoutLog(byte[] packed)
+    {
+        ReadOnlySpan<byte> rest = packed;
+        return SplitLog(ref rest) is null ? packed : rest.ToArray();
+    }
+
+    public static byte[]? LogOf(ReadOnlySpan<byte> packed) => SplitLog(ref packed)?.Save();
+
+    /// <summary>Reads the log, if there is one, and leaves the saved bucket.</summary>
+    public static UseLog? SplitLog(ref ReadOnlySpan<byte> packed) =>
+        packed.StartsWith(UseLog.StateKind.Number) ? UseLog.Read(ref packed) : null;
+
     public static byte[] WritePage(IReadOnlyCollection<LedgerEntry> entries) => EntryFormat.Write(new(Page), entries).ToArray();
 
     /// <exception cref="FormatException">The bytes were not written by <see cref="WritePage"/>.</exception>

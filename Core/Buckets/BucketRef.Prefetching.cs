@@ -34,7 +34,7 @@ public ref partial struct BucketRef<TState>
         // A resting quota would count permits that nobody has asked for.
         var isPossible = !isWaitedFor && !prefetched.IsFull && life >= Limits.MinPrefetchTicks && _ledger?.Resting is not { HasQuotas: true };
         var wanted = isPossible ? Math.Min(op.Wanted, (kept + free + 1) / 2) : 0;
-        var decision = Limiter.Acquire(ref _state, Math.Max(0, wanted - kept), Now);
+        var decision = CountInResting(Limiter.Acquire(ref _state, Math.Max(0, wanted - kept), Now));
         if (kept + decision.Grant.Permits is > 0 and var held)
         {
             prefetched.Add(op.Client, held, expiresAt);

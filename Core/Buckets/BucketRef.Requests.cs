@@ -278,7 +278,7 @@ public ref partial struct BucketRef<TState>
         payer?.Charge(0, Now);
         var room = Math.Min(permits, payer?.Bucket.Peek(0, Now).Remaining ?? 0);
         var charged = ChargeQuotas(permits);
-        _ledger?.Resting?.Count(Math.Max(0, room - charged), Now);
+        CountBeside(Math.Max(0, room - charged), Now);
         payer?.Until = Math.Max(payer.Until, Ticks.Add(Now, payer.Bucket.FreshAfter(Now)));
         return Math.Max(charged, room);
     }
@@ -289,7 +289,7 @@ public ref partial struct BucketRef<TState>
         var resting = _ledger?.Resting;
         if (IsBalance || (!CountsUse && resting is not null))
         {
-            resting?.Count(permits, Now);
+            CountBeside(permits, Now);
             return resting is { HasQuotas: true } ? permits : 0;
         }
 
@@ -299,7 +299,7 @@ public ref partial struct BucketRef<TState>
             Limiter.Acquire(ref _state, charged, Now);
         }
 
-        resting?.Count(charged, Now);
+        CountBeside(charged, Now);
         return charged;
     }
 }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
@@ -15,14 +16,23 @@ public ref partial struct BucketRef<TState>
     where TState : struct
 {
     private readonly ref TState _state;
+
+    // A null reference unless the key has a quota.
+    private readonly ref UseLog _log;
+    private readonly SharedLimiter.With<TState> _shared;
     private Waiting<TState>? _waiting;
     private Ledger? _ledger;
 
-    internal BucketRef(ref TState state, ILimiter<TState> limiter, Waiting<TState>? waiting, Ledger? ledger, long now)
+    internal BucketRef(ref TState state, ref UseLog log, SharedLimiter.With<TState> shared, Waiting<TState>? waiting, Ledger? ledger, long now)
     {
         _state = ref state;
-        (Limiter, _waiting, _ledger, Now) = (limiter, waiting, ledger, now);
-        waiting?.Prefetched?.Settle(ref state, limiter, now);
+        _log = ref log;
+        _shared = shared;
+        _waiting = waiting;
+        _ledger = ledger;
+        Limiter = shared.Limiter;
+        Now = now;
+        waiting?.Prefetched?.Settle(ref state, Limiter, now);
         ledger?.ForgetEnded(now);
         if (ledger?.Ids is { } ids)
         {
@@ -49,6 +59,9 @@ public ref partial struct BucketRef<TState>
 
     /// <inheritdoc cref="Bucket.IsUnused"/>
     internal readonly bool IsUnused => Limiter.IsFresh(_state, Now) && _waiting?.Prefetched is null && _waiting?.Reservations?.HasAny(Now) != true;
+
+    /// <summary>The permits that the present limit counts, which can be more than it allows.</summary>
+    internal readonly long Used => UsedOf(_state, Limiter, Now);
 
     /// <summary>The limit of a bucket that has its own; null in a table whose buckets share one.</summary>
     internal LimiterSpec? Spec { get; set; }
@@ -104,14 +117,44 @@ public ref partial struct BucketRef<TState>
         }
     }
 
-    private readonly bool ReturnToResting(in Grant grant) => _ledger?.Resting?.Return(grant, Now) == true;
+    internal static long UsedOf(in TState state, ILimiter<TState> limiter, long now) =>
+        limiter is ICountingLimiter<TState> window ? window.UsedOf(state, now) : limiter.MissingOf(state, now);
 
-    /// <summary>Counts granted permits in the quotas that rest; see <see cref="KeyLimit.CountsUse"/>.</summary>
+    /// <summary>Counts permits beside the present limit: in the quotas that rest, and in the log.</summary>
+    internal readonly void CountBeside(long permits, long at)
+    {
+        _ledger?.Resting?.Count(permits, Now);
+        Log(permits, at);
+    }
+
+    internal readonly void Log(long permits, long at)
+    {
+        if (!Unsafe.IsNullRef(ref _log))
+        {
+            _log.Add(permits, at, _shared.Calendar);
+        }
+    }
+
+    private readonly bool ReturnToResting(in Grant grant)
+    {
+        if (!Unsafe.IsNullRef(ref _log))
+        {
+            _log.Remove(grant, _shared.Calendar);
+        }
+
+        return _ledger?.Resting?.Return(grant, Now) == true;
+    }
+
+    /// <summary>Counts a grant beside the present limit; see <see cref="KeyLimit.CountsUse"/>.</summary>
     private readonly LimiterDecision CountInResting(in LimiterDecision decision)
     {
-        if (_ledger?.Resting is { } resting && CountsUse)
+        if (_ledger?.Resting is { HasQuotas: true } && CountsUse)
         {
-            resting.Count(decision.Grant.Permits, Now);
+            CountBeside(decision.Grant.Permits, decision.Grant.ValidAt);
+        }
+        else if (_shared.IsQuota && !Unsafe.IsNullRef(ref _log))
+        {
+            _log.Add(decision, _shared.Calendar);
         }
 
         return decision;

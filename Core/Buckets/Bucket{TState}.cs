@@ -13,6 +13,9 @@ internal sealed class Bucket<TState> : Bucket
     // Null when nobody waits, which is true for most buckets at all times.
     private Waiting<TState>? _waiting;
 
+    // Null unless the key has a quota.
+    private StrongBox<UseLog>? _log;
+
     // The state that storage holds, and the one that it may hold after an unfinished write. Null when unknown. They only cost memory for
     // owners with storage.
     private SavedBucket? _stored;
@@ -39,6 +42,17 @@ internal sealed class Bucket<TState> : Bucket
 
     internal override bool HasWaiting => Waiting is not null;
 
+    internal override UseLog Log => _log?.Value ?? default;
+
+    private ref UseLog LogOrNull
+    {
+        get
+        {
+            _log ??= _shared.IsQuota ? new() : null;
+            return ref _log is null ? ref Unsafe.NullRef<UseLog>() : ref _log.Value;
+        }
+    }
+
     /// <summary>Whether the state of the limiter is all that the bucket has.</summary>
     private bool IsPlain => _waiting is null && Ledger is null;
 
@@ -46,7 +60,9 @@ internal sealed class Bucket<TState> : Bucket
     {
         if (IsPlain && maxWaitTicks == 0)
         {
-            return Limiter.Acquire(ref _state, permits, now);
+            var plain = Limiter.Acquire(ref _state, permits, now);
+            Note(plain);
+            return plain;
         }
 
         var bucket = At(now);
@@ -57,6 +73,17 @@ internal sealed class Bucket<TState> : Bucket
 
     public override bool TryAcquireDurable(long permits, long now, out LimiterDecision decision)
     {
+        var answers = TryTakeDurable(permits, now, out decision);
+        if (answers)
+        {
+            Note(decision);
+        }
+
+        return answers;
+    }
+
+    private bool TryTakeDurable(long permits, long now, out LimiterDecision decision)
+    {
         decision = default;
 
         // A copy puts the state back only if the state refers to nothing else.
@@ -66,7 +93,7 @@ internal sealed class Bucket<TState> : Bucket
         }
 
         var before = _state;
-        decision = Acquire(permits, now);
+        decision = Limiter.Acquire(ref _state, permits, now);
         if (decision.Grant.Permits == 0 || IsDurable(now))
         {
             return true;
@@ -79,7 +106,7 @@ internal sealed class Bucket<TState> : Bucket
     internal override bool TryPeek(long permits, long now, bool mustBeDurable, out LimiterDecision decision)
     {
         var before = _state;
-        if (mustBeDurable && TryAcquireDurable(permits, now, out decision))
+        if (mustBeDurable && TryTakeDurable(permits, now, out decision))
         {
             _state = before;
             return true;
@@ -138,7 +165,7 @@ internal sealed class Bucket<TState> : Bucket
     internal override TResult Run<TResult>(IBucketOp<TResult> op, long now, OpContext context, out IBucketOp<bool>? undo)
     {
         ArgumentNullException.ThrowIfNull(op);
-        var bucket = new BucketRef<TState>(ref _state, Limiter, _waiting, Ledger, now) { Spec = Spec, Context = context };
+        var bucket = new BucketRef<TState>(ref _state, ref LogOrNull, _shared, _waiting, Ledger, now) { Spec = Spec, Context = context };
         var result = op.Run(ref bucket);
         Keep(bucket);
         undo = bucket.Undo;
@@ -155,6 +182,35 @@ internal sealed class Bucket<TState> : Bucket
         });
 
     internal override bool IsUnused(long now) => At(now).IsUnused;
+
+    internal override void KeepLog(in UseLog log) => _log = _shared.IsQuota || Resting is { HasQuotas: true } ? new(log) : null;
+
+    internal override byte[]? SaveLog(long ahead, long now)
+    {
+        if (_log is not { Value: var log })
+        {
+            return null;
+        }
+
+        log.Add(ahead, now, _shared.Calendar);
+        return log.Save();
+    }
+
+    /// <summary>Returns the log for a state without one: all its use counts as of its latest instant.</summary>
+    internal UseLog GuessLog() => _shared.IsQuota ? UseLog.Of(BucketRef<TState>.UsedOf(_state, Limiter, 0), LatestOf(0)) : default;
+
+    internal override long Used(long now) => At(now).Used;
+
+    internal override long Count(long permits, long now)
+    {
+        if (permits <= 0 || Limiter is not ICountingLimiter<TState> window || !window.TryCount(ref _state, permits, now))
+        {
+            return TakeUpTo(permits, now);
+        }
+
+        At(now).CountBeside(permits, now);
+        return permits;
+    }
 
     internal override long LatestOf(long instant) => Math.Max(instant, Limiter.Peek(_state, 0, instant).Grant.ValidAt);
 
@@ -249,7 +305,15 @@ internal sealed class Bucket<TState> : Bucket
         return this;
     }
 
-    private BucketRef<TState> At(long now) => new(ref _state, Limiter, _waiting, Ledger, now);
+    private BucketRef<TState> At(long now) => new(ref _state, ref LogOrNull, _shared, _waiting, Ledger, now);
+
+    private void Note(in LimiterDecision decision)
+    {
+        if (_shared.IsQuota)
+        {
+            LogOrNull.Add(decision, _shared.Calendar);
+        }
+    }
 
     private void Keep(in BucketRef<TState> bucket) => (_waiting, Ledger) = (bucket.Waiting, bucket.Ledger);
 

@@ -32,6 +32,7 @@ internal static class ClockSetBack
         var bucket = moved ?? stored.CopyState();
         var pause = stored.Pause is { } paused && paused.Until - writtenAt is > 0 and var left ? paused with { Until = now + left, NextAt = now + left } : null;
         bucket.Ledger = Ledger.Of(ids is null ? null : Move(ids, moved is null ? now : writtenAt, now), resting, pause);
+        bucket.KeepLog(UseLog.Of(bucket.Used(now), now));
         return bucket;
     }
 

@@ -66,12 +66,19 @@ internal static class KeyLimit
     public static Bucket CatchUp(Bucket bucket, long version, Rule chosen, RuleMarks marks, long now) =>
         LimitChange.Apply(bucket, chosen.Limit, EndMarkedState(bucket, version, chosen, marks, now), now);
 
-    /// <summary>
-    /// Moves a bucket to the limit of a plan or an override. An unused bucket starts anew, because its owner could have forgotten it already.
-    /// </summary>
+    /// <summary>Moves a bucket to the limit of a plan or an override, with the billing cycle of a caller.</summary>
     /// <returns>The bucket to use from now on.</returns>
-    public static Bucket Follow(Bucket bucket, LimiterSpec limit, OnChange onChange, long now) =>
-        ReferenceEquals(bucket.Spec, limit) ? bucket : LimitChange.Apply(bucket, limit, onChange, now, isStay: true);
+    public static Bucket Follow(Bucket bucket, LimiterSpec limit, OnChange onChange, long now, string? caller = null)
+    {
+        limit = CallerText.CycleOf(caller)?.ApplyTo(limit) ?? limit;
+        return ReferenceEquals(bucket.Spec, limit) ? bucket : LimitChange.Apply(bucket, limit, onChange, now, isStay: true);
+    }
+
+    /// <summary>Returns a bucket as a caller would find it. Only a copy follows that caller.</summary>
+    public static Bucket AsSeenBy(string? caller, Bucket bucket, LimiterSpec limit, OnChange onChange, long now) =>
+        ReferenceEquals(bucket.Spec, limit) && !CallerText.HasCycle(caller)
+            ? bucket
+            : Follow(bucket.CopyToLookAt(now), limit, onChange, now, caller);
 
     /// <summary>Tells a bucket the billing cycle of its caller, if there is one. The state does not change.</summary>
     /// <returns>The same bucket.</returns>
@@ -94,7 +101,7 @@ internal static class KeyLimit
             merged = LimitChange.Apply(merged, bucket.Spec, onChange, now);
             if (CountsUse(bucket.Spec))
             {
-                merged.TakeUpTo(used, now);
+                merged.Count(used, now);
             }
             else
             {
@@ -114,6 +121,7 @@ internal static class KeyLimit
         }
 
         bucket.Ledger = Ledger.Of(ids, merged.Resting, bucket.Pause ?? merged.Pause);
+        bucket.KeepLog(merged.Log.IsEmpty ? bucket.Log : merged.Log);
     }
 
     /// <summary>Ends the state that a later purge or edit has ended.</summary>
@@ -129,12 +137,6 @@ internal static class KeyLimit
         if (marks.BucketsSince > version && (marks.QuotasSince > version || !IsLasting(bucket, now)))
         {
             LimitChange.ForgetUse(bucket, now);
-            return OnChange.Reset;
-        }
-
-        // The owner could have forgotten a full bucket. With another algorithm, it therefore continues as a new one would.
-        if (bucket.Spec.Kind != chosen.Limit.Kind && bucket.IsUnused(now) && bucket.Ledger is null)
-        {
             return OnChange.Reset;
         }
 

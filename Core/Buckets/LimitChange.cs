@@ -27,7 +27,6 @@ internal static class LimitChange
             return bucket.ChangeTo(limit, onChange, now);
         }
 
-        var startsAnew = isStay && bucket.IsUnused(now);
         if (onChange == OnChange.Reset)
         {
             ForgetUse(bucket, now);
@@ -38,17 +37,18 @@ internal static class LimitChange
         var (ids, resting, pause) = (bucket.Ids, bucket.Resting, bucket.Pause);
         var resumable = resting is null ? null : FindResumable(resting, from, limit);
 
-        // A bucket that only exists for its ids, resting limits or pause would have been forgotten without them.
-        startsAnew |= isUnused && (bucket.IsBalance || bucket.Ledger is not null);
-        bucket = Convert(bucket, limit, startsAnew ? null : onChange, isStay, ref resting, now);
+        var log = IsQuota(from) || resting is { HasQuotas: true } ? bucket.Log : UseLog.Of(CountsUse(from) ? bucket.Used(now) : 0, now);
+        var change = new Change(limit, onChange, isStay, log, now);
+        bucket = Convert(bucket, change, ref resting);
         if (resumable is not null)
         {
-            bucket.ContinueFrom(Resume(resumable, limit, onChange, isStay, ref resting, now));
+            bucket.ContinueFrom(Resume(resumable, change, ref resting));
         }
 
         // The ids of a short limit end with its buckets.
         var isLasting = IsQuota(from) || from is CreditsSpec || !from.HasBuckets || resting is { All.Count: > 0 } || ids is { HasReceipts: true };
         bucket.Ledger = Ledger.Of(isLasting || (limit.HasBuckets && limit is not QueueSpec) ? ids : null, resting, pause);
+        bucket.KeepLog(bucket.IsUnused(now) && resting is not { HasQuotas: true } ? default : log);
         Debug.Assert(balance is null || bucket.Balance == balance || bucket.IsUnused(now), "No change of the limit moves a balance.");
         return bucket;
     }
@@ -67,48 +67,95 @@ internal static class LimitChange
     }
 
     /// <summary>Returns a resting state under a limit, which may have been edited meanwhile.</summary>
-    private static Bucket Resume(RestingLimit rested, LimiterSpec limit, OnChange onChange, bool isStay, ref RestingLimits? resting, long now)
+    private static Bucket Resume(RestingLimit rested, Change change, ref RestingLimits? resting)
     {
-        var resumed = resting!.Resume(rested, now);
-        resumed = resumed.Spec == limit ? resumed : Convert(resumed, limit, onChange, isStay, ref resting, now);
+        var resumed = resting!.Resume(rested, change.Now);
+        resumed = resumed.Spec == change.Limit ? resumed : Convert(resumed, change, ref resting);
 
-        // A larger limit has room for the permits that the quota could not count.
-        resumed.TakeUpTo(rested.Owed, now);
+        // A larger level has room for the permits that the resting one could not count.
+        resumed.TakeUpTo(rested.Owed, change.Now);
         return resumed;
     }
 
     /// <summary>Converts a state, or starts a new one if there is no way to convert. The old state rests if the new one would lose it.</summary>
-    private static Bucket Convert(Bucket bucket, LimiterSpec limit, OnChange? onChange, bool isStay, ref RestingLimits? resting, long now)
+    private static Bucket Convert(Bucket bucket, Change change, ref RestingLimits? resting)
     {
+        var (limit, onChange, isStay, _, now) = change;
         var from = bucket.Spec;
+
+        // The owner could have forgotten a full bucket, so it stays full.
+        var isUnused = bucket.IsUnused(now);
         if (bucket.IsBalance && limit is CreditsSpec)
         {
-            return bucket.ChangeTo(limit, bucket.IsUnused(now) ? OnChange.Reset : OnChange.CarryOver, now);
+            return bucket.ChangeTo(limit, isUnused ? OnChange.Reset : OnChange.CarryOver, now);
         }
 
         // A short limit rests, too, during a detour. Otherwise each change of the plan would refill it.
         var mayRest = bucket.IsBalance || IsQuota(from) || (CountsUse(from) && (limit is CreditsSpec || (isStay && IsDetour(limit))));
         var neededUntil = NeededUntil(bucket, limit, resting, now);
-        var left = mayRest && (!bucket.IsUnused(now) || neededUntil > now) ? bucket.CopyState() : null;
-        var isConverted = onChange is not null && (from.Kind == limit.Kind || (IsConvertible(from) && IsConvertible(limit)));
-        var used = isConverted && CountsOnlyUse(from, limit, onChange, isStay) ? bucket.Run(new MissingOp(), now) : (long?)null;
-        bucket = bucket.ChangeTo(limit, isConverted ? onChange!.Value : OnChange.Reset, now);
-        if (used is { } most && bucket.Run(new MissingOp(), now) > most)
+        var left = mayRest && (!isUnused || neededUntil > now) ? bucket.CopyState() : null;
+        var isConverted = !isUnused && (from.Kind == limit.Kind || (IsConvertible(from) && IsConvertible(limit)));
+        var counted = isConverted ? CountAnew(bucket, change) : null;
+        bucket = bucket.ChangeTo(limit, isConverted ? onChange : OnChange.Reset, now);
+        if (counted is not null && counted.Peek(0, now).Remaining >= bucket.CopyState().Peek(0, now).Remaining)
         {
-            var counted = Bucket.Create(limit, now);
-            counted.TakeUpTo(most, now);
             bucket.ContinueFrom(counted);
         }
 
-        if (left?.FreshAfter(now) is { } lasts
-            && (!isConverted || IsDetour(limit) || limit.RefillTicks < from.RefillTicks || used is not null
-                || (onChange == OnChange.CarryOver && bucket.Peek(0, now).ResetAfterTicks < lasts)))
+        if (left is not null && (!isConverted || LosesUse(left, bucket, change, isCountedAnew: counted is not null)))
         {
             var inherited = IsQuota(limit) && limit.RefillTicks < from.RefillTicks ? bucket.Peek(0, now).ResetAfterTicks : 0;
-            (resting ??= new()).Add(new(left, now, Math.Max(neededUntil, Ticks.Add(now, Math.Max(lasts, inherited)))));
+            var lasts = Math.Max(left.FreshAfter(now), inherited);
+            (resting ??= new()).Add(new(left, now, Math.Max(neededUntil, Ticks.Add(now, lasts))));
         }
 
         return bucket;
+    }
+
+    /// <summary>Returns the new limit with only the use that belongs into its period; null if <c>on-change</c> alone decides.</summary>
+    private static Bucket? CountAnew(Bucket bucket, Change change)
+    {
+        var (to, onChange, isStay, log, now) = change;
+        var from = bucket.Spec;
+        var isReservedAhead = log.Last > bucket.LatestOf(now);
+        var hasQuota = CountsUse(from) && CountsUse(to) && (IsQuota(from) || IsQuota(to));
+        if (!hasQuota || isReservedAhead || Recount.HaveSameWindows(from, to))
+        {
+            return null;
+        }
+
+        var use = Recount.UseOf(bucket, log, now);
+        if (CountsOnlyUse(from, to, isStay))
+        {
+            return Recount.Under(to, use, now);
+        }
+
+        var hasOldUse = use.Exists(entry => entry.Permits > 0 && !Recount.IsRecent(entry, to, now));
+        if (!Recount.IsWindow(to) && !(Recount.IsWindow(from) && hasOldUse))
+        {
+            return null;
+        }
+
+        if (onChange == OnChange.Proportional)
+        {
+            use = use.ConvertAll(entry => entry with { Permits = FixedWindow.Scale(entry.Permits, to.Quota.Permits, from.Quota.Permits) });
+        }
+
+        return Recount.Under(to, use, now);
+    }
+
+    /// <summary>Whether a key could gain permits by going back from a converted state to its old limit.</summary>
+    private static bool LosesUse(Bucket old, Bucket converted, Change change, bool isCountedAnew)
+    {
+        var (to, onChange, isStay, _, now) = change;
+        if (Recount.HaveSameWindows(old.Spec, to) && old.Spec.Lockout == to.Lockout)
+        {
+            return false;
+        }
+
+        var endsSooner = onChange == OnChange.CarryOver && converted.Peek(0, now).ResetAfterTicks < old.FreshAfter(now);
+        var hasOtherCount = isStay ? isCountedAnew || Recount.IsWindow(old.Spec) : isCountedAnew && converted.Used(now) < old.Used(now);
+        return IsDetour(to) || to.RefillTicks < old.Spec.RefillTicks || endsSooner || hasOtherCount || CountsOnlyUse(old.Spec, to, isStay);
     }
 
     /// <summary>Returns the instant until which a state must rest even if it is unused, in ticks.</summary>
@@ -133,8 +180,8 @@ internal static class LimitChange
     /// Whether a quota counts only what a smaller limit of a shorter period has granted. If it got just the remainder of that limit, one request
     /// without its plan would cost a customer the month. An edit of the numbers converts as the rule says.
     /// </summary>
-    private static bool CountsOnlyUse(LimiterSpec from, LimiterSpec to, OnChange? onChange, bool isStay) =>
-        onChange != OnChange.Reset && IsQuota(to) && CountsUse(from) && to.Quota.Permits > from.Quota.Permits
+    private static bool CountsOnlyUse(LimiterSpec from, LimiterSpec to, bool isStay) =>
+        IsQuota(to) && CountsUse(from) && to.Quota.Permits > from.Quota.Permits
         && from.RefillTicks <= to.RefillTicks / 2 && (isStay || from.Kind != to.Kind) && !HasSameRate(from, to);
 
     /// <summary>Whether a limit is a detour between two plans: it has buckets, but cannot carry the use of one plan to the next.</summary>
@@ -158,9 +205,15 @@ internal static class LimitChange
             return limit is CreditsSpec ? resting.Balance : null;
         }
 
+        var same = resting.All.FirstOrDefault(other => other.Bucket.Spec == limit || Recount.HaveSameWindows(other.Bucket.Spec, limit));
+        if (same is not null || Recount.HaveSameWindows(from, limit))
+        {
+            return same;
+        }
+
         // The limit may have been edited meanwhile. Periods within a factor of two, such as a month and 30 days, count as the same.
         var period = CountsUse(from) ? from.RefillTicks : 0;
-        var alike = resting.All.FirstOrDefault(other => other.Bucket.Spec == limit) ?? resting.All
+        var alike = resting.All
             .Where(other => other.Bucket is { IsBalance: false, Spec: var spec } && spec.RefillTicks >= period && spec.RefillTicks / 2 < limit.RefillTicks
                 && (limit.RefillTicks > period || limit.Quota.Permits >= spec.Quota.Permits))
             .MaxBy(other => other.Bucket.Spec.RefillTicks);
@@ -168,4 +221,6 @@ internal static class LimitChange
         // After a detour, the key goes on from the limit that it had before, as if it had moved directly.
         return alike ?? (IsDetour(from) ? resting.All.LastOrDefault(other => !other.Bucket.IsBalance) : null);
     }
+
+    private readonly record struct Change(LimiterSpec Limit, OnChange OnChange, bool IsStay, UseLog Log, long Now);
 }

@@ -11,7 +11,7 @@ internal sealed record RestingLimit(Bucket Bucket, long Since, long Until)
     /// <summary>A settlement above its estimate moves this end, because it adds to the earlier use.</summary>
     public long Until { get; set; } = Until;
 
-    /// <summary>The permits that a quota owes: it was exhausted when they were granted, or they were spent ahead in storage.</summary>
+    /// <summary>The permits that a quota owes: it is a level that was empty when they were granted, or they were spent ahead.</summary>
     public long Owed { get; set; }
 
     /// <summary>Returns <see cref="Owed"/> after more permits.</summary>
@@ -21,8 +21,8 @@ internal sealed record RestingLimit(Bucket Bucket, long Since, long Until)
     public void Charge(long permits, long now)
     {
         // The debt is older than the refill since the quota was last used. A limiter takes an earlier instant for that of its last use.
-        Owed -= Owed > 0 ? Bucket.TakeUpTo(Owed, Since) : 0;
+        Owed -= Owed > 0 ? Bucket.Count(Owed, Since) : 0;
         Owed = OwedWith(permits);
-        Owed -= Owed > 0 ? Bucket.TakeUpTo(Owed, now) : 0;
+        Owed -= Owed > 0 ? Bucket.Count(Owed, now) : 0;
     }
 }

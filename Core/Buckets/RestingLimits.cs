@@ -74,7 +74,7 @@ internal sealed class RestingLimits
 
     /// <summary>Returns the permits that the most used quota has counted.</summary>
     public long MostUsed(long now) =>
-        _all.Max(limit => limit.Bucket.IsBalance ? 0 : limit.OwedWith(limit.Bucket.Run(new Ops.MissingOp(), now)));
+        _all.Max(limit => limit.Bucket.IsBalance ? 0 : limit.OwedWith(limit.Bucket.Used(now)));
 
     /// <summary>Returns a grant to every quota that has counted it.</summary>
     /// <returns>Whether there was one.</returns>

@@ -8,9 +8,18 @@ internal abstract class SharedLimiter
 {
     private static readonly ConditionalWeakTable<LimiterSpec, SharedLimiter> All = new();
 
-    private SharedLimiter(LimiterSpec spec) => Spec = spec;
+    private SharedLimiter(LimiterSpec spec)
+    {
+        Spec = spec;
+        IsQuota = KeyLimit.IsQuota(spec);
+    }
 
     public LimiterSpec Spec { get; }
+
+    /// <inheritdoc cref="KeyLimit.IsQuota"/>
+    public bool IsQuota { get; }
+
+    public UseCalendar Calendar => field ??= UseCalendar.Of(Spec);
 
     /// <summary>Returns the limiter of a spec.</summary>
     /// <exception cref="ArgumentOutOfRangeException">A number is out of range. Validated rules have no such number.</exception>
@@ -54,8 +63,11 @@ internal abstract class SharedLimiter
 
         public override Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<LedgerEntry>? paged = null)
         {
+            var log = BucketFormat.SplitLog(ref saved);
             var ledger = BucketFormat.Split(ref saved, Spec, paged);
-            return new Bucket<TState>(this, Limiter.Restore(saved), null, ledger).RestoredFrom(saved);
+            var bucket = new Bucket<TState>(this, Limiter.Restore(saved), null, ledger).RestoredFrom(saved);
+            bucket.KeepLog(log ?? bucket.GuessLog());
+            return bucket;
         }
     }
 

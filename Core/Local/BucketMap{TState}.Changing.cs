@@ -47,6 +47,7 @@ internal sealed partial class BucketMap<TState>
             if (!typed.IsFresh(now))
             {
                 stripe.Table.Add(key, hash, typed.State);
+                stripe.SetLog(ref stripe.Table.Find(key, hash), typed.Log);
                 stripe.SetOwn(key, OwnLimitOf(key, typed, now));
                 Context.Share.Move();
                 KeepWaiting(stripe, key, null, null, typed.Ledger);
@@ -57,7 +58,11 @@ internal sealed partial class BucketMap<TState>
     private void ChangeNumbers(ILimiter<TState> limiter, MapRule rule, long now)
     {
         var edit = RuleMarks.OfEdit(Rule, rule.Rule);
-        Change(() => (_rule, _spec, _limiter) = (rule, rule.Rule.Limit, limiter));
+        Change(() =>
+        {
+            _rule = rule;
+            _shared = new(rule.Rule.Limit, limiter);
+        });
         foreach (var stripe in MapStripes())
         {
             using (stripe.Lock.Hold())
@@ -74,7 +79,7 @@ internal sealed partial class BucketMap<TState>
     private void ChangeNumbers(MapStripe stripe, RuleMarks edit, long now)
     {
         var previous = stripe.Shared;
-        (stripe.Spec, stripe.Limiter) = (_spec, _limiter);
+        stripe.Shared = _shared;
         for (var place = 0; place < stripe.Table.Places; place++)
         {
             ref var state = ref stripe.Table.At(place, out var key);
@@ -104,6 +109,7 @@ internal sealed partial class BucketMap<TState>
     {
         var bucket = (Bucket<TState>)changed;
         state = bucket.State;
+        stripe.SetLog(ref state, bucket.Log);
         var timed = stripe.TimedOf(key);
         if (timed is not null || bucket.Waiting is not null || bucket.Ledger is not null)
         {

@@ -78,15 +78,15 @@ internal sealed partial class BucketMap<TState>
         {
             var now = map.Context.Clock.Now;
             var hash = BucketTable<TState>.HashOf(key);
-            map.Follow(stripe, key, hash, now);
+            var own = map.Follow(stripe, key, hash, now);
             ref var state = ref stripe.Table.Find(key, hash);
             if (!Unsafe.IsNullRef(ref state))
             {
-                return new(ref state, stripe.LimiterOf(key), Waiting, Ledger, now);
+                return stripe.At(ref state, own.Shared ?? stripe.Shared, this, now);
             }
 
             gone = stripe.Limiter.Create(now);
-            return new(ref gone, stripe.Limiter, Waiting, Ledger, now);
+            return new(ref gone, ref Unsafe.NullRef<UseLog>(), stripe.Shared, Waiting, Ledger, now);
         }
     }
 }

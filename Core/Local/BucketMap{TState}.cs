@@ -15,13 +15,14 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     where TState : struct
 {
     private volatile MapRule _rule;
-    private LimiterSpec _spec;
-    private ILimiter<TState> _limiter;
+    private SharedLimiter.With<TState> _shared;
 
     public BucketMap(PlacedRule rule, ILimiter<TState> limiter, TableContext context, long sequence)
         : base(context, rule.Rule.Key.Count == 0 ? 1 : StripeCount)
     {
-        (_rule, Sequence, _spec, _limiter) = (new(rule, context.Overrides), sequence, rule.Rule.Limit, limiter);
+        _rule = new(rule, context.Overrides);
+        _shared = new(rule.Rule.Limit, limiter);
+        Sequence = sequence;
     }
 
     public long Sequence { get; }
@@ -61,6 +62,11 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
             if (!Unsafe.IsNullRef(ref state) && !stripe.IsRetired && stripe.Waiting.Count == 0 && !HasOverrides(stripe, key, now))
             {
                 decision = stripe.Limiter.Acquire(ref state, permits, now);
+                if (stripe.Shared.IsQuota)
+                {
+                    stripe.Table.LogOf(ref state, isNeeded: true).Add(decision, stripe.Shared.Calendar);
+                }
+
                 return true;
             }
 
@@ -112,12 +118,13 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
                 return Answer<LimiterDecision>.Stale;
             }
 
-            var limiter = Follow(stripe, key, hash, now).Shared?.Limiter ?? stripe.Limiter;
+            var shared = Follow(stripe, key, hash, now).Shared ?? stripe.Shared;
+            var limiter = shared.Limiter;
             ref var state = ref stripe.Table.Find(key, hash);
             var timed = stripe.TimedOf(key);
             return new(Unsafe.IsNullRef(ref state)
                 ? limiter.Peek(limiter.Create(now), permits, now, maxWaitTicks)
-                : new BucketRef<TState>(ref state, limiter, timed?.Waiting, timed?.Ledger, now).Peek(permits, maxWaitTicks));
+                : stripe.At(ref state, shared, timed, now).Peek(permits, maxWaitTicks));
         }
     }
 
@@ -138,7 +145,18 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         now = Math.Max(now, Context.Clock.Now);
         var state = stripe.Limiter.Create(now);
         decision = stripe.Limiter.Acquire(ref state, permits, now);
-        return !decision.IsAllowed || permits == 0 || typeof(TState) == typeof(NoState) || TryAdd(stripe, key, hash, state, now);
+        if (!decision.IsAllowed || permits == 0 || typeof(TState) == typeof(NoState))
+        {
+            return true;
+        }
+
+        var isAdded = TryAdd(stripe, key, hash, state, now);
+        if (isAdded && stripe.Shared.IsQuota)
+        {
+            stripe.Table.LogOf(ref stripe.Table.Find(key, hash), isNeeded: true).Add(decision, stripe.Shared.Calendar);
+        }
+
+        return isAdded;
     }
 
     // A separate method, because its large local variables would have to be cleared on each call.
@@ -167,7 +185,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         }
 
         var timed = stripe.TimedOf(key);
-        var bucket = new BucketRef<TState>(ref state, own.Shared?.Limiter ?? stripe.Limiter, timed?.Waiting, timed?.Ledger, now) { Context = new(Context.Ids.IsFull) };
+        var bucket = stripe.At(ref state, own.Shared ?? stripe.Shared, timed, now, new(Context.Ids.IsFull));
         var result = call.Run(ref bucket);
         var waiting = bucket.Waiting;
         if (TCall.MayMakeNew && bucket.IsFresh)
@@ -190,9 +208,10 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         where TCall : struct, ICall<TResult>
     {
         now = Math.Max(now, Context.Clock.Now);
-        var limiter = own.Shared?.Limiter ?? stripe.Limiter;
-        var state = limiter.Create(now);
-        var bucket = new BucketRef<TState>(ref state, limiter, null, null, now) { Context = new(Context.Ids.IsFull) };
+        var shared = own.Shared ?? stripe.Shared;
+        var state = shared.Limiter.Create(now);
+        var log = default(UseLog);
+        var bucket = new BucketRef<TState>(ref state, ref log, shared, null, null, now) { Context = new(Context.Ids.IsFull) };
         var result = call.Run(ref bucket);
         if (!call.LeavesNew(result) && !bucket.IsFresh)
         {
@@ -201,6 +220,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
                 return Answer<TResult>.Failed(Failure.Of(FailureReason.NoRoom));
             }
 
+            stripe.SetLog(ref stripe.Table.Find(key, hash), shared.IsQuota ? log : default);
             stripe.SetOwn(key, own);
             KeepWaiting(stripe, key, null, bucket.Waiting, bucket.Ledger);
         }
@@ -208,7 +228,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         return new(result);
     }
 
-    protected override Stripe<TState> MakeStripe() => new MapStripe { Spec = _spec, Limiter = _limiter };
+    protected override Stripe<TState> MakeStripe() => new MapStripe { Shared = _shared };
 
     protected override bool IsFresh(Stripe<TState> stripe, string key, in TState entry, long now)
     {
@@ -282,9 +302,11 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
 
     private sealed class MapStripe : Stripe<TState>
     {
-        public required LimiterSpec Spec { get; set; }
+        public required SharedLimiter.With<TState> Shared { get; set; }
 
-        public required ILimiter<TState> Limiter { get; set; }
+        public LimiterSpec Spec => Shared.Spec;
+
+        public ILimiter<TState> Limiter => Shared.Limiter;
 
         public Dictionary<string, TimedWaiting> Waiting { get; } = new(0, StringComparer.Ordinal);
 
@@ -292,8 +314,6 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
 
         /// <summary>The buckets that have or had an override.</summary>
         public Dictionary<string, OwnLimit> Own { get; } = new(0, StringComparer.Ordinal);
-
-        public SharedLimiter.With<TState> Shared => new(Spec, Limiter);
 
         public ILimiter<TState> LimiterOf(string key) => Own.Count > 0 && Own.GetValueOrDefault(key).Shared is { } own ? own.Limiter : Limiter;
 
@@ -312,7 +332,25 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         public TimedWaiting? TimedOf(string key) => Waiting.Count > 0 ? Waiting.GetValueOrDefault(key) : null;
 
         /// <summary>Returns a bucket as an object, for a change of its limit.</summary>
-        public Bucket<TState> BucketOf(string key, SharedLimiter.With<TState> shared, ref TState state) =>
-            new(Own.GetValueOrDefault(key).Shared ?? shared, state, TimedOf(key)?.Waiting, TimedOf(key)?.Ledger);
+        public Bucket<TState> BucketOf(string key, SharedLimiter.With<TState> shared, ref TState state)
+        {
+            var bucket = new Bucket<TState>(Own.GetValueOrDefault(key).Shared ?? shared, state, TimedOf(key)?.Waiting, TimedOf(key)?.Ledger);
+            ref var log = ref Table.LogOf(ref state, isNeeded: false);
+            bucket.KeepLog(Unsafe.IsNullRef(ref log) ? default : log);
+            return bucket;
+        }
+
+        /// <summary>Returns a bucket for one call.</summary>
+        public BucketRef<TState> At(ref TState state, SharedLimiter.With<TState> shared, TimedWaiting? timed, long now, OpContext context = default) =>
+            new(ref state, ref Table.LogOf(ref state, shared.IsQuota), shared, timed?.Waiting, timed?.Ledger, now) { Context = context };
+
+        public void SetLog(ref TState state, in UseLog log)
+        {
+            ref var kept = ref Table.LogOf(ref state, isNeeded: !log.IsEmpty);
+            if (!Unsafe.IsNullRef(ref kept))
+            {
+                kept = log;
+            }
+        }
     }
 }

@@ -80,10 +80,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
 
             FollowOverrides(entry.Own, now);
 
-            // A look changes nothing, so only a copy follows the caller.
-            var (bucket, limit) = (entry.Own.Bucket, LimitOf(call, KeyLimit.Recall(Rule, call.Caller, entry.Own.Caller), now));
-            bucket = ReferenceEquals(bucket.Spec, limit) ? bucket : KeyLimit.Follow(bucket.CopyToLookAt(now), limit, Rule.OnChange, now);
-            return new(KeyLimit.WithCycle(bucket, call.Caller, now).Peek(call.Permits, now, maxWaitTicks));
+            var limit = LimitOf(call, KeyLimit.Recall(Rule, call.Caller, entry.Own.Caller), now);
+            return new(KeyLimit.AsSeenBy(call.Caller, entry.Own.Bucket, limit, Rule.OnChange, now).Peek(call.Permits, now, maxWaitTicks));
         }
     }
 
@@ -136,8 +134,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             var own = entry.Own;
             FollowOverrides(own, now);
             own.Caller = KeyLimit.Recall(Rule, call.Caller, own.Caller);
-            own.Bucket = KeyLimit.Follow(own.Bucket, LimitOf(call, own.Caller, now), Rule.OnChange, now);
-            KeyLimit.WithCycle(own.Bucket, call.Caller, now);
+            own.Bucket = KeyLimit.Follow(own.Bucket, LimitOf(call, own.Caller, now), Rule.OnChange, now, call.Caller);
             var result = use(own, call, now, maxWaitTicks);
             Keep(stripe, own, now);
             return new(result);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Throttle.Core.Buckets;
 
 namespace Throttle.Core.Tables;
 
@@ -13,6 +14,9 @@ internal sealed class BucketTable<TState>
     private const int Smallest = 4;
     private int[] _heads = [];
     private Entry[] _entries = [];
+
+    // One for each entry; null until a key has a quota.
+    private UseLog[]? _logs;
     private int _used;
     private int _free = -1;
 
@@ -40,6 +44,18 @@ internal sealed class BucketTable<TState>
         }
 
         return ref Unsafe.NullRef<TState>();
+    }
+
+    /// <summary>Returns the log that belongs to a state of this table. Unless it is needed, the result can be a null reference.</summary>
+    public ref UseLog LogOf(ref TState state, bool isNeeded)
+    {
+        if (_logs is null && !isNeeded)
+        {
+            return ref Unsafe.NullRef<UseLog>();
+        }
+
+        _logs ??= new UseLog[_entries.Length];
+        return ref _logs[Unsafe.ByteOffset(ref _entries[0].State, ref state) / Unsafe.SizeOf<Entry>()];
     }
 
     /// <summary>Whether adding a key needs larger arrays. That is the moment to look for buckets that can be forgotten.</summary>
@@ -104,6 +120,7 @@ internal sealed class BucketTable<TState>
             }
 
             _entries[i] = new Entry { Next = _free };
+            _logs?[i] = default;
             _free = i;
             Count--;
             return true;
@@ -116,6 +133,7 @@ internal sealed class BucketTable<TState>
     public void Clear()
     {
         (_heads, _entries) = ([], []);
+        _logs = null;
         (_used, _free, Count) = (0, -1, 0);
     }
 
@@ -136,6 +154,7 @@ internal sealed class BucketTable<TState>
     {
         Debug.Assert(length >= Count, "Nothing is dropped.");
         var old = _entries;
+        var oldLogs = _logs;
         var places = _used;
         var heads = 1;
         while (heads < length)
@@ -145,6 +164,7 @@ internal sealed class BucketTable<TState>
 
         _heads = new int[heads];
         _entries = new Entry[length];
+        _logs = oldLogs is null ? null : new UseLog[length];
         (_used, _free) = (0, -1);
         for (var i = 0; i < places; i++)
         {
@@ -152,6 +172,7 @@ internal sealed class BucketTable<TState>
             {
                 ref var head = ref _heads[old[i].Hash & (heads - 1)];
                 _entries[_used] = old[i] with { Next = head - 1 };
+                _logs?[_used] = oldLogs![i];
                 head = ++_used;
             }
         }

@@ -162,7 +162,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         // Most other rows end too soon to be worth packing.
         var isPacked = Storage is not null || bucket is { Ledger: not null, HasWaiting: false };
         Forget();
-        return new(owner.Context.Owned.Share(facts), isPacked ? bucket.Save() : bucket);
+        return new(owner.Context.Owned.Share(facts), isPacked ? bucket.Pack() : bucket);
     }
 
     /// <summary>Continues exactly where the previous owner stopped. The next call applies the rules that it has missed.</summary>
@@ -297,7 +297,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
             {
                 FollowPresumption(rule, now);
                 CheckForRecord(now);
-                Bucket = KeyLimit.Follow(bucket, rule.Limit, rule.OnChange, now);
+                Bucket = KeyLimit.Follow(bucket, rule.Limit, rule.OnChange, now, caller);
                 Storage?.Touch(now);
             }
 

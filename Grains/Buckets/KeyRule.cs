@@ -140,8 +140,7 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
     public Bucket AsSeenBy(string caller, Bucket bucket, long now)
     {
         var rule = Find(KeyLimit.Recall(Rule!, caller, _caller), now)!;
-        bucket = ReferenceEquals(bucket.Spec, rule.Limit) ? bucket : KeyLimit.Follow(bucket.CopyToLookAt(now), rule.Limit, rule.OnChange, now);
-        return KeyLimit.WithCycle(bucket, caller, now);
+        return KeyLimit.AsSeenBy(caller, bucket, rule.Limit, rule.OnChange, now);
     }
 
     /// <summary>Checks the number of key values for a caller that does not know the rules, and so could not.</summary>

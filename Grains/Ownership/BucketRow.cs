@@ -60,7 +60,7 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
             return false;
         }
 
-        Snapshot = Snapshot with { State = bucket.Save() };
+        Snapshot = Snapshot with { State = bucket.Pack() };
         return true;
     }
 

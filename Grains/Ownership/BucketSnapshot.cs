@@ -29,7 +29,8 @@ internal readonly record struct BucketSnapshot(BucketFacts Facts, object State)
     public MovedBucket ToWire(long fullAfterTicks) => new()
     {
         Limit = BucketStorage.WireOf(Facts.Limit),
-        State = State as byte[] ?? ((Bucket)State).Save(),
+        State = State is byte[] packed ? BucketFormat.WithoutLog(packed) : ((Bucket)State).Save(),
+        Use = State is byte[] bytes ? BucketFormat.LogOf(bytes) : ((Bucket)State).Log.Save(),
         ResetAfterTicks = fullAfterTicks,
         RulesVersion = Facts.RulesVersion,
         OverridesAt = Facts.OverridesAt,

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
+using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
@@ -37,7 +38,8 @@ internal sealed partial class SnapshotReader(OwnedBuckets owned, ILogger log)
     {
         try
         {
-            var snapshot = new BucketSnapshot(owned.Share(FactsOf(owner, moved)), moved.WholeState ?? moved.State);
+            var packed = BucketFormat.WithLog(moved.WholeState ?? moved.State, moved.Use);
+            var snapshot = new BucketSnapshot(owned.Share(FactsOf(owner, moved)), packed);
             snapshot.Unpack();
             return snapshot;
         }

@@ -60,5 +60,12 @@ public sealed class BucketRecord : IKeyedRecord
     [Id(12)]
     public long OverridesBefore { get; set; }
 
+    /// <summary>The instants of a quota's use, apart from <see cref="State"/> so that version 0.3.0 can read that; null for none.</summary>
+    [Id(13)]
+    public byte[]? Use { get; set; }
+
+    /// <summary>The bytes from which to restore the bucket; null if the record has none.</summary>
+    internal byte[]? Packed => (WholeState ?? State) is { } state ? BucketFormat.WithLog(state, Use) : null;
+
     internal Followed Followed => new(RulesVersion, OverridesBefore > 0 ? OverridesBefore - 1 : WrittenAt);
 }

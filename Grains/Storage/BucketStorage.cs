@@ -171,7 +171,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     {
         _last = _inherited = (record?.Sequence ?? 0, record?.WrittenAt ?? 0);
         _pages = null;
-        if (limit is null || record?.Limit is not { } wire || (record.WholeState ?? record.State) is not { } state)
+        if (limit is null || record?.Limit is not { } wire || record.Packed is not { } state)
         {
             return null;
         }
@@ -334,6 +334,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         {
             Limit = WireOf(spec),
             State = saved.Bytes,
+            Use = bucket.SaveLog(saved.Ahead, _last.At),
             Heard = owner.Heard,
             Plan = owner.Plan,
             RulesVersion = version,

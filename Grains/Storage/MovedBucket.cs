@@ -80,6 +80,10 @@ internal sealed record MovedBucket
     [Id(17)]
     public long? OverridesAt { get; init; }
 
+    /// <inheritdoc cref="BucketRecord.Use"/>
+    [Id(18)]
+    public byte[]? Use { get; init; }
+
     /// <summary>Whether the record alone would give the next owner all that it needs.</summary>
     internal bool IsReplaceable => IsPersisted && IsStored && Own is null;
 

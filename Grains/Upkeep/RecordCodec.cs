@@ -91,7 +91,7 @@ internal sealed class RecordCodec(Serializer serializer, IGrainStorageSerializer
     /// <summary>Restores a bucket only to look at it; null if its state is unreadable.</summary>
     public Bucket? Restore(BucketRecord record, IEnumerable<LedgerEntry>? paged = null) => Try(() =>
     {
-        var bucket = BucketStorage.Restore(record.Limit!, _lastLimit, (record.WholeState ?? record.State)!, paged);
+        var bucket = BucketStorage.Restore(record.Limit!, _lastLimit, record.Packed!, paged);
         _lastLimit = bucket.Spec;
         return bucket;
     });

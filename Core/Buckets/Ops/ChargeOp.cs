@@ -16,7 +16,12 @@ public sealed record ChargeOp(long Permits) : IBucketOp<bool>
 
     /// <inheritdoc/>
     public bool Run<TState>(ref BucketRef<TState> bucket)
-        where TState : struct => bucket.TryCharge(Permits);
+        where TState : struct
+    {
+        var isCharged = bucket.TryCharge(Permits);
+        bucket.Log(isCharged ? Permits : 0, bucket.Now);
+        return isCharged;
+    }
 
     /// <inheritdoc/>
     public OpEffect EffectOf(bool result) => OpEffect.SaveFirst;

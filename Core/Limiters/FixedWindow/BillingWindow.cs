@@ -14,7 +14,8 @@ namespace Throttle.Core.Limiters;
 /// <param name="limit">The permits in a month, 1 to <see cref="Limits.MaxPermits"/>.</param>
 /// <param name="zone">The time zone of keys that name none.</param>
 /// <param name="named">The cycle that the caller names.</param>
-internal sealed class BillingWindow(long limit, TimeZoneInfo zone, BillingCycle named) : ILimiter<BillingWindowState>
+internal sealed class BillingWindow(long limit, TimeZoneInfo zone, BillingCycle named)
+    : ILimiter<BillingWindowState>, ICountingLimiter<BillingWindowState>
 {
     /// <summary>The format of saved states.</summary>
     internal static readonly StateKind StateKind = new(20, "billing period");
@@ -87,6 +88,15 @@ internal sealed class BillingWindow(long limit, TimeZoneInfo zone, BillingCycle 
     };
 
     public bool IsFresh(in BillingWindowState state, long now) => At(state, now) is { IsFirst: true, Used: 0, Reserved: 0 };
+
+    public long UsedOf(in BillingWindowState state, long now) => At(state, now).Used;
+
+    public bool TryCount(ref BillingWindowState state, long permits, long now)
+    {
+        state = At(state, now);
+        state.Used = Math.Min(Limits.MaxPermits, state.Used + permits);
+        return true;
+    }
 
     public bool TrySpendAhead(ref BillingWindowState state, long permits, long now)
     {

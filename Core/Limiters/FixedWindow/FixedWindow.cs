@@ -12,7 +12,7 @@ namespace Throttle.Core.Limiters;
 /// may reserve permits in the next one. The rest of the current window is then lost, so that nobody overtakes the call. Permits can be
 /// returned only while their window is the one being filled.
 /// </remarks>
-internal sealed class FixedWindow : WindowLimiter<FixedWindowState>, ILimiter<FixedWindowState>
+internal sealed class FixedWindow : WindowLimiter<FixedWindowState>, ILimiter<FixedWindowState>, ICountingLimiter<FixedWindowState>
 {
     /// <summary>The format of saved states.</summary>
     internal static readonly StateKind StateKind = new(3, "fixed window");
@@ -188,6 +188,19 @@ internal sealed class FixedWindow : WindowLimiter<FixedWindowState>, ILimiter<Fi
 
         // The length of the windows may have changed since. The used permits count in the window that contains the saved instant.
         return state with { Start = _grid.At(Math.Max(state.Start, state.Last), state.Start).Start };
+    }
+
+    public long UsedOf(in FixedWindowState state, long now)
+    {
+        var at = At(state, now);
+        return Math.Max(at.Used, Limit - Remaining(at));
+    }
+
+    public bool TryCount(ref FixedWindowState state, long permits, long now)
+    {
+        state = At(state, now);
+        state.Used = Math.Min(Limits.MaxPermits, state.Used + permits);
+        return true;
     }
 
     /// <summary>Scales a count from the old limit to the new one, rounded up, so that no used permit is lost.</summary>

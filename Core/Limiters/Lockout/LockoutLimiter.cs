@@ -9,7 +9,8 @@ namespace Throttle.Core.Limiters;
 /// <para>Permits that come back during a lockout are returned as of its start. If the limit would not have been reached without them, the
 /// lockout ends. This holds even if their window has closed since, and not for permits that had stopped counting before.</para>
 /// </remarks>
-internal sealed class LockoutLimiter<TState>(ILimiter<TState> inner, long lockoutTicks) : ILimiter<LockoutState<TState>>, ILevelLimiter<LockoutState<TState>>
+internal sealed class LockoutLimiter<TState>(ILimiter<TState> inner, long lockoutTicks)
+    : ILimiter<LockoutState<TState>>, ILevelLimiter<LockoutState<TState>>, ICountingLimiter<LockoutState<TState>>
     where TState : struct
 {
     private readonly ILimiter<TState> _inner = inner;
@@ -113,6 +114,12 @@ internal sealed class LockoutLimiter<TState>(ILimiter<TState> inner, long lockou
     /// <remarks>Permits that were only spent ahead start no lockout. During a lockout, no grant needs any.</remarks>
     public bool TrySpendAhead(ref LockoutState<TState> state, long permits, long now) =>
         _inner.TrySpendAhead(ref state.Inner, state.Lockout.Holds(now) ? 0 : permits, state.Lockout.InnerTime(now));
+
+    public long UsedOf(in LockoutState<TState> state, long now) =>
+        _inner is ICountingLimiter<TState> window ? window.UsedOf(state.Inner, now) : _inner.MissingOf(state.Inner, now);
+
+    public bool TryCount(ref LockoutState<TState> state, long permits, long now) =>
+        _inner is ICountingLimiter<TState> window && window.TryCount(ref state.Inner, permits, now);
 
     public long MissingOf(in LockoutState<TState> state, long now) =>
         state.Lockout.Holds(now) ? Math.Max(Limit, _inner.MissingOf(state.Inner, state.Lockout.Since)) : _inner.MissingOf(state.Inner, now);

@@ -12,7 +12,7 @@ namespace Throttle.Core.Limiters;
 /// as long, so a bucket needs at most 64 bytes × limit, and the same again for each window that is reserved ahead. Grants can be returned
 /// in any order.
 /// </remarks>
-internal sealed class SlidingLog : ILimiter<SlidingLogState>
+internal sealed class SlidingLog : ILimiter<SlidingLogState>, ICountingLimiter<SlidingLogState>
 {
     /// <summary>The format of saved states.</summary>
     internal static readonly StateKind StateKind = new(4, "sliding log");
@@ -137,6 +137,23 @@ internal sealed class SlidingLog : ILimiter<SlidingLogState>
         }
 
         return carried;
+    }
+
+    public long UsedOf(in SlidingLogState state, long now) =>
+        Math.Min(Limits.MaxPermits, InWindow(state, FirstInWindow(state, Math.Max(now, state.Last))));
+
+    public bool TryCount(ref SlidingLogState state, long permits, long now)
+    {
+        Forget(ref state, now);
+        var newest = state.Entries.Count > 0 ? state.Entries[state.Entries.Count - 1].At : 0;
+        var counted = Math.Min(permits, Limits.MaxPermits - state.Total);
+        if (counted > 0)
+        {
+            // A log must not grow without a bound, so use beyond the limit joins its newest entry.
+            Append(ref state, state.Entries.Count >= Limit ? newest : Math.Max(newest, state.Last), counted);
+        }
+
+        return true;
     }
 
     /// <inheritdoc/>

@@ -14,7 +14,7 @@ namespace Throttle.Core.Limiters;
 /// <see cref="SlidingLog"/> would allow. An aligned window never holds more than the limit. The weight is computed exactly, and never
 /// rounded in favour of the caller.
 /// </remarks>
-internal sealed class SlidingWindow : WindowLimiter<SlidingWindowState>, ILimiter<SlidingWindowState>
+internal sealed class SlidingWindow : WindowLimiter<SlidingWindowState>, ILimiter<SlidingWindowState>, ICountingLimiter<SlidingWindowState>
 {
     /// <summary>The format of saved states.</summary>
     internal static readonly StateKind StateKind = new(5, "sliding window");
@@ -189,6 +189,19 @@ internal sealed class SlidingWindow : WindowLimiter<SlidingWindowState>, ILimite
         return start == state.Start
             ? state
             : state with { Start = start, Previous = 0, Current = Math.Min(2 * Limits.MaxPermits, state.Previous + state.Current) };
+    }
+
+    public long UsedOf(in SlidingWindowState state, long now)
+    {
+        var at = At(state, now);
+        return at.Start > at.Last ? Limit : Math.Min(Limits.MaxPermits, at.Current + WeightedPrevious(at));
+    }
+
+    public bool TryCount(ref SlidingWindowState state, long permits, long now)
+    {
+        state = At(state, now);
+        state.Current = Math.Min(Limits.MaxPermits, state.Current + permits);
+        return true;
     }
 
     private protected override long Last(in SlidingWindowState state) => state.Last;

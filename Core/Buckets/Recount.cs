@@ -1,0 +1,68 @@
+using Throttle.Core.Limiters;
+
+namespace Throttle.Core.Buckets;
+
+/// <summary>Counts the use of a key anew under a limit with other periods.</summary>
+internal static class Recount
+{
+    /// <summary>Whether a limit counts use in windows, unlike a level that refills steadily.</summary>
+    public static bool IsWindow(LimiterSpec limit) => limit is FixedWindowSpec or SlidingWindowSpec or SlidingLogSpec;
+
+    /// <summary>Whether two limits have the same windows, and so the same count.</summary>
+    public static bool HaveSameWindows(LimiterSpec one, LimiterSpec other) => (one, other) switch
+    {
+        (FixedWindowSpec a, FixedWindowSpec b) => a == b with { Limit = a.Limit, Lockout = a.Lockout },
+        (SlidingWindowSpec a, SlidingWindowSpec b) => a.WindowTicks == b.WindowTicks,
+        (SlidingLogSpec a, SlidingLogSpec b) => a.WindowTicks == b.WindowTicks,
+        _ => false,
+    };
+
+    /// <summary>Returns the permits that a bucket still counts, with their instants, the oldest first.</summary>
+    /// <remarks>A level can lack permits that nobody has used, because its capacity was raised. They are left out.</remarks>
+    public static List<LogEntry> UseOf(Bucket bucket, in UseLog log, long now)
+    {
+        var left = bucket.Used(now);
+        if (log.IsEmpty || !KeyLimit.IsQuota(bucket.Spec))
+        {
+            return [new(now, left)];
+        }
+
+        var use = new List<LogEntry>();
+        foreach (var entry in log.Unpack(stackalloc LogEntry[UseLog.Capacity]))
+        {
+            use.Insert(0, new(Math.Min(now, entry.At), Math.Min(left, entry.Permits)));
+            left -= use[0].Permits;
+        }
+
+        if (IsWindow(bucket.Spec))
+        {
+            use[0] = use[0] with { Permits = use[0].Permits + left };
+        }
+
+        return use;
+    }
+
+    /// <summary>Returns a bucket that has counted the use within the present period of a limit.</summary>
+    public static Bucket Under(LimiterSpec limit, List<LogEntry> use, long now)
+    {
+        use = use.FindAll(entry => entry.Permits > 0 && IsRecent(entry, limit, now));
+        var counted = Bucket.Create(limit, use.Count > 0 ? use[0].At : now);
+        foreach (var entry in use)
+        {
+            counted.Count(entry.Permits, limit switch
+            {
+                // The period is not known before a request names its day.
+                FixedWindowSpec { BillingDayBy: not null, Cycle.Day: 0 } => use[^1].At,
+                _ when IsWindow(limit) => entry.At,
+
+                // A level refills at its rate only from the change on.
+                _ => now,
+            });
+        }
+
+        return counted.Used(now) > 0 ? counted : Bucket.Create(limit, now);
+    }
+
+    /// <summary>Whether a limit could still count some use.</summary>
+    public static bool IsRecent(LogEntry entry, LimiterSpec limit, long now) => now - entry.At < limit.RefillTicks;
+}

@@ -1,0 +1,84 @@
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+
+namespace Throttle.Testing;
+
+/// <content>A window counts the use within its period, whichever limit has granted it.</content>
+public abstract partial class EngineContract
+{
+    private static readonly FixedWindowSpec ThousandAMonth = new(1_000, 0, CalendarUnit.Month);
+
+    private static readonly Dictionary<string, LimiterSpec> EarlierLimits = new()
+    {
+        ["year"] = new FixedWindowSpec(6_000, 0, CalendarUnit.Year),
+        ["trial"] = new FixedWindowSpec(6_000, 30 * TimeSpan.TicksPerDay) { Anchor = WindowAnchor.FirstUse },
+        ["log"] = new SlidingLogSpec(6_000, 90 * TimeSpan.TicksPerDay),
+        ["level"] = LimitBy.TokenBucket("any", 6_000, "1/d").Limit,
+    };
+
+    [Theory]
+    [InlineData("year", 0, false)]
+    [InlineData("year", 300, false)]
+    [InlineData("year", 300, true)]
+    [InlineData("trial", 0, false)]
+    [InlineData("trial", 300, true)]
+    [InlineData("log", 300, false)]
+    [InlineData("level", 0, true)]
+    [InlineData("level", 300, false)]
+    public async Task Month_AfterALongerLimit_CountsOnlyTheUseOfThisMonth(string limit, long recent, bool isEdit)
+    {
+        var rule = PerUser with { Limit = EarlierLimits[limit], Plans = isEdit ? null : new("plan", [new("monthly", ThousandAMonth)]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 5_600);
+        await engine.AdvanceAsync(TimeSpan.FromDays(14));
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: recent);
+        Assert.False((await engine.Throttle.AcquireAsync(CallerOf(null), cost: 5_000)).IsAllowed);
+        await engine.AdvanceAsync(TimeSpan.FromDays(2));
+
+        await engine.Rules.ReplaceAsync([isEdit ? rule with { Limit = ThousandAMonth } : rule]);
+
+        Assert.Equal(999 - recent, (await engine.Throttle.AcquireAsync(CallerOf("monthly"))).Remaining);
+    }
+
+    [Fact]
+    public async Task Day_AfterAMonthOfSteadyUse_CountsOnlyToday()
+    {
+        await using var engine = await StartOnJuly20Async(PerUser with { Limit = ThousandAMonth });
+        for (var hour = 0; hour < 60; hour++)
+        {
+            await engine.Throttle.AcquireAsync(CallerOf(null), cost: 5);
+            await engine.AdvanceAsync(TimeSpan.FromHours(1));
+        }
+
+        await engine.Rules.ReplaceAsync([PerUser with { Limit = new FixedWindowSpec(100, 0, CalendarUnit.Day) }]);
+
+        Assert.Equal(100 - (12 * 5) - 1, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+    }
+
+    [Fact]
+    public async Task Month_ThatCountedMoreThanItsLimitMeanwhile_GainsNothingByReturnsOfThat()
+    {
+        var rule = PerUser with { Limit = ThousandAMonth, Plans = new("plan", [new("daily", new FixedWindowSpec(5_000, 0, CalendarUnit.Day))]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 1_000);
+        var beyond = await engine.Throttle.AcquireAsync(CallerOf("daily"), cost: 100);
+        await engine.Throttle.AcquireAsync(CallerOf(null));
+
+        await engine.Throttle.ReturnAsync(beyond);
+
+        Assert.False((await engine.Throttle.AcquireAsync(CallerOf(null))).IsAllowed);
+    }
+
+    [Fact]
+    public async Task FullBucket_UnderARaisedLimit_StaysFull()
+    {
+        await using var engine = await StartAsync(LimitBy.TokenBucket("api", 10, "10/s", "user"));
+        await engine.Throttle.AcquireAsync(CallerOf(null));
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        await engine.Rules.ReplaceAsync([LimitBy.TokenBucket("api", 500, "10/s", "user")]);
+
+        Assert.Equal(499, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+    }
+}
