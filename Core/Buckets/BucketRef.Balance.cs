@@ -22,7 +22,7 @@ public ref partial struct BucketRef<TState>
     internal CreditResult Book(long permits, bool isDebit, string id, long call)
     {
         var (receiptId, amount) = (CreditOp.ReceiptIdOf(id), Limits.CheckPermits(permits, nameof(permits)) * (isDebit ? -1 : 1));
-        if ((IsBalance ? ReadBalance() : BalanceUnderPlan()) is not var (credits, state))
+        if ((IsBalance && Context.Plan is null ? ReadBalance() : BalanceUnderPlan()) is not var (credits, state))
         {
             return new(CreditOutcome.NotCredits, Peek(0));
         }
@@ -96,7 +96,7 @@ public ref partial struct BucketRef<TState>
         return charged;
     }
 
-    /// <summary>Returns the balance that a prepaid plan has, or would start with, while an override gives the key another algorithm.</summary>
+    /// <summary>Returns the balance that a prepaid plan has, or would start with, whichever limit the key has.</summary>
     private readonly (Credits Limiter, CreditsState State)? BalanceUnderPlan()
     {
         if (Context.Plan is not CreditsSpec plan)

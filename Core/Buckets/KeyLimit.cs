@@ -49,6 +49,18 @@ internal static class KeyLimit
     public static string? Recall(Rule rule, string? caller, string? last) =>
         CallerText.PlanOf(caller) is not null ? caller : rule is { Plans: null, Override: null } ? null : last;
 
+    /// <summary>Returns the caller that a bucket follows for an operation. Only a request sets the plan of a key.</summary>
+    public static string? CallerToFollow(object? op, string? caller, Plans? plans) =>
+        plans is not null && op is CreditOp or DebitOp or RefundOp or StandingOp or FindReceiptOp
+            ? CallerText.Of(plan: null, CallerText.CycleOf(caller))
+            : caller;
+
+    /// <summary>Returns <see cref="OpContext.Plan"/>. The numbers of a prepaid override count under every plan.</summary>
+    /// <param name="chosen">The rule that the bucket follows.</param>
+    /// <param name="planned">The rule of the plan that the operation names, or else of the key's last one.</param>
+    public static LimiterSpec PlanOfOp(Rule chosen, Rule planned) =>
+        chosen is { Override: not null, Limit: CreditsSpec } ? chosen.Limit : planned.Limit;
+
     /// <summary>Returns the plan that a bucket had, by its limit; an empty text for the default, and null if the rule has no such plan.</summary>
     public static string? PlanOf(Rule rule, Bucket bucket)
     {

@@ -85,9 +85,21 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
         }
     }
 
-    public Answer<TResult> Run<TResult>(in BucketCall call, IBucketOp<TResult> op, long now) => op is PeekOp peek
-        ? (Answer<TResult>)(object)Peek(call with { Permits = peek.Permits }, now, peek.MaxWaitTicks)
-        : Run(call, now, 0, (OwnBucket own, in BucketCall _, long now, long _) => own.Bucket.Run(op, now, ContextOf(own), out var _));
+    public Answer<TResult> Run<TResult>(in BucketCall call, IBucketOp<TResult> op, long now)
+    {
+        if (op is PeekOp peek)
+        {
+            return (Answer<TResult>)(object)Peek(call with { Permits = peek.Permits }, now, peek.MaxWaitTicks);
+        }
+
+        var named = call.Caller;
+        var followed = KeyLimit.CallerToFollow(op, named, Rule.Plans);
+        return Run(
+            followed == named ? call : call.By(followed),
+            now,
+            maxWaitTicks: 0,
+            (OwnBucket own, in BucketCall _, long now, long _) => own.Bucket.Run(op, now, ContextOf(own, named, now), out var _));
+    }
 
     protected override bool IsFresh(Stripe<Entry> stripe, string key, in Entry entry, long now)
     {
@@ -105,7 +117,11 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
         }
     }
 
-    private OpContext ContextOf(OwnBucket own) => new(Context.Ids.IsFull, Context.Overrides.Count == 0 ? null : _rule.Placed.For(own.Key, own.Caller).Limit);
+    private OpContext ContextOf(OwnBucket own, string? named, long now)
+    {
+        var planned = _rule.Placed.For(own.Key, KeyLimit.Recall(Rule, named, own.Caller));
+        return new(Context.Ids.IsFull, KeyLimit.PlanOfOp(_rule.Choose(own.Key, own.Caller, now), planned));
+    }
 
     /// <summary>Returns the limit of a bucket. Most calls have chosen it already, but an operation by rule and key does not bring the override along.</summary>
     private LimiterSpec LimitOf(in BucketCall call, string? caller, long now) =>

@@ -278,7 +278,7 @@ internal sealed class BucketOwner
             return new(this, Bucket.Create(bucketless.Limit, now), now, bucketless);
         }
 
-        Durable.FollowCaller(access.IsLook ? null : access.Caller, now);
+        Durable.FollowCaller(access.IsLook ? null : KeyLimit.CallerToFollow(access.Op, access.Caller, Key.Plans), now);
         Work?.FollowLimit();
         if (Durable.Bucket is not { } bucket)
         {

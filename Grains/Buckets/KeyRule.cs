@@ -44,9 +44,6 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
     /// <summary>The versions that have ended state of the rule, also if that rule was removed.</summary>
     public RuleMarks Marks => IsInline ? default : _set!.MarksOf(Name.RuleId);
 
-    /// <inheritdoc cref="OpContext.Plan"/>
-    public LimiterSpec? Plan => Rule?.Override is null ? null : _set!.RuleFor(_set.IndexOf(Rule.Id), Name.Key, _caller).Limit;
-
     /// <summary>The plans of the rule, even under an override; null if it has none.</summary>
     public Plans? Plans => Rule?.Override is null ? Rule?.Plans : _set!.Rules[_set.IndexOf(Rule.Id)].Plans;
 
@@ -55,6 +52,11 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
 
     /// <summary>The same for another caller.</summary>
     public string? PlanNameOf(string? caller) => Plans is { } plans && CallerText.PlanOf(caller) is { } named ? NameIn(plans, named) : null;
+
+    /// <inheritdoc cref="OpContext.Plan"/>
+    public LimiterSpec? PlanOfOp(string? named) => Plans is null
+        ? null
+        : KeyLimit.PlanOfOp(Rule!, _set!.RuleFor(_set.IndexOf(Rule!.Id), Name.Key, KeyLimit.Recall(Rule, named, _caller)));
 
     /// <summary>Whether the key may have a record that an earlier limit has left. A rule that says <c>durability: memory</c> never looks for one.</summary>
     public bool MayHaveRecord(long now) => rules.LeftRecords is { IsEmpty: false } left && Name is var (id, key) && left.MayHaveRecord(id, key, now)

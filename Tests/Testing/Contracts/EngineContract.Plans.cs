@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
@@ -224,5 +225,21 @@ public abstract partial class EngineContract
         Assert.Equal(("all", 0L), await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 6) is var taken ? (taken.Rule?.Id, taken.Remaining) : default);
         Assert.False((await engine.Throttle.AcquireAsync(CallerOf("pro"))).IsAllowed);
         Assert.Equal(14, (await engine.Throttle.InspectAsync("api", "1"))?.Limiter.Remaining);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("prepaid")]
+    public async Task Purchase_OfASubscriber_LeavesItsPlan(string? named)
+    {
+        var rule = ByPlan with { Plans = new("plan", [new("pro", Hourly(10_000)), new("prepaid", Paid.Limit)]) };
+        await using var engine = await StartAsync(rule);
+        await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 9_000);
+
+        await engine.Throttle.RunAsync("api", "1", new CreditOp(100, "order") { Plan = named });
+        await engine.Throttle.ReturnAsync(new ThrottleRequest(default, 3_000) { Rule = "api", Key = "1" });
+
+        Assert.Equal(4_000, (await engine.Throttle.InspectAsync("api", "1"))?.Limiter.Remaining);
+        Assert.Equal(99, (await engine.Throttle.AcquireAsync(CallerOf("prepaid"))).Remaining);
     }
 }
