@@ -82,8 +82,15 @@ internal static class KeyLimit
     /// <returns>The bucket to use from now on.</returns>
     public static Bucket Follow(Bucket bucket, LimiterSpec limit, OnChange onChange, long now, string? caller = null)
     {
-        limit = CallerText.CycleOf(caller)?.ApplyTo(limit) ?? limit;
-        return ReferenceEquals(bucket.Spec, limit) ? bucket : LimitChange.Apply(bucket, limit, onChange, now, isStay: true);
+        var cycle = CallerText.CycleOf(caller);
+        limit = cycle?.ApplyTo(limit) ?? limit;
+        bucket = ReferenceEquals(bucket.Spec, limit) ? bucket : LimitChange.Apply(bucket, limit, onChange, now, isStay: true);
+        if (cycle?.Day > 0)
+        {
+            Recount.ByBillingDay(bucket, now);
+        }
+
+        return bucket;
     }
 
     /// <summary>Returns a bucket as a caller would find it. Only a copy follows that caller.</summary>
@@ -92,10 +99,10 @@ internal static class KeyLimit
             ? bucket
             : Follow(bucket.CopyToLookAt(now), limit, onChange, now, caller);
 
-    /// <summary>Tells a bucket the billing cycle of its caller, if there is one. The state does not change.</summary>
+    /// <summary>Tells a bucket the billing cycle of its caller, if there is one.</summary>
     /// <returns>The same bucket.</returns>
     public static Bucket WithCycle(Bucket bucket, string? caller, long now) =>
-        CallerText.CycleOf(caller) is { } cycle ? bucket.ChangeTo(cycle.ApplyTo(bucket.Spec), OnChange.CarryOver, now) : bucket;
+        Follow(bucket, bucket.Spec, OnChange.CarryOver, now, caller);
 
     /// <summary>Adds a stored state of the key to a bucket that began without knowing it.</summary>
     /// <param name="bucket">The bucket.</param>

@@ -27,7 +27,10 @@ internal static class LimitChange
             return bucket.ChangeTo(limit, onChange, now);
         }
 
-        if (onChange == OnChange.Reset)
+        // The cycle of the last caller is not stored, so it must not decide anything.
+        bucket.ChangeTo(default(BillingCycle).ApplyTo(bucket.Spec), onChange, now);
+        var hasUse = !bucket.IsUnused(now) || bucket.Resting is { HasQuotas: true };
+        if (onChange == OnChange.Reset && (hasUse || !isStay))
         {
             ForgetUse(bucket, now);
         }
@@ -84,7 +87,7 @@ internal static class LimitChange
         var from = bucket.Spec;
 
         // The owner could have forgotten a full bucket, so it stays full.
-        var isUnused = bucket.IsUnused(now);
+        var isUnused = bucket.IsUnused(now) || IsOnlyBillingDay(bucket, limit, now);
         if (bucket.IsBalance && limit is CreditsSpec)
         {
             return bucket.ChangeTo(limit, isUnused ? OnChange.Reset : OnChange.CarryOver, now);
@@ -97,7 +100,8 @@ internal static class LimitChange
         var isConverted = !isUnused && (from.Kind == limit.Kind || (IsConvertible(from) && IsConvertible(limit)));
         var counted = isConverted ? CountAnew(bucket, change) : null;
         bucket = bucket.ChangeTo(limit, isConverted ? onChange : OnChange.Reset, now);
-        if (counted is not null && counted.Peek(0, now).Remaining >= bucket.CopyState().Peek(0, now).Remaining)
+        var isWindowQuota = Recount.IsWindow(limit) && IsQuota(limit);
+        if (counted is not null && (isWindowQuota || counted.Used(now) < bucket.Used(now)))
         {
             bucket.ContinueFrom(counted);
         }
@@ -111,6 +115,10 @@ internal static class LimitChange
 
         return bucket;
     }
+
+    /// <summary>Whether a bucket holds nothing but a billing day, for which the new limit has no use.</summary>
+    private static bool IsOnlyBillingDay(Bucket bucket, LimiterSpec to, long now) =>
+        bucket is Bucket<BillingWindowState> && to is not FixedWindowSpec { BillingDayBy: not null } && bucket.Used(now) == 0;
 
     /// <summary>Returns the new limit with only the use that belongs into its period; null if <c>on-change</c> alone decides.</summary>
     private static Bucket? CountAnew(Bucket bucket, Change change)
@@ -130,8 +138,9 @@ internal static class LimitChange
             return Recount.Under(to, use, now);
         }
 
-        var hasOldUse = use.Exists(entry => entry.Permits > 0 && !Recount.IsRecent(entry, to, now));
-        if (!Recount.IsWindow(to) && !(Recount.IsWindow(from) && hasOldUse))
+        // Another algorithm keeps the permits that are left, unless it follows the calendar, or old use would count in it.
+        var isByWindows = to is FixedWindowSpec { Calendar: not null } || (Recount.IsWindow(to) && from.Kind == to.Kind);
+        if (!isByWindows && !Recount.HasOldUse(use, from, to, now))
         {
             return null;
         }

@@ -60,9 +60,27 @@ internal static class Recount
             });
         }
 
+        if (counted is Bucket<BillingWindowState> { State.GuessedAt: not null } guessed)
+        {
+            guessed.State.GuessedAt = BillingWindowState.ByChange;
+        }
+
         return counted.Used(now) > 0 ? counted : Bucket.Create(limit, now);
     }
 
-    /// <summary>Whether a limit could still count some use.</summary>
-    public static bool IsRecent(LogEntry entry, LimiterSpec limit, long now) => now - entry.At < limit.RefillTicks;
+    /// <summary>Drops the use from before its billing day that a bucket took over while it did not know that day.</summary>
+    public static void ByBillingDay(Bucket bucket, long now)
+    {
+        if (bucket is Bucket<BillingWindowState> { State: { GuessedAt: BillingWindowState.ByChange, Reserved: 0 } })
+        {
+            bucket.ContinueFrom(Under(bucket.Spec, UseOf(bucket, bucket.Log, now), now));
+        }
+    }
+
+    /// <summary>Whether some use lies before the present period of a new limit. Between two levels, there are no periods.</summary>
+    public static bool HasOldUse(List<LogEntry> use, LimiterSpec from, LimiterSpec to, long now) => IsWindow(to)
+        ? Under(to, use, now).Used(now) < use.Sum(entry => entry.Permits)
+        : IsWindow(from) && use.Exists(entry => entry.Permits > 0 && !IsRecent(entry, to, now));
+
+    private static bool IsRecent(LogEntry entry, LimiterSpec limit, long now) => now - entry.At < limit.RefillTicks;
 }

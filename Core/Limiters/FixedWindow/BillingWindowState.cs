@@ -6,6 +6,9 @@ namespace Throttle.Core.Limiters;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public struct BillingWindowState
 {
+    /// <summary>The <see cref="GuessedAt"/> of a period that a change of the limit has started, not a request.</summary>
+    internal const long ByChange = 0;
+
     /// <summary>The latest instant that the bucket has seen, in ticks.</summary>
     internal long Last { get; set; }
 
