@@ -1,3 +1,4 @@
+using System.Buffers;
 using Orleans.Serialization;
 using Orleans.Storage;
 using Throttle.Core.Buckets;
@@ -16,6 +17,11 @@ namespace Throttle.Grains.Upkeep;
 /// <param name="other">The format of an application's provider, usually JSON; null if the store has only binary records.</param>
 internal sealed class RecordCodec(Serializer serializer, IGrainStorageSerializer? other)
 {
+    private const int MostKeptBytes = 16 * 1024;
+
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _buffer;
+
     private volatile bool _writesOther;
 
     // Most records share a few limits, and creating a limiter costs more than reading a record.
@@ -28,8 +34,19 @@ internal sealed class RecordCodec(Serializer serializer, IGrainStorageSerializer
     public void UseFormatOf(RawRecord? rules) => _writesOther = other is not null && rules is not null && !IsBinary(rules);
 
     /// <summary>Returns the value to store.</summary>
-    public byte[] Write<T>(RecordName name, T record) =>
-        _writesOther ? other!.Serialize(record).ToArray() : RecordChecksum.Seal(name, serializer.SerializeToArray(record));
+    public byte[] Write<T>(RecordName name, T record)
+    {
+        if (_writesOther)
+        {
+            return other!.Serialize(record).ToArray();
+        }
+
+        var buffer = _buffer ?? new();
+        buffer.ResetWrittenCount();
+        serializer.Serialize(record, buffer);
+        _buffer = buffer.Capacity <= MostKeptBytes ? buffer : null;
+        return RecordChecksum.Seal(name, buffer.WrittenSpan);
+    }
 
     /// <summary>Deserializes a record of either format; null if it is damaged.</summary>
     public T? ReadAs<T>(RawRecord raw)
