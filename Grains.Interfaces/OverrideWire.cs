@@ -41,5 +41,5 @@ public sealed record OverrideWire(
     /// <exception cref="FormatException">The override uses something that this version does not know.</exception>
     public KeyOverride ToOverride() => OverrideFields.Unpack(Rule, Key, Author, Numbers, Texts);
 
-    internal DatedOverride ToDated() => new(ToOverride(), SetAt, RemovedAt == 0 ? Ticks.Never : RemovedAt);
+    internal DatedOverride ToDated() => new(ToOverride(), Math.Max(ChangeClock.Unknown, SetAt), RemovedAt == 0 ? Ticks.Never : RemovedAt);
 }

@@ -13,8 +13,9 @@ internal sealed class Bucket<TState> : Bucket
     // Null when nobody waits, which is true for most buckets at all times.
     private Waiting<TState>? _waiting;
 
-    // Null unless the key has a quota.
+    // Both are empty unless the key has a quota.
     private StrongBox<UseLog>? _log;
+    private LatestUse _latest;
 
     // The state that storage holds, and the one that it may hold after an unfinished write. Null when unknown. They only cost memory for
     // owners with storage.
@@ -42,14 +43,14 @@ internal sealed class Bucket<TState> : Bucket
 
     internal override bool HasWaiting => Waiting is not null;
 
-    internal override UseLog Log => _log?.Value ?? default;
-
-    private ref UseLog LogOrNull
+    internal override UseLog Log
     {
         get
         {
-            _log ??= _shared.IsQuota ? new() : null;
-            return ref _log is null ? ref Unsafe.NullRef<UseLog>() : ref _log.Value;
+            var log = _log?.Value ?? default;
+            var latest = _latest;
+            latest.MoveTo(ref log, _shared.Calendar);
+            return log;
         }
     }
 
@@ -117,7 +118,7 @@ internal sealed class Bucket<TState> : Bucket
         return NextDueAt > now && (decision.IsAllowed ? !mustBeDurable || permits == 0 : _waiting?.Reservations is null);
     }
 
-    public override LimiterDecision Peek(long permits, long now, long maxWaitTicks = 0) => At(now).Peek(permits, maxWaitTicks);
+    public override LimiterDecision Peek(long permits, long now, long maxWaitTicks = 0) => ToRead(now).Peek(permits, maxWaitTicks);
 
     public override bool Return(in Grant grant, long now)
     {
@@ -155,7 +156,7 @@ internal sealed class Bucket<TState> : Bucket
 
     public override void Serve(long now)
     {
-        var bucket = At(now);
+        var bucket = ToRead(now);
         bucket.Serve();
         Keep(bucket);
     }
@@ -165,14 +166,14 @@ internal sealed class Bucket<TState> : Bucket
     internal override TResult Run<TResult>(IBucketOp<TResult> op, long now, OpContext context, out IBucketOp<bool>? undo)
     {
         ArgumentNullException.ThrowIfNull(op);
-        var bucket = new BucketRef<TState>(ref _state, ref LogOrNull, _shared, _waiting, Ledger, now) { Spec = Spec, Context = context };
+        var bucket = new BucketRef<TState>(ref _state, ref OpenLog(), _shared, _waiting, Ledger, now) { Spec = Spec, Context = context };
         var result = op.Run(ref bucket);
         Keep(bucket);
         undo = bucket.Undo;
         return result;
     }
 
-    public override bool IsFresh(long now) => At(now).IsFresh;
+    public override bool IsFresh(long now) => ToRead(now).IsFresh;
 
     public override long FreshAfter(long now) =>
         Math.Max(Peek(0, now).ResetAfterTicks, (Ledger?.EndsAt ?? 0) switch
@@ -181,25 +182,25 @@ internal sealed class Bucket<TState> : Bucket
             var until => until - now,
         });
 
-    internal override bool IsUnused(long now) => At(now).IsUnused;
+    internal override bool IsUnused(long now) => ToRead(now).IsUnused;
 
-    internal override void KeepLog(in UseLog log) => _log = _shared.IsQuota || Resting is { HasQuotas: true } ? new(log) : null;
+    internal override void KeepLog(in UseLog log)
+    {
+        _latest = default;
+        _log = _shared.IsQuota || Resting is { HasQuotas: true } ? new(log) : null;
+    }
 
     internal override byte[]? SaveLog(long ahead, long now)
     {
-        if (_log is not { Value: var log })
-        {
-            return null;
-        }
-
-        log.Add(ahead, now, _shared.Calendar);
+        var log = Log;
+        log.Add(log.IsEmpty ? 0 : ahead, now, _shared.Calendar);
         return log.Save();
     }
 
-    /// <summary>Returns the log for a state without one: all its use counts as of its latest instant.</summary>
-    internal UseLog GuessLog() => _shared.IsQuota ? UseLog.Of(BucketRef<TState>.UsedOf(_state, Limiter, 0), LatestOf(0)) : default;
+    internal override UseLog GuessLog() =>
+        _shared.IsQuota ? UseLog.Of(BucketRef<TState>.UsedOf(_state, Limiter, 0), LatestOf(0)) : default;
 
-    internal override long Used(long now) => At(now).Used;
+    internal override long Used(long now) => ToRead(now).Used;
 
     internal override long Count(long permits, long now)
     {
@@ -305,13 +306,29 @@ internal sealed class Bucket<TState> : Bucket
         return this;
     }
 
-    private BucketRef<TState> At(long now) => new(ref _state, ref LogOrNull, _shared, _waiting, Ledger, now);
+    private BucketRef<TState> At(long now) => new(ref _state, ref OpenLog(), _shared, _waiting, Ledger, now);
+
+    /// <summary>Returns the bucket for a call that takes and returns nothing. Only holds and waiting callers could change the log.</summary>
+    private BucketRef<TState> ToRead(long now) => IsPlain ? new(ref _state, ref Unsafe.NullRef<UseLog>(), _shared, null, null, now) : At(now);
+
+    /// <summary>Returns the whole log; a null reference unless the key has a quota.</summary>
+    private ref UseLog OpenLog()
+    {
+        if (_log is null && !_shared.IsQuota)
+        {
+            return ref Unsafe.NullRef<UseLog>();
+        }
+
+        _log ??= new();
+        _latest.MoveTo(ref _log.Value, _shared.Calendar);
+        return ref _log.Value;
+    }
 
     private void Note(in LimiterDecision decision)
     {
-        if (_shared.IsQuota)
+        if (_shared.IsQuota && !_latest.TryAdd(decision))
         {
-            LogOrNull.Add(decision, _shared.Calendar);
+            OpenLog().Add(decision, _shared.Calendar);
         }
     }
 

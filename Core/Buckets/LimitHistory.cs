@@ -22,7 +22,7 @@ internal static class LimitHistory
     {
         var id = rule.Rule.BucketsId;
         var edits = rule.Set.PastById[id].Select(past => past.EndedAt);
-        return ChangesOf(overrides.HistoryOf(id, key), after: 0, now).Union(edits).Order();
+        return ChangesOf(overrides.HistoryOf(id, key), after: ChangeClock.Unknown, now).Union(edits).Order();
     }
 
     /// <summary>Whether <see cref="Replay"/> has anything to do.</summary>
@@ -86,7 +86,8 @@ internal static class LimitHistory
         history.SelectMany(one => new[] { one.SetAt, one.LastChange(now) }).Where(at => at > after).Distinct().Order();
 
     /// <summary>A change takes a moment to reach a silo, so the bucket may have been used after it.</summary>
-    private static long InstantFor(Bucket bucket, long date, long now) => Math.Min(now, bucket.LatestOf(ChangeClock.InstantOf(date)));
+    private static long InstantFor(Bucket bucket, long date, long now) =>
+        date == ChangeClock.Unknown ? now : Math.Min(now, bucket.LatestOf(ChangeClock.InstantOf(date)));
 
     private static Rule Choose(PlacedRule rule, string key, string? caller, DatedOverride[] history, long instant, bool isForBucket)
     {

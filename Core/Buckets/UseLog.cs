@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Throttle.Core.Limiters;
 
@@ -13,11 +14,11 @@ namespace Throttle.Core.Buckets;
 internal struct UseLog
 {
     public const int Capacity = 6;
+    public const long SlotTicks = 15 * TimeSpan.TicksPerMinute;
 
     /// <summary>The format of a saved log.</summary>
     public static readonly StateKind StateKind = new(204, "use of a quota");
 
-    private const long SlotTicks = 15 * TimeSpan.TicksPerMinute;
     private const int PermitBits = 47;
     private const long MostPermits = (1L << PermitBits) - 1;
     private const long MostAge = ushort.MaxValue;
@@ -27,7 +28,7 @@ internal struct UseLog
     // The newest first, and then zeros. Each has its age in slots above its permits.
     private Entries _entries;
 
-    /// <summary>The instant of the latest use, in ticks.</summary>
+    /// <summary>The second of the latest use, in ticks.</summary>
     public long Last { get; private set; }
 
     public readonly bool IsEmpty => _entries[0] == 0;
@@ -35,7 +36,7 @@ internal struct UseLog
     /// <summary>Returns the log of a quota that knows only its count and its latest instant.</summary>
     public static UseLog Of(long permits, long last)
     {
-        var log = new UseLog { Last = last };
+        var log = new UseLog { _first = last - (last % SlotTicks), Last = SecondOf(last) };
         log._entries[0] = Math.Clamp(permits, 0, MostPermits);
         return log;
     }
@@ -66,25 +67,29 @@ internal struct UseLog
             return null;
         }
 
-        var writer = new StateWriter(StateKind).Add(_first).Add(Last).Add((long)entries.Length);
-        foreach (var entry in entries)
-        {
-            writer.Add(entry);
-        }
-
-        return writer.ToArray();
+        // Each write of a quota comes here, so this allocates only the result.
+        var saved = new byte[1 + ((3 + entries.Length) * sizeof(long))];
+        saved[0] = StateKind.Number;
+        Write(entries, Write([_first, Last, entries.Length], saved.AsSpan(1)));
+        return saved;
     }
 
-    /// <summary>Notes a grant. If it came from a full bucket, the log starts anew, because that bucket could have been forgotten.</summary>
+    /// <summary>Whether two logs have the same content.</summary>
+    public readonly bool IsSame(in UseLog other) =>
+        _first == other._first && Last == other.Last && ((ReadOnlySpan<long>)_entries).SequenceEqual(other._entries);
+
+    /// <summary>Whether a grant came from a full bucket. That could have been forgotten, so its earlier log must not matter.</summary>
+    public static bool StartsAnew(in LimiterDecision decision) =>
+        decision.Remaining + decision.Grant.Permits == decision.Limit && decision is { Grant.Permits: > 0, DelayTicks: 0 };
+
     public void Add(in LimiterDecision decision, UseCalendar calendar)
     {
-        var grant = decision.Grant;
-        if (grant.Permits > 0 && decision.Remaining + grant.Permits == decision.Limit && decision.DelayTicks == 0)
+        if (StartsAnew(decision))
         {
             this = default;
         }
 
-        Add(grant.Permits, grant.ValidAt, calendar);
+        Add(decision.Grant.Permits, decision.Grant.ValidAt, calendar);
     }
 
     public void Add(long permits, long at, UseCalendar calendar)
@@ -97,23 +102,22 @@ internal struct UseLog
         if (IsEmpty)
         {
             this = Of(permits, at);
-            _first = at;
         }
         else if (at / SlotTicks <= Last / SlotTicks)
         {
             _entries[0] = Math.Min(MostPermits, _entries[0] + Math.Min(permits, MostPermits));
-            Last = Math.Max(Last, at);
+            Last = Math.Max(Last, SecondOf(at));
         }
         else
         {
-            AddEntry(new(at, Math.Min(permits, MostPermits)), calendar);
+            AddEntry(new(SecondOf(at), Math.Min(permits, MostPermits)), calendar);
         }
     }
 
     /// <summary>Takes returned permits from the entry that is nearest to their instant.</summary>
     public void Remove(in Grant grant, UseCalendar calendar)
     {
-        if (IsEmpty || grant.ValidAt / SlotTicks < _first / SlotTicks)
+        if (IsEmpty || grant.ValidAt < _first)
         {
             return;
         }
@@ -145,12 +149,28 @@ internal struct UseLog
         return buffer[..count];
     }
 
+    private static long SecondOf(long instant) => instant - (instant % TimeSpan.TicksPerSecond);
+
+    /// <returns>The rest of the buffer.</returns>
+    private static Span<byte> Write(scoped ReadOnlySpan<long> numbers, Span<byte> buffer)
+    {
+        foreach (var number in numbers)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(buffer, number);
+            buffer = buffer[sizeof(long)..];
+        }
+
+        return buffer;
+    }
+
     /// <summary>Merges the two neighbours that move the fewest permits the shortest way. One of them is left empty.</summary>
     private static void Merge(Span<LogEntry> entries, UseCalendar calendar)
     {
         var best = 0;
         var leastError = long.MaxValue;
-        for (var i = 0; i < Capacity; i++)
+
+        // The newest entry is still growing, so it merges only if no other can.
+        for (var i = 1; i < Capacity; i++)
         {
             var slots = Math.Min(MostAge, (entries[i].At / SlotTicks) - (entries[i + 1].At / SlotTicks));
             var error = slots * Math.Min(entries[i].Permits, entries[i + 1].Permits);

@@ -9,19 +9,19 @@ internal sealed partial class BucketMap<TState>
 {
     /// <summary>Whether a key may have another limiter than the map, or may have had one.</summary>
     private bool HasOverrides(MapStripe stripe, string key, long now) =>
-        stripe.Own.Count > 0 || (!Context.Overrides.IsEmpty && (Context.Overrides.Count > 0 || _rule.LastChange(key, now) > 0));
+        (stripe.Own.Count > 0 && stripe.Own.ContainsKey(key)) || (!Context.Overrides.IsEmpty && _rule.LastChange(key, now) > 0);
 
     /// <summary>Lets the bucket of a key follow its overrides, and returns the result. The lock of the stripe is held.</summary>
     private OwnLimit Follow(MapStripe stripe, string key, int hash, long now)
     {
-        if (!HasOverrides(stripe, key, now))
+        if (stripe.Own.Count == 0 && Context.Overrides.IsEmpty)
         {
             return default;
         }
 
         var present = stripe.Own.GetValueOrDefault(key);
         var changedAt = _rule.LastChange(key, now);
-        var limit = _rule.Choose(key, null, now) is { Override: not null } own ? own.Limit : null;
+        var limit = changedAt > 0 && _rule.Choose(key, null, now) is { Override: not null } own ? own.Limit : null;
         if (ReferenceEquals(present.Shared?.Spec, limit) && changedAt <= present.OverridesAt)
         {
             return present;

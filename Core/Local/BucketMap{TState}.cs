@@ -59,14 +59,10 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         using (stripe.Lock.Hold())
         {
             ref var state = ref stripe.Table.Find(key, hash);
-            if (!Unsafe.IsNullRef(ref state) && !stripe.IsRetired && stripe.Waiting.Count == 0 && !HasOverrides(stripe, key, now))
+            if (!Unsafe.IsNullRef(ref state) && IsPlain(stripe, key, now))
             {
                 decision = stripe.Limiter.Acquire(ref state, permits, now);
-                if (stripe.Shared.IsQuota)
-                {
-                    stripe.Table.LogOf(ref state, isNeeded: true).Add(decision, stripe.Shared.Calendar);
-                }
-
+                stripe.Note(ref state, decision);
                 return true;
             }
 
@@ -82,7 +78,21 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         var stripe = MapStripeOf(hash);
         using (stripe.Lock.Hold())
         {
-            return Run<AcquireCall, LimiterDecision>(stripe, call.Key, hash, new(call.Permits, maxWaitTicks), now);
+            if (maxWaitTicks != 0 || !IsPlain(stripe, call.Key, now))
+            {
+                return Run<AcquireCall, LimiterDecision>(stripe, call.Key, hash, new(call.Permits, maxWaitTicks), now);
+            }
+
+            ref var state = ref stripe.Table.Find(call.Key, hash);
+            if (Unsafe.IsNullRef(ref state))
+            {
+                var hasRoom = TryAcquireFirst(stripe, call.Key, hash, call.Permits, now, out var first);
+                return hasRoom ? new(first) : Answer<LimiterDecision>.Failed(Failure.Of(FailureReason.NoRoom));
+            }
+
+            var decision = stripe.Limiter.Acquire(ref state, call.Permits, now);
+            stripe.Note(ref state, decision);
+            return new(decision);
         }
     }
 
@@ -122,8 +132,13 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
             var limiter = shared.Limiter;
             ref var state = ref stripe.Table.Find(key, hash);
             var timed = stripe.TimedOf(key);
-            return new(Unsafe.IsNullRef(ref state)
-                ? limiter.Peek(limiter.Create(now), permits, now, maxWaitTicks)
+            if (Unsafe.IsNullRef(ref state))
+            {
+                return new(limiter.Peek(limiter.Create(now), permits, now, maxWaitTicks));
+            }
+
+            return new(timed is null
+                ? limiter.Peek(state, permits, now, maxWaitTicks)
                 : stripe.At(ref state, shared, timed, now).Peek(permits, maxWaitTicks));
         }
     }
@@ -138,7 +153,12 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         }
     }
 
-    /// <summary>The same for a bucket that does not exist yet, when nobody waits. A shorter path than <see cref="RunFirst"/>.</summary>
+    /// <summary>Whether the state and the limiter of the map are all that a key has.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool IsPlain(MapStripe stripe, string key, long now) =>
+        !stripe.IsRetired && stripe.Waiting.Count == 0 && !HasOverrides(stripe, key, now);
+
+    /// <summary>Takes permits from a bucket that does not exist yet, when nobody waits. Shorter than <see cref="RunFirst"/>.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool TryAcquireFirst(MapStripe stripe, string key, int hash, long permits, long now, out LimiterDecision decision)
     {
@@ -153,7 +173,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         var isAdded = TryAdd(stripe, key, hash, state, now);
         if (isAdded && stripe.Shared.IsQuota)
         {
-            stripe.Table.LogOf(ref stripe.Table.Find(key, hash), isNeeded: true).Add(decision, stripe.Shared.Calendar);
+            stripe.Note(ref stripe.Table.Find(key, hash), decision);
         }
 
         return isAdded;
@@ -334,19 +354,34 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         /// <summary>Returns a bucket as an object, for a change of its limit.</summary>
         public Bucket<TState> BucketOf(string key, SharedLimiter.With<TState> shared, ref TState state)
         {
-            var bucket = new Bucket<TState>(Own.GetValueOrDefault(key).Shared ?? shared, state, TimedOf(key)?.Waiting, TimedOf(key)?.Ledger);
-            ref var log = ref Table.LogOf(ref state, isNeeded: false);
+            shared = Own.GetValueOrDefault(key).Shared ?? shared;
+            var bucket = new Bucket<TState>(shared, state, TimedOf(key)?.Waiting, TimedOf(key)?.Ledger);
+            ref var log = ref Table.OpenLog(ref state, shared.Calendar, shared.IsQuota);
             bucket.KeepLog(Unsafe.IsNullRef(ref log) ? default : log);
             return bucket;
         }
 
         /// <summary>Returns a bucket for one call.</summary>
-        public BucketRef<TState> At(ref TState state, SharedLimiter.With<TState> shared, TimedWaiting? timed, long now, OpContext context = default) =>
-            new(ref state, ref Table.LogOf(ref state, shared.IsQuota), shared, timed?.Waiting, timed?.Ledger, now) { Context = context };
+        public BucketRef<TState> At(
+            ref TState state, SharedLimiter.With<TState> shared, TimedWaiting? timed, long now, OpContext context = default)
+        {
+            ref var log = ref Table.OpenLog(ref state, shared.Calendar, shared.IsQuota);
+            return new(ref state, ref log, shared, timed?.Waiting, timed?.Ledger, now) { Context = context };
+        }
+
+        /// <summary>Notes an answer of the map's own limit.</summary>
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public void Note(ref TState state, in LimiterDecision decision)
+        {
+            if (Shared.IsQuota && !Table.LatestOf(ref state).TryAdd(decision))
+            {
+                Table.OpenLog(ref state, Shared.Calendar, hasQuota: true).Add(decision, Shared.Calendar);
+            }
+        }
 
         public void SetLog(ref TState state, in UseLog log)
         {
-            ref var kept = ref Table.LogOf(ref state, isNeeded: !log.IsEmpty);
+            ref var kept = ref Table.OpenLog(ref state, Shared.Calendar, hasQuota: !log.IsEmpty);
             if (!Unsafe.IsNullRef(ref kept))
             {
                 kept = log;

@@ -5,6 +5,9 @@ namespace Throttle.Core.Rules;
 /// <summary>Dates edits and overrides. Each gets a later tick than the one before, even while a virtual clock stands still.</summary>
 internal sealed class ChangeClock(MonotonicClock clock)
 {
+    /// <summary>The date of a change that was made before there were buckets, or by an earlier release.</summary>
+    public const long Unknown = 1;
+
     private readonly Lock _gate = new();
     private long _last;
 

@@ -5,7 +5,7 @@ namespace Throttle.Core.Rules;
 
 /// <summary>An override with the time in which it was set.</summary>
 /// <param name="Value">The override.</param>
-/// <param name="SetAt">The instant from a <see cref="ChangeClock"/>; 0 if it is unknown.</param>
+/// <param name="SetAt">The instant from a <see cref="ChangeClock"/>, or <see cref="ChangeClock.Unknown"/>.</param>
 /// <param name="RemovedAt">The instant at which it was removed or replaced.</param>
 internal readonly record struct DatedOverride(KeyOverride Value, long SetAt, long RemovedAt = Ticks.Never)
 {

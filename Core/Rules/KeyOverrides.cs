@@ -158,8 +158,8 @@ public sealed class KeyOverrides
 
                 if (present is { } next)
                 {
-                    overrides.Set(next.Value, next.SetAt);
                     _count += before is null ? 1 : 0;
+                    overrides.Set(next.Value, next.SetAt);
                 }
                 else
                 {
@@ -219,9 +219,9 @@ public sealed class KeyOverrides
             ForgetPast(one => one.RemovedAt <= median);
         }
 
-        var at = Clock?.Next() ?? 0;
+        var at = Clock?.Next() ?? ChangeClock.Unknown;
         var past = overrides?.GetPast(key) ?? [];
-        if (at > 0 && before is { LeavesTrace: true } ended)
+        if (Clock is not null && before is { LeavesTrace: true } ended)
         {
             past = [.. past.TakeLast(PastLimits.MostKept - 1), ended with { RemovedAt = at }];
         }

@@ -5,7 +5,7 @@ using Throttle.Core.Buckets;
 namespace Throttle.Core.Tables;
 
 /// <summary>
-/// A hash table from keys to states, stored in arrays of values. Each bucket costs 16 bytes, its state, and the reference to its key. It is
+/// A hash table from keys to states, stored in arrays of values. Each bucket costs 24 bytes, its state, and the reference to its key. It is
 /// not thread-safe: the lock of its stripe guards it.
 /// </summary>
 internal sealed class BucketTable<TState>
@@ -15,7 +15,7 @@ internal sealed class BucketTable<TState>
     private int[] _heads = [];
     private Entry[] _entries = [];
 
-    // One for each entry; null until a key has a quota.
+    // One for each entry; null until a key needs it.
     private UseLog[]? _logs;
     private int _used;
     private int _free = -1;
@@ -46,16 +46,21 @@ internal sealed class BucketTable<TState>
         return ref Unsafe.NullRef<TState>();
     }
 
-    /// <summary>Returns the log that belongs to a state of this table. Unless it is needed, the result can be a null reference.</summary>
-    public ref UseLog LogOf(ref TState state, bool isNeeded)
+    /// <summary>Returns the latest use that belongs to a state of this table.</summary>
+    public ref LatestUse LatestOf(ref TState state) => ref _entries[PlaceOf(ref state)].Latest;
+
+    /// <summary>Returns the whole log that belongs to a state of this table. It can be a null reference unless the key has a quota.</summary>
+    public ref UseLog OpenLog(ref TState state, UseCalendar calendar, bool hasQuota)
     {
-        if (_logs is null && !isNeeded)
+        if (_logs is null && !hasQuota)
         {
             return ref Unsafe.NullRef<UseLog>();
         }
 
         _logs ??= new UseLog[_entries.Length];
-        return ref _logs[Unsafe.ByteOffset(ref _entries[0].State, ref state) / Unsafe.SizeOf<Entry>()];
+        var place = PlaceOf(ref state);
+        _entries[place].Latest.MoveTo(ref _logs[place], calendar);
+        return ref _logs[place];
     }
 
     /// <summary>Whether adding a key needs larger arrays. That is the moment to look for buckets that can be forgotten.</summary>
@@ -149,6 +154,8 @@ internal sealed class BucketTable<TState>
         }
     }
 
+    private nint PlaceOf(ref TState state) => Unsafe.ByteOffset(ref _entries[0].State, ref state) / Unsafe.SizeOf<Entry>();
+
     /// <summary>Moves all entries to arrays of another length, without gaps.</summary>
     private void Resize(int length)
     {
@@ -183,6 +190,7 @@ internal sealed class BucketTable<TState>
         public string? Key;
         public int Hash;
         public int Next;
+        public LatestUse Latest;
         public TState State;
     }
 }
