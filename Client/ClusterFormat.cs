@@ -31,6 +31,9 @@ internal sealed partial class ClusterFormat(
     /// <summary>From this format on, the rule grain keeps earlier overrides, and can erase them.</summary>
     public const int PastOverrides = 4;
 
+    /// <summary>From this format on, an override can name a plan, or have the algorithm of any plan.</summary>
+    public const int PlanOverrides = 4;
+
     /// <summary>From this format on, hosts find and open shards without the shards' grains.</summary>
     public const int GrainlessShards = 4;
 

@@ -56,6 +56,15 @@ public static class RuleFileReader
         return value;
     }
 
+    /// <inheritdoc cref="OverrideFields.ReadFor"/>
+    internal static KeyOverride ReadOverrideFor(Rule rule, string text, string key, string author)
+    {
+        var faults = new FieldFaults();
+        var value = OverrideFields.ReadFor(rule, Parse(text), key, author, faults);
+        ThrowIfAny(faults, value.Faults());
+        return value;
+    }
+
     private static void ThrowIfAny(FieldFaults faults, IReadOnlyList<RuleFault> found)
     {
         faults.AddChecked(found.Select(fault => (fault.Path, fault.Message)));

@@ -19,6 +19,7 @@ public static class ClusterRulesServices
         services.AddOptions<ClusterRulesOptions>();
         services.TryAddSingleton<ClusterFormat>();
         services.TryAddSingleton<RuleGate>();
+        services.TryAddSingleton<OverrideGate>();
         services.TryAddSingleton<CallRejections>();
 
         // Polls use real time, whatever clock the buckets have, because they wait for other machines.
@@ -29,6 +30,7 @@ public static class ClusterRulesServices
             provider.GetRequiredService<ILogger<ClusterRules>>())
         {
             Gate = provider.GetRequiredService<RuleGate>(),
+            OverrideGate = provider.GetRequiredService<OverrideGate>(),
         });
         services.TryAddSingleton<IRules>(provider => provider.GetRequiredService<ClusterRules>());
         return services;

@@ -22,10 +22,10 @@ internal static class Billing
     public static bool Fits(LimiterSpec limit, Rule rule) =>
         limit is not FixedWindowSpec { BillingDayBy: not null } own || (Of(rule) is { } billed && IsAlike(own, billed));
 
-    /// <summary>Gives the monthly limit of an override the billing day of its rule, and the rule's time zone in place of the default.</summary>
+    /// <summary>Gives the monthly limit of an override the billing day of its rule.</summary>
     public static LimiterSpec Inherit(LimiterSpec limit, Rule rule) =>
         limit is FixedWindowSpec { Calendar: CalendarUnit.Month, BillingDayBy: null } own && Of(rule) is { } billed
-            ? billed with { Limit = own.Limit, Lockout = own.Lockout, TimeZone = own.TimeZone == "UTC" ? billed.TimeZone : own.TimeZone }
+            ? billed with { Limit = own.Limit, Lockout = own.Lockout, TimeZone = own.TimeZone }
             : limit;
 
     /// <summary>Reads the cycle that a request names. An empty value counts as missing.</summary>

@@ -9,7 +9,10 @@ namespace Throttle.Core.Rules;
 /// The key of the bucket, see <see cref="BucketKey"/>, or a pattern. A star at the end stands for any end, and a star at the start for any
 /// start. <c>\*</c> is an ordinary star.
 /// </param>
-/// <param name="Limit">Other numbers for the algorithm of the rule, or <see cref="UnlimitedSpec"/> or <see cref="BlockSpec"/>.</param>
+/// <param name="Limit">
+/// Other numbers for the algorithm of the rule or of one of its plans, or <see cref="UnlimitedSpec"/> or <see cref="BlockSpec"/>. A calendar
+/// window with the default zone inherits the rule's zone and week start. Name <c>Etc/UTC</c> to count in UTC under any rule.
+/// </param>
 /// <param name="Note">Who set the override, and why.</param>
 /// <param name="Until">The instant at which the override ends by itself; null for never.</param>
 public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, EditNote Note, DateTimeOffset? Until = null)
@@ -22,17 +25,12 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
     public string? ObstacleIn(Rule rule)
     {
         ArgumentNullException.ThrowIfNull(rule);
-        return rule.Limit is QueueSpec || Limit is QueueSpec ? "a queue cannot have overrides"
-            : !Limit.HasBuckets ? null
-            : rule.Limit is FairShareSpec ? "the members of a group share its budget, so no other numbers can hold for a key; use unlimited or block"
-            : rule.AllLimits.FirstOrDefault(limit => limit.HasBuckets) is not { } own
-                ? $"the algorithm is {Limit.Algorithm}, and the rule has no buckets; use unlimited or block"
-            : own.Kind != Limit.Kind ? $"the algorithm is {Limit.Algorithm}, and that of the rule is {own.Algorithm}; use {own.Algorithm}, unlimited or block"
-            : !Billing.Fits(Limit, rule) ? "billing-day-by and time-zone-by are not those of the rule; leave them out"
-            : rule.AcrossRegions && Limit.HasLockout ? "regions share the buckets of the rule, but not a lockout; leave it out"
-            : rule.AcrossRegions && Limit is TokenBucketSpec { Bandwidths.Count: > 1 }
-                ? "there are several bandwidths, and all regions share the buckets of the rule; use one bandwidth"
-            : null;
+        if (rule.Limit is QueueSpec || Limit is QueueSpec)
+        {
+            return "a queue cannot have overrides";
+        }
+
+        return Limit.HasBuckets ? ObstacleToAlgorithm(rule) ?? ObstacleToFields(rule) : null;
     }
 
     /// <summary>Validates the override for the rules in force, and returns it with the key as the rule writes it.</summary>
@@ -71,4 +69,30 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
 
     /// <summary>The same as <see cref="CheckedFor"/>, under the id that the rule keeps through renames.</summary>
     internal KeyOverride StoredFor(RuleSet rules) => CheckedFor(rules) with { Rule = rules.BucketsIdOf(Rule) };
+
+    /// <summary>Returns the algorithms that an override with numbers can have under a rule.</summary>
+    internal static string[] AlgorithmsOf(Rule rule) =>
+        [.. rule.AllLimits.Where(limit => limit.HasBuckets).Select(limit => limit.Algorithm).Distinct(StringComparer.Ordinal)];
+
+    /// <summary>Returns the limit that the key has under a rule without an obstacle.</summary>
+    internal LimiterSpec LimitIn(Rule rule) => Billing.Inherit(OverrideCalendar.Inherit(Limit, rule), rule);
+
+    private string? ObstacleToAlgorithm(Rule rule) => AlgorithmsOf(rule) switch
+    {
+        _ when rule.Limit is FairShareSpec =>
+            "the members of a group share its budget, so no other numbers can hold for a key; use unlimited or block",
+        { } all when all.Contains(Limit.Algorithm, StringComparer.Ordinal) => null,
+        [] => $"the algorithm is {Limit.Algorithm}, and the rule has no buckets; use unlimited or block",
+        [var only] => $"the algorithm is {Limit.Algorithm}, and that of the rule is {only}; use {only}, unlimited or block",
+        { } all => $"the algorithm is {Limit.Algorithm}, which no plan of the rule has; use {string.Join(", ", all)}, unlimited or block",
+    };
+
+    private string? ObstacleToFields(Rule rule) => Limit switch
+    {
+        _ when !Billing.Fits(Limit, rule) => "billing-day-by and time-zone-by are not those of the rule; leave them out",
+        { HasLockout: true } when rule.AcrossRegions => "regions share the buckets of the rule, but not a lockout; leave it out",
+        TokenBucketSpec { Bandwidths.Count: > 1 } when rule.AcrossRegions =>
+            "there are several bandwidths, and all regions share the buckets of the rule; use one bandwidth",
+        _ => null,
+    };
 }

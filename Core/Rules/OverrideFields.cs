@@ -33,16 +33,7 @@ public static class OverrideFields
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(faults);
-        if (node is FieldMap map)
-        {
-            // Callers may change the JSON of an override and send it back. Its name is known already.
-            var fields = new MapReader(algorithm is null ? map : map with { Entries = [.. map.Entries.Select(entry => (entry.Name, WithAlgorithm(entry, algorithm)))] }, "", faults);
-            Array.ForEach(Names, name => fields.Find(name));
-            return Of(Table.Read(fields), rule, key, author);
-        }
-
-        faults.Add("", node.Line, $"An override is a mapping with limit, until and reason, not {node.Kind}.");
-        return new(rule, key, new UnlimitedSpec(), new(author));
+        return Of(ReadFields(node, faults, algorithm, rule: null), rule, key, author);
     }
 
     /// <summary>Converts an override to JSON, with the same names and texts as in YAML.</summary>
@@ -83,6 +74,20 @@ public static class OverrideFields
         return value;
     }
 
+    /// <summary>Reads an override for a rule. A limit that names no algorithm gets the first one of the rule whose fields fit best.</summary>
+    internal static KeyOverride ReadFor(Rule rule, FieldNode node, string key, string author, FieldFaults faults)
+    {
+        var algorithm = KeyOverride.AlgorithmsOf(rule).MinBy(CountFaults);
+        return Of(ReadFields(node, faults, algorithm, rule), rule.Id, key, author);
+
+        int CountFaults(string candidate)
+        {
+            var found = new FieldFaults();
+            ReadFields(node, found, candidate, rule);
+            return found.All.Count();
+        }
+    }
+
     /// <summary>Reports every fault as a path and a message without the final full stop.</summary>
     internal static void Check(KeyOverride value, Action<string, string> add)
     {
@@ -97,6 +102,28 @@ public static class OverrideFields
         }
 
         Table.Check("", "", value, add);
+    }
+
+    private static KeyOverride ReadFields(FieldNode node, FieldFaults faults, string? algorithm, Rule? rule)
+    {
+        if (node is not FieldMap map)
+        {
+            faults.Add("", node.Line, $"An override is a mapping with limit, until and reason, not {node.Kind}.");
+            return new("", "", new UnlimitedSpec(), EditNote.Program);
+        }
+
+        if (algorithm is not null)
+        {
+            map = map with { Entries = [.. map.Entries.Select(entry => (entry.Name, WithAlgorithm(entry, algorithm)))] };
+        }
+
+        // Callers may change the JSON of an override and send it back. Its name is known already.
+        var fields = new MapReader(map, "", faults);
+        Array.ForEach(Names, name => fields.Find(name));
+        var value = Table.Read(fields);
+        return fields.Find("limit") is FieldMap limit
+            ? value with { Limit = OverrideCalendar.KeepExplicit(value.Limit, new(limit, "limit", new FieldFaults()), rule) }
+            : value;
     }
 
     private static FieldNode WithAlgorithm((FieldScalar Name, FieldNode Value) entry, string algorithm) =>

@@ -187,7 +187,7 @@ internal sealed class OverrideTable
         private Rule Change(Rule rule)
         {
             // The bucket goes on when the override ends, so it must be stored if either limit needs that.
-            var changed = rule with { Limit = Billing.Inherit(value.Limit, rule), Plans = null, Override = value.Rule == rule.Id ? value : value with { Rule = rule.Id } };
+            var changed = rule with { Limit = value.LimitIn(rule), Plans = null, Override = value.Rule == rule.Id ? value : value with { Rule = rule.Id } };
             return changed with { Durability = rule.IsPersisted() || changed.IsPersisted() ? Durability.Persisted : Durability.Memory };
         }
     }

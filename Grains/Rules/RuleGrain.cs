@@ -26,6 +26,7 @@ internal sealed partial class RuleGrain(
     SiloContext context,
     RuleRollout rollout,
     RuleGate gate,
+    OverrideGate overrideGate,
     ClusterFormat format,
     ILogger<RuleGrain> log) : IGrainBase, IRuleGrain, IPurgeGrain, IErasableGrain, IIncomingGrainCallFilter, IDisposable
 {
@@ -160,6 +161,11 @@ internal sealed partial class RuleGrain(
 
     public async ValueTask<OverrideWire?> SetOverrideAsync(string rule, string key, OverrideWire? value, CancellationToken cancellationToken = default)
     {
+        if (value is not null && overrideGate.FindFault(value.ToOverride(), context.Rules.Current) is { } fault)
+        {
+            throw new ArgumentException(fault.Message, nameof(value));
+        }
+
         var isStored = context.Rules.Current is var set && set.Version == _current.Version && set.IndexOfBuckets(rule) is >= 0 and var index
             && set.Rules[index].IsPersisted();
         var at = _changes.Next();

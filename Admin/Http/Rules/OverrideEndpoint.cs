@@ -69,7 +69,8 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
 
     /// <summary>Sets the limit of a key or of a pattern of keys</summary>
     /// <remarks>
-    /// The limit has the same form as in a rule: other numbers for the rule's algorithm, which need not be named, or the algorithm unlimited or block. A star at the end
+    /// The limit has the same form as in a rule: other numbers for the algorithm of the rule or of a plan, which need not be named,
+    /// or the algorithm unlimited or block. A star at the end
     /// of the key stands for any end, and a star at the start for any start. The override is in force on this node at once, and on all others
     /// within a second.
     /// </remarks>
@@ -79,8 +80,9 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
     public async Task<Ok<Bodies.Override>> SetAsync(HttpContext context, string rule, string? key)
     {
         var set = rules.Current;
-        var algorithm = set.IndexOf(rule) is >= 0 and var index ? set.Rules[index].AllLimits.FirstOrDefault(limit => limit.HasBuckets)?.Algorithm : null;
-        var value = await RuleBody.ReadOverrideAsync(context, rule, key ?? "", context.NoteOf().Author, algorithm).ConfigureAwait(false);
+        var index = set.IndexOf(rule);
+        var found = index >= 0 ? set.Rules[index] : throw BucketPath.NoSuchRule(rule);
+        var value = await RuleBody.ReadOverrideAsync(context, found, key ?? "", context.NoteOf().Author).ConfigureAwait(false);
         try
         {
             value = value.CheckedFor(set);

@@ -32,8 +32,8 @@ internal static class RuleBody
         return rule;
     }
 
-    public static ValueTask<KeyOverride> ReadOverrideAsync(HttpContext context, string rule, string key, string author, string? algorithm) =>
-        ReadAsync(context, text => RuleFileReader.ReadOverride(text, rule, key, author, algorithm));
+    public static ValueTask<KeyOverride> ReadOverrideAsync(HttpContext context, Rule rule, string key, string author) =>
+        ReadAsync(context, text => RuleFileReader.ReadOverrideFor(rule, text, key, author));
 
     /// <summary>Returns the text of a rule file that a caller has sent.</summary>
     /// <exception cref="ApiProblemException">The bytes are not valid text.</exception>

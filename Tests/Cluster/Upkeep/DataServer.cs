@@ -6,6 +6,7 @@ using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 using Throttle.Persistence.Redis;
 using Throttle.Server;
+using Throttle.Server.Local;
 using Throttle.Silo.Backups;
 using Throttle.Silo.Stores;
 using Throttle.Tests.Cluster.Silo;
@@ -44,6 +45,9 @@ internal sealed class DataServer : IAsyncDisposable
 
     public (string Key, string Value)[] Settings { get; init; } = [];
 
+    /// <summary>Whether the server has the in-process engine, and so keeps only its rules and overrides, not its clock.</summary>
+    public bool IsInProcess { get; init; }
+
     public ThrottleServer Server => _server!;
 
     public OfflineStore Offline => SharedStore switch
@@ -63,6 +67,12 @@ internal sealed class DataServer : IAsyncDisposable
     public async Task StartAsync(TimeSpan downtime = default, bool hasRuleFile = true)
     {
         await StopAsync();
+        if (IsInProcess)
+        {
+            _server = await StartInProcessAsync(_stoppedAt + downtime);
+            return;
+        }
+
         (string, string)[] rules = hasRuleFile ? [("Rules", Folder.PathOf("rules.yaml"))] : [];
         (string, string)[] store = SharedStore is { } shared
             ? [shared, ("Cluster:SiloPort", $"{FreePorts.Take()}"), ("Cluster:AdvertisedAddress", "127.0.0.1")]
@@ -72,7 +82,7 @@ internal sealed class DataServer : IAsyncDisposable
 
     public async Task StopAsync()
     {
-        _stoppedAt = _server is null ? _stoppedAt : Ticks.ToInstant(Now);
+        _stoppedAt = _server is null || IsInProcess ? _stoppedAt : Ticks.ToInstant(Now);
         await using var server = Interlocked.Exchange(ref _server, null);
         await (server?.StopAsync() ?? Task.CompletedTask);
     }
@@ -141,5 +151,19 @@ internal sealed class DataServer : IAsyncDisposable
         await StopAsync();
         _http.Dispose();
         Folder.Dispose();
+    }
+
+    private Task<ThrottleServer> StartInProcessAsync(DateTimeOffset now)
+    {
+        var server = new ServerBuilder(new LocalEngine());
+        server.Bind(Folder.Root, new Dictionary<string, string?>
+        {
+            ["Urls"] = "http://127.0.0.1:0",
+            ["Redis:Port"] = "0",
+            ["Grpc:Port"] = "0",
+            ["Rules"] = Folder.PathOf("rules.yaml"),
+        });
+        server.Options.VirtualClock = now;
+        return server.StartAsync();
     }
 }
