@@ -130,7 +130,8 @@ internal sealed class NodeClient : IDisposable
     /// <param name="cancellationToken">Gives up; the override may or may not be set then.</param>
     /// <returns>The answer as the node wrote it.</returns>
     public async Task<string> SetOverrideAsync(string rule, string key, string yaml, CancellationToken cancellationToken) =>
-        (await AskAsync(HttpMethod.Put, PathOf(rule, key), new StringContent(yaml, Encoding.UTF8, Yaml), "limit", cancellationToken).ConfigureAwait(false)).GetRawText();
+        (await AskAsync(HttpMethod.Put, PathOf(rule, key), new StringContent(yaml, Encoding.UTF8, Yaml), "author", cancellationToken)
+            .ConfigureAwait(false)).GetRawText();
 
     /// <summary>Removes the override of a key or a pattern.</summary>
     /// <returns>Whether there was one.</returns>

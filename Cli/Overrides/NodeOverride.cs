@@ -5,7 +5,13 @@ namespace Throttle.Cli.Overrides;
 
 /// <summary>An override as a node shows it.</summary>
 internal sealed record NodeOverride(
-    string Rule, string Key, string Author, [property: JsonPropertyName("limit")] JsonElement Fields, DateTimeOffset? Until = null, string? Reason = null)
+    string Rule,
+    string Key,
+    string Author,
+    [property: JsonPropertyName("limit")] JsonElement Fields = default,
+    DateTimeOffset? Until = null,
+    string? Reason = null,
+    string? Plan = null)
 {
     /// <summary><c>token-bucket: capacity 20, refill 10/s</c></summary>
     [JsonIgnore]
@@ -13,6 +19,11 @@ internal sealed record NodeOverride(
     {
         get
         {
+            if (Plan is not null)
+            {
+                return $"plan {Plan}";
+            }
+
             var (algorithm, numbers) = (Fields.GetProperty("algorithm").GetString()!, Fields.EnumerateObject().Where(number => number.Name != "algorithm"));
             var text = string.Join(", ", numbers.Select(number => $"{number.Name} {number.Value.GetRawText().Trim('"')}"));
             return text.Length == 0 ? algorithm : $"{algorithm}: {text}";

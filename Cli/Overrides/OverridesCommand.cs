@@ -21,23 +21,30 @@ internal static class OverridesCommand
     private static Command Set(Terminal terminal)
     {
         var (rule, key) = (Rule(), new Argument<string>(Key) { Description = "The key, or a pattern such as 'acme-*' or '*@example.com'; '' for a rule without a key." });
-        var limit = new Argument<string>("LIMIT")
+        var limit = new Argument<string?>("LIMIT")
         {
-            Description = "'unlimited', 'block', or other numbers for the algorithm of the rule, as in a rule file: 'capacity: 100, refill: 100/m'.",
+            Description = "'unlimited', 'block', or other numbers for the algorithm of the rule or of a plan, as in a rule file: "
+                + "'capacity: 100, refill: 100/m'.",
+            Arity = ArgumentArity.ZeroOrOne,
         };
+        var plan = new Option<string?>("--plan") { Description = "Put the key on this plan, in place of LIMIT.", HelpName = "PLAN" };
         var until = new Option<string?>("--until")
         {
             Description = "When the override ends by itself: a duration such as 8h, a time of the day such as 18:00, or an instant such as 2026-01-01T18:00:00Z.",
             HelpName = "TIME",
         };
         var (reason, server) = (Reason(), Server(terminal));
-        var command = new Command("set", "Set the limit of a key, or of all keys that fit a pattern.") { rule, key, limit, until, reason };
+        var command = new Command("set", "Set the limit of a key, or of all keys that fit a pattern.")
+        {
+            rule, key, limit, plan, until, reason,
+        };
+        RequireOne(command, limit, plan);
         server.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {
             using var node = server.Connect(result);
             var end = result.GetValue(until) is { } text ? await EndAsync(terminal, node, text, cancellationToken).ConfigureAwait(false) : null;
-            var body = $"limit: {{ {Fields(result.GetRequiredValue(limit))} }}\n"
+            var body = LineOf(result.GetValue(limit), result.GetValue(plan))
                 + (end is null ? "" : $"until: {end}\n")
                 + (result.GetValue(reason) is { } why ? $"reason: {JsonSerializer.Serialize(why)}\n" : "");
             var set = NodeAnswer.Read<NodeOverride>(
@@ -100,6 +107,19 @@ internal static class OverridesCommand
     private static Option<string?> Reason() => new("--reason") { Description = "The reason, for the audit log.", HelpName = "TEXT" };
 
     private static ServerArguments Server(Terminal terminal) => new(terminal, ServerArguments.TokenToEdit);
+
+    private static void RequireOne(Command command, Argument limit, Option plan) => command.Validators.Add(result =>
+    {
+        var hasLimit = result.GetResult(limit) is { Tokens.Count: > 0 };
+        var hasPlan = result.GetResult(plan) is not null;
+        if (hasLimit == hasPlan)
+        {
+            result.AddError(hasLimit ? "LIMIT and --plan cannot be combined; use one of them." : "LIMIT is missing; give it, or --plan.");
+        }
+    });
+
+    private static string LineOf(string? limit, string? plan) =>
+        limit is null ? $"plan: {JsonSerializer.Serialize(plan)}\n" : $"limit: {{ {Fields(limit)} }}\n";
 
     /// <summary>Returns the limit as the fields of a mapping.</summary>
     private static string Fields(string limit)

@@ -3,7 +3,7 @@ using Throttle.Core.Rules;
 
 namespace Throttle.Client.Rules;
 
-/// <summary>Finds overrides that an older silo could not follow. As with <see cref="RuleGate"/>, the grain and its caller both ask.</summary>
+/// <summary>Finds overrides that an older silo could not follow. The rule grain and its caller both check them.</summary>
 internal sealed class OverrideGate(ClusterFormat format)
 {
     /// <summary>Returns the fault of an override in its stored form; null if every silo can follow it.</summary>
@@ -12,6 +12,11 @@ internal sealed class OverrideGate(ClusterFormat format)
         if (format.Has(ClusterFormat.PlanOverrides))
         {
             return null;
+        }
+
+        if (value.Plan is not null)
+        {
+            return FaultOf(value, "plan", "plan");
         }
 
         var index = set.IndexOfBuckets(value.Rule);

@@ -13,6 +13,9 @@ internal sealed class Field<T, TValue>(string name, FieldKind<TValue> kind, Func
     /// <summary>Whether the field is required. Otherwise its default is the value in the table's default object.</summary>
     public bool IsRequired { get; init; }
 
+    /// <summary>The name of a field that can be given in place of this required one; null if there is none.</summary>
+    public string? Alternative { get; init; }
+
     /// <summary>
     /// Whether the field is newer than release 0.1.0. It is packed with its name, and only if it differs from its default, so that older
     /// releases can read every object that does not use it.
@@ -31,6 +34,16 @@ internal sealed class Field<T, TValue>(string name, FieldKind<TValue> kind, Func
     /// <inheritdoc/>
     public override T Read(MapReader from, T value, T usual)
     {
+        if (Alternative is not null && from.Has(Alternative))
+        {
+            if (from.Find(name) is not null)
+            {
+                from.Fault(name, $"'{name}' {Otherwise}.");
+            }
+
+            return value;
+        }
+
         var node = IsRequired ? from.Need(name, kind.Advice) : from.Find(name);
         return node is null ? value : with(value, kind.Read(from, name, node, get(usual)));
     }
@@ -95,7 +108,7 @@ internal sealed class Field<T, TValue>(string name, FieldKind<TValue> kind, Func
         var schema = kind.Schema();
         schema["description"] = help;
         properties[name] = schema;
-        if (IsRequired)
+        if (IsRequired && Alternative is null)
         {
             required.Add((JsonNode)name);
         }

@@ -10,13 +10,27 @@ namespace Throttle.Core.Rules;
 /// start. <c>\*</c> is an ordinary star.
 /// </param>
 /// <param name="Limit">
-/// Other numbers for the algorithm of the rule or of one of its plans, or <see cref="UnlimitedSpec"/> or <see cref="BlockSpec"/>. A calendar
+/// Other numbers for the algorithm of the rule or of a plan, or <see cref="UnlimitedSpec"/> or <see cref="BlockSpec"/>. A calendar
 /// window with the default zone inherits the rule's zone and week start. Name <c>Etc/UTC</c> to count in UTC under any rule.
 /// </param>
 /// <param name="Note">Who set the override, and why.</param>
 /// <param name="Until">The instant at which the override ends by itself; null for never.</param>
 public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, EditNote Note, DateTimeOffset? Until = null)
 {
+    /// <summary>The plan whose present limit the key has, whichever plan its requests name; null for a limit of its own.</summary>
+    /// <remarks>
+    /// With a plan, <see cref="Limit"/> must be <see cref="UnlimitedSpec"/>, and has no effect. Only in the rule of a decision is it the
+    /// plan's limit. The override rests while the rule has no such plan.
+    /// </remarks>
+    public string? Plan { get; init; }
+
+    /// <summary>Creates an override that puts a key on a plan of its rule, which may be <c>default</c>; see <see cref="Plan"/>.</summary>
+    public static KeyOverride OfPlan(string rule, string key, string plan, EditNote note, DateTimeOffset? until = null)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        return new(rule, key, new UnlimitedSpec(), note, until) { Plan = plan };
+    }
+
     /// <summary>Whether the override has not ended.</summary>
     /// <param name="now">The current instant in ticks.</param>
     public bool IsInForce(long now) => Until is not { } until || now < until.UtcTicks;
@@ -28,6 +42,11 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
         if (rule.Limit is QueueSpec || Limit is QueueSpec)
         {
             return "a queue cannot have overrides";
+        }
+
+        if (Plan is not null)
+        {
+            return PlanNames.ObstacleIn(rule, Plan);
         }
 
         return Limit.HasBuckets ? ObstacleToAlgorithm(rule) ?? ObstacleToFields(rule) : null;
@@ -58,14 +77,18 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
         OverrideFields.Check(this, Add);
         if (rule is not null && ObstacleIn(rule) is { } obstacle)
         {
-            Add("limit", obstacle);
+            Add(Plan is null ? "limit" : "plan", obstacle);
         }
 
         return faults;
     }
 
     /// <summary><c>token-bucket: capacity 20, refill 10/s until 2026-01-01 00:00:00Z</c></summary>
-    public override string ToString() => Until is { } until ? string.Create(CultureInfo.InvariantCulture, $"{Limit} until {until.UtcDateTime:u}") : $"{Limit}";
+    public override string ToString()
+    {
+        var limit = Plan is null ? $"{Limit}" : $"plan {Plan}";
+        return Until is { } until ? string.Create(CultureInfo.InvariantCulture, $"{limit} until {until.UtcDateTime:u}") : limit;
+    }
 
     /// <summary>The same as <see cref="CheckedFor"/>, under the id that the rule keeps through renames.</summary>
     internal KeyOverride StoredFor(RuleSet rules) => CheckedFor(rules) with { Rule = rules.BucketsIdOf(Rule) };
@@ -75,7 +98,8 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
         [.. rule.AllLimits.Where(limit => limit.HasBuckets).Select(limit => limit.Algorithm).Distinct(StringComparer.Ordinal)];
 
     /// <summary>Returns the limit that the key has under a rule without an obstacle.</summary>
-    internal LimiterSpec LimitIn(Rule rule) => Billing.Inherit(OverrideCalendar.Inherit(Limit, rule), rule);
+    internal LimiterSpec LimitIn(Rule rule) =>
+        Plan is null ? Billing.Inherit(OverrideCalendar.Inherit(Limit, rule), rule) : rule.LimitFor(Plan);
 
     private string? ObstacleToAlgorithm(Rule rule) => AlgorithmsOf(rule) switch
     {

@@ -5,8 +5,8 @@ namespace Throttle.Core.Rules;
 
 /// <summary>Gives the calendar window of an override the time zone and the week start of its rule.</summary>
 /// <remarks>
-/// A limit does not record which fields were left out. So <c>UTC</c>, the default, stands for the rule's zone, and an override that asks for
-/// UTC has that zone's other name. Every release can read both.
+/// A limit does not record which fields were left out. So <c>UTC</c>, the default, stands for the rule's zone, and an override that
+/// asks for UTC has that zone's other name. Every release can read both.
 /// </remarks>
 internal static class OverrideCalendar
 {

@@ -17,10 +17,30 @@ public static class OverrideFields
 
     private static readonly FieldTable<KeyOverride> Table = new(
         new("", "", new UnlimitedSpec(), EditNote.Program),
-        new Field<KeyOverride, LimiterSpec>("limit", new OneLimitKind(), o => o.Limit, (o, v) => o with { Limit = v }, "The limit for the key, as in a rule.") { IsRequired = true },
+        new Field<KeyOverride, LimiterSpec>(
+            "limit", new OneLimitKind(), o => o.Limit, (o, v) => o with { Limit = v }, "The limit, as in a rule; give this or plan.")
+        {
+            IsRequired = true,
+            Alternative = "plan",
+            AppliesTo = o => o.Plan is null,
+            Otherwise = "does not go with plan; use one of them",
+        },
         new Field<KeyOverride, DateTimeOffset?>("until", new InstantKind(), o => o.Until, (o, v) => o with { Until = v }, "When the override ends by itself."),
         new Field<KeyOverride, string?>(
-            "reason", new TextKind("text", "\"They test their new release.\"", ReasonFault), o => o.Note.Comment, (o, v) => o with { Note = o.Note with { Comment = v } }, "Why there is an override."));
+            "reason",
+            new TextKind("text", "\"They test their new release.\"", ReasonFault),
+            o => o.Note.Comment,
+            (o, v) => o with { Note = o.Note with { Comment = v } },
+            "Why there is an override."),
+        new Field<KeyOverride, string?>(
+            "plan",
+            new TextKind("text", "pro", _ => null),
+            o => o.Plan,
+            (o, v) => o with { Plan = v },
+            "The plan of the rule that the key has, whichever plan its requests name; give this or limit.")
+        {
+            IsExtension = true,
+        });
 
     /// <summary>Reads an override. Faults are recorded, and faulty fields get valid substitutes.</summary>
     /// <param name="node">The fields.</param>
@@ -74,7 +94,7 @@ public static class OverrideFields
         return value;
     }
 
-    /// <summary>Reads an override for a rule. A limit that names no algorithm gets the first one of the rule whose fields fit best.</summary>
+    /// <summary>Reads an override for a rule. A limit without an algorithm gets the rule's first one whose fields fit best.</summary>
     internal static KeyOverride ReadFor(Rule rule, FieldNode node, string key, string author, FieldFaults faults)
     {
         var algorithm = KeyOverride.AlgorithmsOf(rule).MinBy(CountFaults);
@@ -108,7 +128,7 @@ public static class OverrideFields
     {
         if (node is not FieldMap map)
         {
-            faults.Add("", node.Line, $"An override is a mapping with limit, until and reason, not {node.Kind}.");
+            faults.Add("", node.Line, $"An override is a mapping with limit or plan, until and reason, not {node.Kind}.");
             return new("", "", new UnlimitedSpec(), EditNote.Program);
         }
 

@@ -186,8 +186,12 @@ internal sealed class OverrideTable
 
         private Rule Change(Rule rule)
         {
+            var limit = value.LimitIn(rule);
+            var applied = value.Plan is null ? value : value with { Limit = limit };
+            applied = applied.Rule == rule.Id ? applied : applied with { Rule = rule.Id };
+
             // The bucket goes on when the override ends, so it must be stored if either limit needs that.
-            var changed = rule with { Limit = value.LimitIn(rule), Plans = null, Override = value.Rule == rule.Id ? value : value with { Rule = rule.Id } };
+            var changed = rule with { Limit = limit, Plans = null, Override = applied };
             return changed with { Durability = rule.IsPersisted() || changed.IsPersisted() ? Durability.Persisted : Durability.Memory };
         }
     }

@@ -72,7 +72,7 @@ internal static class OverrideFile
 
     private static void Apply(JsonNode change, KeyOverrides overrides)
     {
-        if (change["limit"] is null)
+        if (change["limit"] is null && change["plan"] is null)
         {
             overrides.Remove(change[Rule]!.GetValue<string>(), change[Key]!.GetValue<string>());
         }

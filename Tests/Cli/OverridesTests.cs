@@ -39,6 +39,19 @@ public sealed class OverridesTests : IDisposable
     }
 
     [Theory]
+    [InlineData]
+    [InlineData("block", "--plan", "pro")]
+    public async Task Set_WithoutExactlyOneOfLimitAndPlan_IsRefused(params string[] args)
+    {
+        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Rules));
+
+        var run = await CommandRun.RunAsync(["overrides", "set", "api", "1", .. args, "--server", node.Addresses[0]]);
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("--plan", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("api", "capacity: 0, refill: 100/m", "1h")]
     [InlineData("none", "unlimited", "1h")]
     [InlineData("api", "unlimited", "tonight")]

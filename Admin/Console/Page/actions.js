@@ -6,8 +6,8 @@
 import { send } from './api.js';
 import { choice } from './charts.js';
 import { ask, field, foresee } from './dialog.js';
-import { exact, fill, h, instant, keyName, limitText } from './dom.js';
-import { patternOf, removeOverride } from './overrides.js';
+import { exact, fill, h, instant, keyName } from './dom.js';
+import { overrideText, patternOf, removeOverride } from './overrides.js';
 
 /**
  * The actions that make sense for a key.
@@ -20,6 +20,7 @@ export function actionsFor(found) {
   /** @type {[boolean, ...Action][]} */
   const all = [
     [limits.some(isCredits), 'Top up…', 'refund', () => topUp(found)],
+    ['default' in rule.limit, 'Set plan…', 'edit', () => setPlan(found)],
     [true, 'Other limit…', 'edit', () => setLimit(found)],
     [override?.key === patternOf(key), 'Remove the other limit', 'edit', async () => override && removeOverride({ ...override, rule: rule.id })],
     [limits.length > 0, 'Reset', 'edit', () => reset(found)],
@@ -116,8 +117,9 @@ function setLimit(found) {
 
   // The members of a fair share have one budget, so a key cannot have other numbers.
   const plans = new Map([...plansOf(rule)].filter(([, limit]) => limit.algorithm !== 'fair-share'));
-  const own = override && hasNumbers(override.limit) ? override.limit : undefined;
-  const plan = found.plans?.find(name => plans.has(name)) ?? (plans.size === 1 ? [...plans.keys()][0] : undefined);
+  const own = override?.limit && hasNumbers(override.limit) ? override.limit : undefined;
+  const known = override?.plan ? [override.plan] : found.plans;
+  const plan = known?.find(name => plans.has(name)) ?? (plans.size === 1 ? [...plans.keys()][0] : undefined);
   const numbers = h('div', { class: 'numbers' });
   let start = own ?? plans.get(plan ?? '');
   const show = () => fill(numbers, Object.entries(start ?? {}).filter(([name]) => name !== 'algorithm').map(([name, value]) =>
@@ -151,15 +153,33 @@ function valueOf(text, before) {
 
 /** @param {Explained} found */
 const replaced = ({ key, override }) => override?.key === patternOf(key) &&
-  warning(`This replaces its override (${limitText(override.limit)}`, override.until && [', until ', instant(override.until)], '), which does not come back afterwards.');
+  warning(`This replaces its override (${overrideText(override)}`,
+    override.until && [', until ', instant(override.until)], '), which does not come back afterwards.');
 
 /**
  * @param {Explained} found
  * @param {object} limit
  * @param {Values} values
  */
-const put = ({ rule, key }, limit, values) => send('PUT', `v1/overrides/${encodeURIComponent(rule.id)}`, { key: patternOf(key) },
-  { limit, reason: values.reason, until: values.until ? new Date(values.until).toISOString() : undefined });
+const put = (found, limit, values) => putOverride(found, { limit }, values);
+
+/**
+ * @param {Explained} found
+ * @param {{ limit: object } | { plan: string }} fields
+ * @param {Values} values
+ */
+const putOverride = ({ rule, key }, fields, values) => send('PUT', `v1/overrides/${encodeURIComponent(rule.id)}`, { key: patternOf(key) },
+  { ...fields, reason: values.reason, until: values.until ? new Date(values.until).toISOString() : undefined });
+
+/** @param {Explained} found */
+const setPlan = found => ask(`A plan for ${keyName(found.key)}`, 'Set', [
+  planField('Plan', planNames(found.rule), found.override?.plan),
+  h('p', null, 'The key has this plan, whichever plan its requests name.'),
+  replaced(found), until(undefined), field('reason', 'Reason'),
+], (/** @type {Values} */ values) => putOverride(found, { plan: values.plan }, values));
+
+/** @param {Rule} rule */
+export const planNames = ({ limit }) => limit.default ? Object.keys(limit).filter(name => name !== 'by') : [];
 
 /** The default end, because a forgotten exception is a limit nobody knows of. */
 const tonight = () => new Date().setHours(24, 0, 0, 0);

@@ -24,9 +24,14 @@ export const overrideLink = ({ rule, key }) => isForMany(key)
   ? h('span', null, key, ' ', h('span', { class: 'mode' }, 'pattern'))
   : link(keyName(keyOf(key)), 'keys', rule, keyOf(key));
 
+/** @param {Pick<Override, 'limit' | 'plan'>} override */
+export const overrideText = ({ limit, plan }) => plan === undefined ? limitText(limit) : `plan ${plan}`;
+
 /** @param {Override} override */
-export const removeOverride = ({ rule, key, limit }) => ask(`Remove the override of ${isForMany(key) ? `all keys that match ${key}` : keyName(keyOf(key))}?`, 'Remove',
-  [h('p', null, `Its limit (${limitText(limit)}) ends. The next matching override applies, or else the rule ${rule}.`), field('reason', 'Reason')],
+export const removeOverride = ({ rule, key, limit, plan }) => ask(
+  `Remove the override of ${isForMany(key) ? `all keys that match ${key}` : keyName(keyOf(key))}?`, 'Remove',
+  [h('p', null, `Its limit (${overrideText({ limit, plan })}) ends. The next matching override applies, or else the rule ${rule}.`),
+    field('reason', 'Reason')],
   (/** @type {Values} */ { reason }) => send('DELETE', `v1/overrides/${encodeURIComponent(rule)}`, { key, reason }));
 
 /**
@@ -34,7 +39,8 @@ export const removeOverride = ({ rule, key, limit }) => ask(`Remove the override
  * @param {Context} context
  */
 export const overrideTable = (list, { may }) => table('Overrides', [['Key'], ['Rule'], ['Limit', 'long'], ['Until'], ['Set by'], ['Reason', 'long'], ['Action']],
-  list.map(own => row(overrideLink(own), link(own.rule, 'rule', own.rule), [limitText(own.limit), 'long'], [own.until ? instant(own.until) : 'no end', 'whole'],
+  list.map(own => row(overrideLink(own), link(own.rule, 'rule', own.rule), [overrideText(own), 'long'],
+    [own.until ? instant(own.until) : 'no end', 'whole'],
     own.author, [own.reason ?? '', 'long'], actionButton(['Remove…', 'edit', () => removeOverride(own)], may, reload))), 'No key has a limit of its own.');
 
 /**

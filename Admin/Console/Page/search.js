@@ -108,5 +108,6 @@ function rowOf(found) {
   const { rule, key, bucket, plans, recent } = found;
   const [outcome, text] = stateOf(found);
   return row(bucket ? link(keyName(key), 'keys', rule, key) : key, bucket ? link(rule, 'rule', rule) : rule, h('span', { class: `outcome ${outcome}` }, text),
-    [plans?.join(' or ') ?? (found.override ? 'override' : '–'), 'spare'], amountOf(found), [count(recent?.allowed), 'number'], [count(recent?.refused), 'number']);
+    [found.override?.plan ?? plans?.join(' or ') ?? (found.override ? 'override' : '–'), 'spare'],
+    amountOf(found), [count(recent?.allowed), 'number'], [count(recent?.refused), 'number']);
 }

@@ -70,7 +70,7 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
     /// <summary>Sets the limit of a key or of a pattern of keys</summary>
     /// <remarks>
     /// The limit has the same form as in a rule: other numbers for the algorithm of the rule or of a plan, which need not be named,
-    /// or the algorithm unlimited or block. A star at the end
+    /// or the algorithm unlimited or block. In place of a limit, the body can name a plan of the rule. A star at the end
     /// of the key stands for any end, and a star at the start for any start. The override is in force on this node at once, and on all others
     /// within a second.
     /// </remarks>

@@ -31,6 +31,27 @@ public sealed class ClusterFormatTests
         await Eventually.IsTrueAsync(() => seen.Has(ClusterFormat.Latest), "the new format is in use");
     }
 
+    [Fact]
+    public async Task OverrideWithAPlanOrItsAlgorithm_BesideAnOldSilo_IsRefused()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Services = services => services.AddSingleton(new SiloFormat(ClusterFormat.PlanOverrides - 1)),
+        });
+        var grain = cluster.Client.GetGrain<IRuleGrain>(IRuleGrain.Key);
+        var daily = LimitBy.FixedWindow("any", 5, "1d").Limit;
+        var rule = LimitBy.TokenBucket("a", 1, "1/s", "user") with { Plans = new("plan", [new("pro", daily)]) };
+        await cluster.Rules.ReplaceAsync([rule]);
+        await cluster.Rules.SetOverrideAsync(new("a", "1", rule.Limit, EditNote.Program));
+
+        foreach (var value in new[] { KeyOverride.OfPlan("a", "1", "pro", EditNote.Program), new("a", "1", daily, EditNote.Program) })
+        {
+            await Assert.ThrowsAsync<InvalidRulesException>(() => cluster.Rules.SetOverrideAsync(value).AsTask());
+            await Assert.ThrowsAsync<ArgumentException>(() => grain.SetOverrideAsync("a", "1", OverrideWire.From(value)).AsTask());
+        }
+    }
+
     [Theory]
     [InlineData(ClusterFormat.DeliveryFields - 1, true)]
     [InlineData(ClusterFormat.DeliveryFields, false)]

@@ -102,6 +102,22 @@ public sealed class BackupTests
     }
 
     [Fact]
+    public async Task Export_WithAStoredPlan_BringsItBack()
+    {
+        await using var server = new DataServer();
+        await server.StartAsync();
+        await server.SendAsync("PUT /v1/overrides/plans/a {'plan':'trial'}");
+        var export = await ExportAsync(new(server.Folder.Root));
+        await server.SendAsync("DELETE /v1/overrides/plans/a");
+        await server.StopAsync();
+
+        await ImportAsync(export, new(server.Folder.Root), replaces: true);
+
+        await server.StartAsync();
+        Assert.Equal(20, await server.RemainingAsync("plans/a"));
+    }
+
+    [Fact]
     public async Task Export_OfARunningServer_KeepsTheIdsOfItsCredits()
     {
         await using var server = new DataServer();

@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
@@ -152,5 +153,64 @@ public abstract partial class EngineContract
 
         await EndOverrideAsync(engine, "1");
         Assert.Equal(20, (await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 0)).Remaining);
+    }
+
+    [Theory]
+    [InlineData("default", 5L)]
+    [InlineData("pro", 20L)]
+    [InlineData("staff", Limits.MaxPermits)]
+    [InlineData("ended", 0L)]
+    public async Task Override_ThatNamesAPlan_BeatsThePlanOfEveryCaller(string plan, long limit)
+    {
+        await using var engine = await StartAsync(ByPlan);
+        await StorePlanAsync(engine, plan);
+
+        foreach (var named in new[] { null, "pro", "staff", "ended" })
+        {
+            var decision = await engine.Throttle.AcquireAsync(CallerOf(named));
+            Assert.Equal((limit > 0, limit), (decision.IsAllowed, decision.Limit));
+        }
+    }
+
+    [Fact]
+    public async Task Override_ThatNamesAPlan_FollowsEditsAndRestsWithoutThePlan()
+    {
+        await using var engine = await StartAsync(ByPlan);
+        await StorePlanAsync(engine, "pro");
+        (Plan Plan, long Limit)[] edits =
+            [(new("pro", Hourly(30)), 30), (new("pro", new BlockSpec()), 0), (new("gold", Hourly(30)), 5), (new("pro", Hourly(40)), 40)];
+
+        foreach (var (plan, limit) in edits)
+        {
+            await engine.Rules.ReplaceAsync([ByPlan with { Plans = new("plan", [plan]) }]);
+            Assert.Equal(limit, (await engine.Throttle.AcquireAsync(CallerOf(null))).Limit);
+        }
+    }
+
+    [Fact]
+    public async Task Override_ThatMovesBetweenAMonthAndCredits_KeepsBoth()
+    {
+        var month = new FixedWindowSpec(1000, 0, CalendarUnit.Month) { BillingDayBy = "day" };
+        var plans = new Plans("plan", [new("pro", month), new("prepaid", new CreditsSpec(900, 0))]);
+        await using var engine = await StartAsync(ByPlan with { Plans = plans });
+        var end = engine.Now.AddDays(10);
+        Attributes caller = [("user", "1"), ("day", $"{end.Day}")];
+
+        await StorePlanAsync(engine, "pro");
+        var first = await engine.Throttle.AcquireAsync(caller, cost: 600);
+        await engine.Throttle.RunAsync("api", "1", new CreditOp(50, "order"));
+        await StorePlanAsync(engine, "prepaid");
+        var paid = await engine.Throttle.AcquireAsync(caller);
+        await StorePlanAsync(engine, "pro");
+        var last = await engine.Throttle.AcquireAsync(caller);
+
+        Assert.Equal((400, 49, 399), (first.Remaining, paid.Remaining, last.Remaining));
+        Assert.Equal(end.Date, (last.At + last.ResetAfter).UtcDateTime);
+    }
+
+    private static async Task StorePlanAsync(EngineHarness engine, string plan)
+    {
+        await engine.Rules.SetOverrideAsync(KeyOverride.OfPlan("api", "1", plan, EditNote.Program));
+        await engine.SpreadOverridesAsync();
     }
 }
