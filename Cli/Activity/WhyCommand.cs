@@ -14,9 +14,17 @@ internal static class WhyCommand
     {
         var key = new Argument<string>("KEY") { Description = "The key, such as the name of a user; '' for a rule without a key." };
         var rule = new Option<string?>("--rule") { Description = "Only this rule. By default, all rules that the key has used are shown.", HelpName = "RULE" };
+        var plan = new Option<string?>("--plan")
+        {
+            Description = "The plan to assume under rules with plans. By default, that of the key's last request.",
+            HelpName = "PLAN",
+        };
         var server = new ServerArguments(terminal, ServerArguments.TokenToRead);
         var json = CommonOptions.Json("Write the server's answers as JSON, one on each line.");
-        var command = new Command("why", "Show why a key is refused or allowed, with its last decisions. This takes no permits.") { key, rule, json };
+        var command = new Command("why", "Show why a key is refused or allowed, with its last decisions. This takes no permits.")
+        {
+            key, rule, plan, json,
+        };
         server.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {
@@ -24,21 +32,22 @@ internal static class WhyCommand
             var name = result.GetValue(key)!;
             var isJson = result.GetValue(json);
             await (result.GetValue(rule) is { } one
-                ? ExplainAsync(terminal, node, new(one, name), isJson, cancellationToken)
-                : ExplainAllAsync(terminal, node, name, isJson, cancellationToken)).ConfigureAwait(false);
+                ? ExplainAsync(terminal, node, new(one, name), result.GetValue(plan), isJson, cancellationToken)
+                : ExplainAllAsync(terminal, node, name, result.GetValue(plan), isJson, cancellationToken)).ConfigureAwait(false);
             return ExitCodes.Success;
         });
         return command;
     }
 
-    private static async Task ExplainAllAsync(Terminal terminal, NodeClient node, string key, bool isJson, CancellationToken cancellationToken)
+    private static async Task ExplainAllAsync(
+        Terminal terminal, NodeClient node, string key, string? plan, bool isJson, CancellationToken cancellationToken)
     {
         var search = NodeAnswer.Read<NodeSearch>(await node.SearchAsync(key, cancellationToken).ConfigureAwait(false));
         foreach (var found in search.Keys)
         {
             if (found.Bucket is not null)
             {
-                await ExplainAsync(terminal, node, found, isJson, cancellationToken).ConfigureAwait(false);
+                await ExplainAsync(terminal, node, found, plan, isJson, cancellationToken).ConfigureAwait(false);
             }
             else if (!isJson)
             {
@@ -58,9 +67,10 @@ internal static class WhyCommand
         }
     }
 
-    private static async Task ExplainAsync(Terminal terminal, NodeClient node, NodeSearch.FoundKey found, bool isJson, CancellationToken cancellationToken)
+    private static async Task ExplainAsync(
+        Terminal terminal, NodeClient node, NodeSearch.FoundKey found, string? plan, bool isJson, CancellationToken cancellationToken)
     {
-        var body = await node.ExplainAsync(found.Rule, found.Key, cancellationToken).ConfigureAwait(false);
+        var body = await node.ExplainAsync(found.Rule, found.Key, plan, cancellationToken).ConfigureAwait(false);
         if (isJson)
         {
             terminal.Output.WriteLine(body);

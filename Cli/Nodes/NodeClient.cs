@@ -222,8 +222,8 @@ internal sealed class NodeClient : IDisposable
 
     /// <summary>Gets the reason why a rule allows or refuses a key.</summary>
     /// <returns>The answer as the node wrote it.</returns>
-    public Task<string> ExplainAsync(string rule, string key, CancellationToken cancellationToken) =>
-        GetAsync("v1/explain", "explanation", cancellationToken, ("rule", rule), ("key", key));
+    public Task<string> ExplainAsync(string rule, string key, string? plan, CancellationToken cancellationToken) =>
+        GetAsync("v1/explain", "explanation", cancellationToken, ("rule", rule), ("key", key), ("plan", plan));
 
     /// <summary>Finds a customer under all rules.</summary>
     public Task<string> SearchAsync(string key, CancellationToken cancellationToken) => GetAsync("v1/search", "known", cancellationToken, ("key", key));

@@ -6,4 +6,8 @@ namespace Throttle.Core.Buckets;
 /// <param name="IsOutOfIds">Whether the owner can remember no more requests; see <see cref="IdBudget"/>.</param>
 /// <param name="Plan">The limit of the plan that the operation names, or of the key's last one; null for the present limit.</param>
 /// <param name="PresumedAt">The instant of the loss behind the bucket's <see cref="Ops.PresumedUse"/>; 0 for none.</param>
-internal readonly record struct OpContext(bool IsOutOfIds, LimiterSpec? Plan = null, long PresumedAt = 0);
+internal readonly record struct OpContext(bool IsOutOfIds, LimiterSpec? Plan = null, long PresumedAt = 0)
+{
+    /// <summary>The caller whose plan the bucket follows, see <see cref="Rules.CallerText"/>; null if there is none.</summary>
+    public string? LastCaller { get; init; }
+}

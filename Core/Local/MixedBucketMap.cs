@@ -120,7 +120,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     private OpContext ContextOf(OwnBucket own, string? named, long now)
     {
         var planned = _rule.Placed.For(own.Key, KeyLimit.Recall(Rule, named, own.Caller));
-        return new(Context.Ids.IsFull, KeyLimit.PlanOfOp(_rule.Choose(own.Key, own.Caller, now), planned));
+        return new(Context.Ids.IsFull, KeyLimit.PlanOfOp(_rule.Choose(own.Key, own.Caller, now), planned)) { LastCaller = own.Caller };
     }
 
     /// <summary>Returns the limit of a bucket. Most calls have chosen it already, but an operation by rule and key does not bring the override along.</summary>

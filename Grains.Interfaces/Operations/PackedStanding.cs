@@ -21,17 +21,36 @@ internal static class PackedStanding
             Array.ForEach(limit.Texts, pack.Add);
         }
 
-        // Earlier releases ignore a further number.
-        if (standing.PresumedAt > 0)
+        // Earlier releases ignore further numbers and texts.
+        if (standing.PresumedAt > 0 || standing.Use is not null)
         {
             pack.Add(standing.PresumedAt);
+        }
+
+        if (standing.Use is { } use)
+        {
+            pack.Add(use.Limit, use.Remaining);
+            pack.Add(use.ResetAfterTicks, use.Used);
+            pack.Add(use.RestingUse, standing.PausedUntil);
+            pack.Add(standing.Plan);
         }
     }
 
     public static Standing Read(PackReader pack)
     {
         var standing = new Standing(pack.Flag(), pack.Optional(), pack.Flag() ? ReadLimit(pack) : null);
-        return pack.TryNumber(out var presumedAt) ? standing with { PresumedAt = presumedAt } : standing;
+        standing = pack.TryNumber(out var presumedAt) ? standing with { PresumedAt = presumedAt } : standing;
+        if (!pack.TryNumber(out var limit))
+        {
+            return standing;
+        }
+
+        return standing with
+        {
+            Use = new(limit, pack.Number(), pack.Number(), pack.Number(), pack.Number()),
+            PausedUntil = pack.Number(),
+            Plan = pack.TryText(out var plan) ? plan : null,
+        };
     }
 
     private static LimiterSpec ReadLimit(PackReader pack)

@@ -60,7 +60,10 @@ internal static class BucketOps
 
             // The first id keeps a bucket in memory from sleeping.
             var hasNoRoomForId = owner.Context.Ids.IsFull || (owner.Durable is { Storage: null, Bucket.Ids: null } && owner.Context.Owned.Room.IsOverdrawn);
-            var context = new OpContext(hasNoRoomForId, owner.Key.PlanOfOp(caller), owner.Durable.PresumedAt);
+            var context = new OpContext(hasNoRoomForId, owner.Key.PlanOfOp(caller), owner.Durable.PresumedAt)
+            {
+                LastCaller = owner.Key.Followed.Caller,
+            };
             var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, context, out var undo);
             if (op.Op is AcquireOnceOp && effect == OpEffect.None)
             {

@@ -26,6 +26,31 @@ public sealed class OnCallTests(Chromium chromium) : BrowserTest(chromium)
         """;
 
     [BrowserFact]
+    public async Task Key_IsExplainedUnderAnotherPlanAndGetsAStoredOne()
+    {
+        await using var server = await StartAsync();
+        await server.AskAsync("""{"customer":"Acme"}""", 1);
+        var page = await EnterAsync(server);
+        await FindAsync(page, "Acme");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Acme", Exact = true }).ClickAsync();
+        await Expect(page.GetByText("default (of the last request)")).ToBeVisibleAsync();
+
+        await page.GetByLabel("Explain under").SelectOptionAsync("pro");
+        await Expect(page.GetByText("pro (as chosen)")).ToBeVisibleAsync();
+        await Expect(page.GetByLabel("Explain under")).ToHaveValueAsync("pro");
+        await ScreenTests.CheckAsync(page, "assumed-plan");
+
+        await PressAsync(page, "Set plan…");
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Combobox).SelectOptionAsync("pro");
+        await page.GetByLabel("Reason").FillAsync("They have paid.");
+        await ScreenTests.CheckAsync(page, "set-plan");
+        await PressAsync(page, "Set");
+        await Expect(page.GetByText("pro (stored)")).ToBeVisibleAsync();
+        await ConsoleServer.ShowAsync(page, "Overrides");
+        await Expect(page.Locator("tbody tr")).ToContainTextAsync(["plan pro"]);
+    }
+
+    [BrowserFact]
     public async Task Customer_IsFoundAndKeepsTheNumbersOfTheirPlan()
     {
         await using var server = await StartAsync();

@@ -1,6 +1,6 @@
 // Keys: who is refused, why, and what to do about it.
 
-import { actionsFor } from './actions.js';
+import { actionsFor, planNames } from './actions.js';
 import { get, listen, repeat } from './api.js';
 import { actionButton } from './dialog.js';
 import { count, coverage, exact, facts, fill, h, instant, keyName, limitText, link, refresh, row, table, time } from './dom.js';
@@ -8,6 +8,7 @@ import { howMany } from './overview.js';
 import { queue } from './queue.js';
 
 const outcomes = { allowed: 'allowed', refused: 'refused', shadowRefused: 'would refuse', error: 'no answer' };
+const planSources = { given: 'as chosen', override: 'stored', lastRequest: 'of the last request', default: 'assumed; not known' };
 
 export async function keys(main, [rule, key], context) {
   const { rules } = await get('v1/rules', null, context.signal);
@@ -70,7 +71,9 @@ async function explain(main, rule, key, context) {
   const buttons = h('div', { class: 'buttons' });
   const done = h('div', { role: 'status' });
   const past = h('section');
-  main.append(h('section', null, answer, buttons, done), past);
+  const plan = h('select', { onchange: () => changed() });
+  const planChoice = h('p', { hidden: true }, h('label', null, 'Explain under ', plan));
+  main.append(h('section', null, answer, planChoice, buttons, done), past);
   let found = null;
   const changed = result => {
     fill(done, typeof result === 'string' && h('p', { class: 'note effect' }, result));
@@ -79,8 +82,16 @@ async function explain(main, rule, key, context) {
     load().catch(() => {});
   };
   const load = async () => {
-    found = await get('v1/explain', { rule, key }, context.signal);
-    refresh(answer, h('p', { class: `answer ${!found.wouldAllow ? 'bad' : found.used ? 'good' : 'unknown'}` }, found.explanation), factsOf(found));
+    const chosen = plan.value;
+    const latest = await get('v1/explain', { rule, key, plan: chosen || null }, context.signal);
+    if (chosen !== plan.value) {
+      return;
+    }
+    found = latest;
+    planChoice.hidden = !found.plan || found.planSource === 'override';
+    const names = planNames(found.rule);
+    refresh(plan, h('option', { value: '' }, 'the last known plan'), names.map(name => h('option', { value: name }, name)));
+    refresh(answer, h('p', { class: `answer ${moodOf(found)}` }, found.explanation), factsOf(found));
 
     // A button outlasts the poll, and its dialog must show the newest numbers.
     refresh(buttons, actionsFor(found).map(([name, scope], i) => actionButton([name, scope, () => actionsFor(found)[i][2]()], context.may, changed)));
@@ -100,9 +111,16 @@ async function explain(main, rule, key, context) {
   });
 }
 
+function moodOf({ wouldAllow, used, planSource }) {
+  if (!wouldAllow) {
+    return 'bad';
+  }
+  return used && planSource !== 'default' ? 'good' : 'unknown';
+}
+
 function factsOf(found) {
-  const { rule, override, plans, balance } = found;
-  const limit = override?.limit ?? (plans ? rule.limit[plans[0]] : rule.limit);
+  const { rule, override, plan, balance } = found;
+  const limit = override?.limit ?? (plan ? rule.limit[plan] : rule.limit);
   return facts([
     found.key !== '' && rule.key?.length > 0 && [rule.key.join(', '), found.key],
     balance !== undefined && [balance < 0 ? 'Debt' : 'Balance', exact(Math.abs(balance))],
@@ -110,9 +128,10 @@ function factsOf(found) {
     found.used === false && ['Bucket', 'unused, like that of any unknown key'],
     found.retryAfter === null ? ['Next permit', 'no wait helps'] : found.retryAfter > 0 && ['Next permit in', time(found.retryAfter)],
     found.used && found.fullAt && ['Full again', instant(found.fullAt)],
+    found.pausedUntil && ['Paused until', instant(found.pausedUntil)],
     found.waiting > 0 && ['Waiting callers', count(found.waiting)],
     found.leases?.length > 0 && ['Leases', h('ul', { class: 'plain' }, found.leases.map(lease => h('li', null, count(lease.permits), ' until ', instant(lease.endsAt))))],
-    rule.limit.default && ['Plan', plans?.join(' or ') ?? (override ? 'overridden' : 'not known; each request names it')],
+    rule.limit.default && ['Plan', plan ? `${plan} (${planSources[found.planSource]})` : 'overridden'],
     ['Limit', limitText(limit)],
     override && ['Set by', h('span', null, override.author, override.until ? [', until ', instant(override.until)] : ', without end', override.reason && `: ${override.reason}`)],
   ]);

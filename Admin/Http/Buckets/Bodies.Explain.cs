@@ -75,6 +75,22 @@ internal static partial class Bodies
         /// <summary>The key's last plan, or several that have the same limit; missing if the bucket is unused or has the numbers of an override.</summary>
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public IReadOnlyList<string>? Plans { get; init; }
+
+        /// <summary>The plan that the answer assumes; missing if the rule has no plans, or an override has its own limit.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Plan { get; init; }
+
+        /// <summary>The origin of that plan: given, override, lastRequest, or default if the plan is not known.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? PlanSource { get; init; }
+
+        /// <summary>The other plans under which a request would be refused; only for the sources lastRequest and default.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public IReadOnlyList<string>? RefusingPlans { get; init; }
+
+        /// <summary>The end of a running pause, in seconds since 1970; missing if there is none.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public decimal? PausedUntil { get; init; }
     }
 
     /// <summary>A lease that somebody holds.</summary>

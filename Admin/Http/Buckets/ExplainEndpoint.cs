@@ -20,29 +20,38 @@ internal sealed class ExplainEndpoint(
     /// </remarks>
     /// <param name="rule">The rule's id.</param>
     /// <param name="key">The bucket's key, as in /v1/buckets; empty by default, for a rule without key attributes.</param>
+    /// <param name="plan">The plan to assume; by default that of the key's last request. An override comes first.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public async Task<Ok<Bodies.Explained>> ShowAsync(string? rule, string? key, CancellationToken cancellationToken)
+    public async Task<Ok<Bodies.Explained>> ShowAsync(string? rule, string? key, string? plan, CancellationToken cancellationToken)
     {
         var id = rule ?? throw new ApiProblemException(ApiProblem.InvalidField("rule", "missing", "the id of a rule"));
         KeyLength.Check(key ?? "", "The key");
         var set = rules.Current;
         var found = set.IndexOf(id) is >= 0 and var index ? set.Rules[index] : throw BucketPath.NoSuchRule(id);
+        CheckPlan(found, plan);
         var name = found.NormalizeKey(key ?? "");
-        var now = options.Clock.GetUtcNow().UtcTicks;
         var seen = recent is null ? null : await recent.WatchAsync(id, name, cancellationToken).ConfigureAwait(false);
-        var bucket = await throttle.InspectAsync(id, name, cancellationToken).ConfigureAwait(false) ?? throw BucketPath.NoSuchRule(id);
-        var one = await throttle.PeekAsync(new ThrottleRequest(SmallestCostOf(found)) { Rule = id, Key = name }, cancellationToken).ConfigureAwait(false);
-        var standing = await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false);
+        var now = options.Clock.GetUtcNow().UtcTicks;
+        var view = await ViewAsync(found, name, plan, cancellationToken).ConfigureAwait(false);
+        var holders = await FindHoldersAsync(id, name, Presumption.Of(view.Standing, now), cancellationToken).ConfigureAwait(false);
+        return TypedResults.Ok(BodyOf(found, name, view, holders, seen, now));
+    }
+
+    private Bodies.Explained BodyOf(
+        Rule found, string name, KeyView view, Holders holders, NodeReports<IReadOnlyList<SeenDecision>>? seen, long now)
+    {
+        var (bucket, one, standing, assumed) = view;
         var presumption = Presumption.Of(standing, now);
-        var holders = await FindHoldersAsync(id, name, presumption, cancellationToken).ConfigureAwait(false);
         var hasBucket = bucket.Error is null && bucket.Rule.Limit.HasBuckets;
 
         // A look needs no write, unlike the request that it stands for.
         var storeFault = hasBucket && bucket.Rule.IsPersisted() && one.Rules is [{ IsAllowed: true }] ? store?.Warning : null;
-        return TypedResults.Ok(new Bodies.Explained(
+        return new(
             new(found),
             name,
-            Explanation.Of(found, bucket, one, holders, standing?.Balance, presumption, now) + Explanation.OfStore(bucket.Rule, storeFault),
+            Explanation.Of(found, bucket, one, holders, standing, assumed, now)
+                + Explanation.OfStore(bucket.Rule, storeFault)
+                + Explanation.OfRestingOverride(found, rules.Overrides.Get(found.BucketsId, KeyPattern.Write(name), now)),
             one.Rules.All(answer => answer.IsAllowed) && (storeFault is null || found.OnError == OnError.Allow),
             hasBucket ? bucket.Limiter.Remaining : null,
             hasBucket ? bucket.Limiter.Limit : null,
@@ -60,7 +69,20 @@ internal sealed class ExplainEndpoint(
             PresumedUntil = presumption is null ? null : Ticks.ToUnixSeconds(presumption.Until),
             Balance = standing?.Balance,
             Plans = bucket.Rule.Override is { Limit.HasBuckets: true } ? null : standing?.PlansIn(found),
-        });
+            Plan = assumed?.Name,
+            PlanSource = assumed?.Source,
+            RefusingPlans = assumed?.Refusing,
+            PausedUntil = standing is { PausedUntil: > 0 } ? Ticks.ToUnixSeconds(standing.PausedUntil) : null,
+        };
+    }
+
+    private static void CheckPlan(Rule rule, string? plan)
+    {
+        if (plan is not null && rule.Plans is not null && PlanNames.ObstacleIn(rule, plan) is not null)
+        {
+            var plans = string.Join(", ", PlanNames.Of(rule));
+            throw new ApiProblemException(ApiProblem.InvalidField("plan", $"'{ApiProblem.Shorten(plan)}'", plans));
+        }
     }
 
     /// <summary>A rule whose cost comes from attributes cannot be asked without them.</summary>
@@ -69,6 +91,41 @@ internal sealed class ExplainEndpoint(
 
     private static IEnumerable<SeenDecision> LastOf(NodeReports<IReadOnlyList<SeenDecision>>? seen) =>
         (seen?.Reports ?? []).SelectMany(decisions => decisions).OrderByDescending(decision => decision.At).Take(DecisionMonitor.WatchedDecisions);
+
+    private async Task<KeyView> ViewAsync(Rule rule, string key, string? plan, CancellationToken cancellationToken)
+    {
+        var bucket = await throttle.InspectAsync(rule.Id, key, cancellationToken).ConfigureAwait(false)
+            ?? throw BucketPath.NoSuchRule(rule.Id);
+        var standing = await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false);
+        var assumed = AssumedPlan.Of(rule, bucket.Rule.Override, plan, standing);
+        var one = await PeekAsync(rule, key, assumed?.Name, cost: 1, cancellationToken).ConfigureAwait(false);
+        if (assumed is not null && bucket.Error is null)
+        {
+            var level = await PeekAsync(rule, key, assumed.Name, cost: 0, cancellationToken).ConfigureAwait(false);
+            bucket = level.Rules.FirstOrDefault(answer => answer.Rule.Id == rule.Id, bucket);
+            assumed = await WithRefusingPlansAsync(assumed, rule, key, cancellationToken).ConfigureAwait(false);
+        }
+
+        return new(bucket, one, standing, assumed);
+    }
+
+    private Task<Decision> PeekAsync(Rule rule, string key, string? plan, long cost, CancellationToken cancellationToken)
+    {
+        var attributes = plan is null ? SmallestCostOf(rule) : [.. SmallestCostOf(rule), (rule.Plans!.By, plan)];
+        return throttle.PeekAsync(new(attributes, cost) { Rule = rule.Id, Key = key }, cancellationToken).AsTask();
+    }
+
+    private async Task<AssumedPlan> WithRefusingPlansAsync(AssumedPlan assumed, Rule rule, string key, CancellationToken cancellationToken)
+    {
+        if (!assumed.IsUncertain)
+        {
+            return assumed;
+        }
+
+        var others = Array.FindAll(PlanNames.Of(rule), plan => plan != assumed.Name);
+        var answers = await Task.WhenAll(others.Select(plan => PeekAsync(rule, key, plan, 1, cancellationToken))).ConfigureAwait(false);
+        return assumed with { Refusing = [.. others.Where((_, place) => !answers[place].IsAllowed)] };
+    }
 
     private async Task<Holders> FindHoldersAsync(string rule, string key, Presumption? presumption, CancellationToken cancellationToken)
     {

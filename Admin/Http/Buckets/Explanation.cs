@@ -15,26 +15,26 @@ internal static class Explanation
     /// <param name="bucket">The state of the bucket.</param>
     /// <param name="one">The answer to a request for one permit, for this rule alone.</param>
     /// <param name="holders">Who uses the bucket.</param>
-    /// <param name="balance">The prepaid balance, if there is one.</param>
-    /// <param name="presumption">The use that is only presumed, if there is any.</param>
+    /// <param name="standing">The balance, the pause and the presumed use; null if the bucket could not be asked.</param>
+    /// <param name="plan">The plan of the request; null if none matters.</param>
     /// <param name="now">The current instant in ticks.</param>
     public static string Of(
-        Rule rule, RuleDecision bucket, Decision one, Holders holders, long? balance, Presumption? presumption, long now)
+        Rule rule, RuleDecision bucket, Decision one, Holders holders, Standing? standing, AssumedPlan? plan, long now)
     {
         if (one.Rules is not [var answer])
         {
             return "The rule is off, so it refuses nothing.";
         }
 
-        var sentences = new List<string> { AnswerOf(answer, bucket.Limiter) };
-        if (presumption is not null && answer.Rule.Limit.HasBuckets)
+        var sentences = AnswerUnder(plan, answer, bucket.Limiter, standing?.PausedUntil ?? 0);
+        if (Presumption.Of(standing, now) is { } presumption && answer.Rule.Limit.HasBuckets)
         {
             sentences.Add($"{presumption}");
         }
 
-        if (balance < 0)
+        if (standing?.Balance < 0)
         {
-            sentences.Add(Text($"The key has a debt of {-balance}."));
+            sentences.Add(Text($"The key has a debt of {-standing.Balance}."));
         }
 
         if (answer.Rule.Override is { } own)
@@ -65,10 +65,31 @@ internal static class Explanation
         ? ""
         : $" But the grant cannot be stored now, so the rule's on-error {(rule.OnError == OnError.Allow ? "allows" : "refuses")} it. {fault}";
 
+    /// <summary>Returns the sentence to append if the key has an override that its rule cannot follow; otherwise nothing.</summary>
+    public static string OfRestingOverride(Rule rule, KeyOverride? own) =>
+        own?.ObstacleIn(rule) is { } obstacle ? $" The key's override ({own}) does not apply: {obstacle}." : "";
+
+    private static List<string> AnswerUnder(AssumedPlan? plan, in RuleDecision one, in LimiterDecision bucket, long pausedUntil)
+    {
+        List<string> sentences = plan is null ? [] : [plan.Introduction];
+        if (pausedUntil > 0 && one.Rule.Limit.HasBuckets)
+        {
+            sentences.Add(Text($"The key is paused until {Ticks.ToInstant(pausedUntil).UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC."));
+        }
+
+        sentences.Add(AnswerOf(one, bucket));
+        if (one.IsAllowed && plan?.Refusing is [_, ..] refusing)
+        {
+            sentences.Add($"A request that names the plan '{string.Join("' or '", refusing)}' would be refused.");
+        }
+
+        return sentences;
+    }
+
     private static string AnswerOf(in RuleDecision one, in LimiterDecision bucket) => one switch
     {
         { Error: { } error } => $"The bucket could not be asked ({error}), so the rule's on-error {(one.IsAllowed ? "allows" : "refuses")} requests.",
-        { Rule.Limit: BlockSpec block } => $"The key is blocked{(block.Reason is null ? "" : $": {block.Reason}")}.",
+        { Rule.Limit: BlockSpec block } => $"The key is blocked{(block.Reason is null ? "" : $": {block.Reason.TrimEnd('.')}")}.",
         { Rule.Limit: UnlimitedSpec } => "The key has no limit.",
         { IsAllowed: true } => Text($"A request for one permit would be allowed: {bucket.Remaining} of {bucket.Limit} are left."),
         { Limiter.NeverFits: true } => Text($"A request for one permit would be refused: {bucket.Remaining} of {bucket.Limit} are left, and none comes back by itself."),

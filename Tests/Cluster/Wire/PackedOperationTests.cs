@@ -88,7 +88,12 @@ public sealed class PackedOperationTests
         Of(new FindReceiptOp("order-1", IsOfRefund: true), "receipt 1 'order-1'", (new Receipt(9, 3, -2), "1 9 3 -2"), (null, "0")),
         Of(new RefundOp(Granted, Guid.AllBitsSet, 6), $"refund {PackedGrant} -1 -1 6", (new(OnceOutcome.OtherRequest, true), "2 1")),
         Of(new ResetOnceOp("a") { Call = 6 }, "reset-once 6 'a'", ((true, false), "1 0")),
-        Of(new StandingOp(), "standing", (new(true, -2, new UnlimitedSpec()), "1 1 -2 1 0 0 'unlimited'"), (new(false, null, null), "0 0 0")),
+        Of(
+            new StandingOp(),
+            "standing",
+            (new(true, -2, new UnlimitedSpec()), "1 1 -2 1 0 0 'unlimited'"),
+            (new(false, null, null), "0 0 0"),
+            (new(true, null, null) { Use = new(2, 3, 4, 5, 6), PausedUntil = 7, Plan = "pro" }, "1 0 0 0 2 3 4 5 6 7 'pro'")),
         Of(new WithdrawOp(Id, 6), $"withdraw {PackedId} 6", (7, "7")),
     ];
 
