@@ -83,7 +83,9 @@ internal static class BucketsCommand
         var table = Tables.Create("Rule", "Key", ">Limit", ">Used", ">Balance", ">Full in");
         foreach (var row in rows.Take(most))
         {
-            string[] cells = [row.Rule, row.Key, Number(row.Limit), Number(row.Used), Number(row.Balance), row.Error ?? (row.ResetAfter is { } time ? Tables.Seconds(time) : "")];
+            var used = row.RestingUse is null ? Number(row.Used) : $"{Number(row.Used)} ({Number(row.RestingUse)} resting)".TrimStart();
+            var fullIn = row.ResetAfter is { } time ? Tables.Seconds(time) : "";
+            string[] cells = [row.Rule, row.Key, Number(row.Limit), used, Number(row.Balance), row.Error ?? fullIn];
             table.Rows.Add(cells.Select(cell => Tables.Text(cell)));
         }
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Throttle.Core.Buckets.Ops;
 
 namespace Throttle.Core.Local;
 
@@ -14,6 +15,11 @@ public sealed record BucketPage(IReadOnlyList<RuleDecision> Buckets, string? Nex
     /// <summary>A sentence that says why the list may lack idle buckets; null if the storage can list them, or holds none.</summary>
     public string? Incomplete { get; init; }
 
-    /// <summary>The stored balances by key, which can be negative, or rest under another limit; null if the engine stores none.</summary>
-    internal IReadOnlyDictionary<string, long?>? Balances { get; init; }
+    /// <summary>The balances and the use by key; null if the engine tells none.</summary>
+    internal IReadOnlyDictionary<string, Standing?>? Standings { get; init; }
+
+    internal static BucketPage Of(List<ListedBucket> rows, string? next) => new(rows.ConvertAll(row => row.Shown), next)
+    {
+        Standings = rows.ToDictionary(row => row.Shown.Key, row => row.Standing, StringComparer.Ordinal),
+    };
 }

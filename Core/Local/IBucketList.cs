@@ -23,7 +23,7 @@ public interface IBucketList
     ValueTask<BucketPage?> ListAsync(string ruleId, string? after, int limit, CancellationToken cancellationToken = default);
 
     /// <summary>Returns one page of the balances that rest because no rule has their buckets; null if this engine cannot list them.</summary>
-    /// <remarks>The page has a bucket for each key, and the balances in <see cref="BucketPage.Balances"/>.</remarks>
+    /// <remarks>The page has a bucket for each key, and the balances in <see cref="BucketPage.Standings"/>.</remarks>
     internal ValueTask<BucketPage?> ListRestingAsync(string bucketsId, string? after, int limit, CancellationToken cancellationToken) => default;
 
     /// <summary>Throws if the rule is null or the limit is out of range.</summary>

@@ -189,15 +189,16 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         }
     }
 
-    /// <summary>Returns listed buckets with their balances, which may rest under another limit.</summary>
+    /// <summary>Returns listed buckets with their use and their balances, which may rest under another limit.</summary>
     private BucketPage PageOf(IRuleBuckets map, List<(string Key, LimiterDecision Level)> found, long? next)
     {
         var rule = map.Rule;
-        long? BalanceOf(string key) => RunResting(BucketCall.ToResting(_map.Set, rule, key), new StandingOp()).Value?.Balance;
-        return new(found.ConvertAll(bucket => new RuleDecision(rule, bucket.Key, bucket.Level)), next?.ToString(CultureInfo.InvariantCulture))
+        var rows = found.ConvertAll(bucket =>
         {
-            Balances = WasPrepaid(rule) ? found.ToDictionary(bucket => bucket.Key, bucket => BalanceOf(bucket.Key), StringComparer.Ordinal) : null,
-        };
+            var standing = RunResting(BucketCall.ToResting(_map.Set, rule, bucket.Key), new StandingOp()).Value;
+            return ListedBucket.Of(rule, bucket.Key, standing) ?? new(new(rule, bucket.Key, bucket.Level));
+        });
+        return BucketPage.Of(rows, next?.ToString(CultureInfo.InvariantCulture));
     }
 
     private IRuleBuckets? MapOf(in BucketCall call)

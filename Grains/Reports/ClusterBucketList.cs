@@ -1,5 +1,4 @@
 using Throttle.Client;
-using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Local;
@@ -73,39 +72,50 @@ internal sealed class ClusterBucketList(HostSearch search, SiloContext context, 
         var (keys, live, silent) = await KeysAsync(rule, after, limit, cancellationToken).ConfigureAwait(false);
         var next = keys.Length < limit ? null : Array.FindLast(keys, key => key.Length <= ShortKeyLength) ?? keys[^1];
         keys = next is null ? keys : keys[..(Array.IndexOf(keys, next) + 1)];
-        var rows = new List<(RuleDecision Shown, long? Balance)>(keys.Length);
+        var rows = new List<ListedBucket>(keys.Length);
         foreach (var some in keys.Chunk(AskedTogether))
         {
             var found = await Task.WhenAll(some.Select(key => ShowAsync(set, rule, key, live.Contains(key), cancellationToken))).ConfigureAwait(false);
-            rows.AddRange(found.Where(row => row.Balance is not null || row.Shown.Error is not null || row.Shown.Limiter.ResetAfterTicks > 0));
+            rows.AddRange(found.Where(row => row.IsWorthListing));
         }
 
-        return new(rows.ConvertAll(row => row.Shown), next)
-        {
-            Silent = silent,
-            Incomplete = MayMissStored(rule) ? OnlyInMemory : null,
-            Balances = rows.ToDictionary(row => row.Shown.Key, row => row.Balance, StringComparer.Ordinal),
-        };
+        return BucketPage.Of(rows, next) with { Silent = silent, Incomplete = MayMissStored(rule) ? OnlyInMemory : null };
     }
 
-    /// <summary>The record of a quota in memory is written ahead, so only its owner knows the use. The record of a balance is exact.</summary>
-    private async Task<(RuleDecision Shown, long? Balance)> ShowAsync(RuleSet set, Rule rule, string key, bool isLive, CancellationToken cancellationToken)
+    /// <summary>The record of a quota in memory is written ahead, so only its owner knows the use.</summary>
+    private async Task<ListedBucket> ShowAsync(RuleSet set, Rule rule, string key, bool isLive, CancellationToken cancellationToken)
     {
-        var row = (stored is null ? null : await stored.ShowAsync(set, rule, key).ConfigureAwait(false)) ?? default;
-        return isLive && set.IndexOf(rule.Id) >= 0 ? (await AskAsync(rule, key, cancellationToken).ConfigureAwait(false), row.Balance) : row;
+        if (isLive && set.IndexOf(rule.Id) >= 0)
+        {
+            return await AskAsync(rule, key, cancellationToken).ConfigureAwait(false);
+        }
+
+        return (stored is null ? null : await stored.ShowAsync(set, rule, key).ConfigureAwait(false)) ?? default;
     }
 
-    private async Task<RuleDecision> AskAsync(Rule rule, string key, CancellationToken cancellationToken)
+    private async Task<ListedBucket> AskAsync(Rule rule, string key, CancellationToken cancellationToken)
     {
         try
         {
-            var answer = await context.Grains.GetBucketGrain(rule.Limit, rule.BucketsId, key)
-                .RunAsync(new PeekOp(0), cancellationToken: cancellationToken).ConfigureAwait(false);
-            return answer.Error is { } error ? new(rule, key, error) : new(rule, key, answer.Value);
+            var grain = context.Grains.GetBucketGrain(rule.Limit, rule.BucketsId, key);
+            var standing = await grain.RunAsync(new StandingOp(), cancellationToken: cancellationToken).ConfigureAwait(false);
+            if (standing.Error is { } failure)
+            {
+                return new(new(rule, key, failure));
+            }
+
+            if (ListedBucket.Of(rule, key, standing.Value) is { } row)
+            {
+                return row;
+            }
+
+            // A silo of version 0.3.0 tells no level with the standing.
+            var answer = await grain.RunAsync(new PeekOp(0), cancellationToken: cancellationToken).ConfigureAwait(false);
+            return new(answer.Error is { } error ? new(rule, key, error) : new(rule, key, answer.Value), standing.Value);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            return new(rule, key, context.Failures.Tell(FailureReason.OwnerUnreachable, rule.Id, e));
+            return new(new(rule, key, context.Failures.Tell(FailureReason.OwnerUnreachable, rule.Id, e)));
         }
     }
 }

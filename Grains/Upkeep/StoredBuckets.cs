@@ -1,6 +1,8 @@
 using Throttle.Core;
 using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains.Storage;
 
@@ -16,7 +18,7 @@ internal sealed class StoredBuckets(IRecords records, RecordCodec codec, Unreada
     public Task<string[]> KeysAsync(Rule rule, string? after, int limit, CancellationToken cancellationToken) =>
         _keys.ListAsync(RecordNames.OfBucket(rule, ""), after, limit, cancellationToken);
 
-    public async Task<(RuleDecision Shown, long? Balance)?> ShowAsync(RuleSet set, Rule rule, string key)
+    public async Task<ListedBucket?> ShowAsync(RuleSet set, Rule rule, string key)
     {
         var name = RecordNames.OfBucket(rule, key);
         var raw = await records.ReadAsync(name).ConfigureAwait(false);
@@ -29,7 +31,7 @@ internal sealed class StoredBuckets(IRecords records, RecordCodec codec, Unreada
         if (record is null || codec.Restore(record, await ReadHoldsAsync(name, record).ConfigureAwait(false)) is not { } bucket)
         {
             unreadable.Report(name);
-            return (new RuleDecision(rule, key, Failure.Of(FailureReason.Storage)), null);
+            return new(new RuleDecision(rule, key, Failure.Of(FailureReason.Storage)));
         }
 
         var now = context.Clock.Now;
@@ -38,7 +40,7 @@ internal sealed class StoredBuckets(IRecords records, RecordCodec codec, Unreada
         bucket = LimitHistory.Replay(bucket, ref followed, placed, key, record.Plan, context.Rules.Overrides, now);
         var chosen = KeyLimit.Choose(placed, key, (rule.Plans is null ? null : record.Plan) ?? KeyLimit.PlanOf(rule, bucket), context.Rules.Overrides, now);
         bucket = KeyLimit.CatchUp(bucket, followed.Version, chosen, set.MarksOf(rule.BucketsId), now);
-        return (new RuleDecision(rule, key, bucket.Peek(0, now)), bucket.Balance);
+        return ListedBucket.Of(rule, key, bucket.Run(new StandingOp(), now));
     }
 
     public async Task<bool> RemoveUnreadableAsync(GrainId bucket)

@@ -35,7 +35,8 @@ public sealed class DataTests : IDisposable
     [InlineData("'a", "\"''a\"")]
     [InlineData("TRUE", "\"'TRUE\"")]
     [InlineData("Mar-1", "\"'Mar-1\"")]
-    public void Csv_KeepsAKeyAsText(string key, string cell) => Assert.Equal($"{cell},\"r\",5,2,3,,1.5,", new BucketRow(key, "r", 5, 3, 1.5m).ToCsv());
+    public void Csv_KeepsAKeyAsText(string key, string cell) =>
+        Assert.Equal($"{cell},\"r\",5,2,3,,1.5,,", new BucketRow(key, "r", 5, 3, 1.5m).ToCsv());
 
     [Fact]
     public async Task Buckets_ListsEveryPageOfEveryRule()
@@ -50,7 +51,7 @@ public sealed class DataTests : IDisposable
 
         Assert.Equal(1501, rows.DistinctBy(row => row.GetProperty("key").GetString()).Count());
         Assert.Equal(1500, rows.Skip(1).Sum(row => row.GetProperty("used").GetInt64()));
-        Assert.Equal($"{BucketRow.CsvHead}\n\"'007\",\"prepaid\",100,,0,-20,,\n", (await RunAsync("buckets", "prepaid", "--csv")).Output);
+        Assert.Equal($"{BucketRow.CsvHead}\n\"'007\",\"prepaid\",100,,0,-20,,,\n", (await RunAsync("buckets", "prepaid", "--csv")).Output);
         var first = (await RunAsync("buckets", "-n", "1")).Output;
         Assert.Matches("007.*-20", first);
         ApprovedMessages.Expect("the first of many buckets", first.TrimEnd().Split('\n')[^1]);

@@ -1,8 +1,10 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Server.Http;
 
@@ -13,7 +15,7 @@ internal static partial class Bodies
     /// <param name="Rule">The rule's id.</param>
     /// <param name="Key">The bucket's key; empty for a rule without key attributes.</param>
     /// <param name="Mode">The rule's mode, which decides whether it refuses requests.</param>
-    /// <param name="Algorithm">The rule's algorithm.</param>
+    /// <param name="Algorithm">The algorithm of the key's limit.</param>
     /// <param name="Limit">The most permits that the bucket can hold or grant.</param>
     /// <param name="Remaining">The remaining permits.</param>
     /// <param name="ResetAfter">Seconds until the bucket is full again; null if it never refills by itself.</param>
@@ -33,6 +35,23 @@ internal static partial class Bodies
         /// <summary>The prepaid balance, which is negative for a debt; missing if the key has none, and in the answer to a return.</summary>
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public long? Balance { get; init; }
+
+        /// <summary>The permits that count now, even above the limit; missing for a balance, and in the answer to a return.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public long? Used { get; init; }
+
+        /// <summary>The use of a quota that rests while the key has another limit, or the largest of several; otherwise missing.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public long? RestingUse { get; init; }
+
+        /// <summary>Creates the body with the facts that only the bucket's standing has.</summary>
+        public static Bucket Of(RuleDecision level, Standing? standing) => Of(level) with
+        {
+            Algorithm = level.Rule.Limit.HasBuckets && standing?.Limit is { } own ? own.Algorithm : level.Rule.Limit.Algorithm,
+            Balance = standing?.Balance,
+            Used = standing?.Use is { ResetAfterTicks: < Ticks.Never } use ? use.Used : null,
+            RestingUse = standing?.Use is { RestingUse: > 0 } resting ? resting.RestingUse : null,
+        };
 
         /// <summary>Creates the body from a rule's decision.</summary>
         public static Bucket Of(RuleDecision said) => new(

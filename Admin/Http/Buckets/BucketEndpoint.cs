@@ -45,9 +45,8 @@ internal sealed class BucketEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     public async Task<Ok<Bodies.Bucket>> ShowAsync(string rule, string? key, CancellationToken cancellationToken)
     {
         var bucket = await throttle.InspectAsync(rule, key ?? "", cancellationToken).ConfigureAwait(false) ?? throw BucketPath.NoSuchRule(rule);
-        var mayHaveBalance = bucket.Rule.Override is not null || bucket.Rule.AllLimits.Any(limit => limit is CreditsSpec);
-        var standing = mayHaveBalance ? await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false) : null;
-        return TypedResults.Ok(Bodies.Bucket.Of(bucket) with { Balance = standing?.Balance });
+        var standing = await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false);
+        return TypedResults.Ok(Bodies.Bucket.Of(bucket, standing));
     }
 
     /// <summary>Shows the bucket of a rule without key attributes, or lists the buckets of another rule</summary>

@@ -3,7 +3,6 @@ using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 
 namespace Throttle.Server.Http;
 
@@ -63,7 +62,7 @@ internal sealed class BucketListing(IThrottle throttle, IRules rules, IBucketLis
 
         var buckets =
             from bucket in page.Buckets
-            let balance = page.Balances?.GetValueOrDefault(bucket.Key)
+            let balance = page.Standings?.GetValueOrDefault(bucket.Key)?.Balance
             where balance is not null || bucket.Error is not null
             let remaining = balance < 0 ? 0 : balance
             select new Bodies.Bucket(rule, bucket.Key, RuleMode.Off, CreditsSpec.Definition.Name, null, remaining, null, null, bucket.Error?.ToString())
@@ -75,13 +74,10 @@ internal sealed class BucketListing(IThrottle throttle, IRules rules, IBucketLis
 
     private async Task<Bodies.Bucket> BodyOfAsync(BucketPage page, RuleDecision bucket, CancellationToken cancellationToken)
     {
-        var (balance, level) = (page.Balances?.GetValueOrDefault(bucket.Key), bucket.Limiter);
-        if (balance is null && level.ResetAfterTicks == Ticks.Never && bucket.Rule.AllLimits.Any(limit => limit is CreditsSpec))
-        {
-            // The remaining permits do not show a debt.
-            balance = level.Remaining > 0 ? level.Remaining : (await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false))?.Balance;
-        }
-
-        return Bodies.Bucket.Of(bucket) with { Balance = balance };
+        // An application's own list tells no standings.
+        var standing = page.Standings is null
+            ? await throttle.StandingOfAsync(bucket, cancellationToken).ConfigureAwait(false)
+            : page.Standings.GetValueOrDefault(bucket.Key);
+        return Bodies.Bucket.Of(bucket, standing);
     }
 }

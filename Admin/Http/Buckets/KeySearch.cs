@@ -102,7 +102,7 @@ internal sealed class KeySearch(IThrottle throttle, IBucketList? list, IWorkQueu
             _found.Enqueue(found with
             {
                 Used = isUsed,
-                Bucket = Bodies.Bucket.Of(bucket) with { Balance = standing?.Balance },
+                Bucket = Bodies.Bucket.Of(bucket, standing),
                 Plans = own is { Limit.HasBuckets: true } ? null : standing?.PlansIn(rule),
                 Override = own is null ? null : new(own with { Rule = rule.Id }),
                 Queued = work?.Length,

@@ -65,7 +65,7 @@ public sealed class BucketTests
         await node.AskAsync("""{"attributes":{"kind":"all"},"cost":20}""");
         using var shown = await node.Client.GetAsync(path);
         Assert.Equal(
-            """{"rule":"all","key":"","mode":"enforce","algorithm":"token-bucket","limit":20,"remaining":0,"resetAfter":2}""",
+            """{"rule":"all","key":"","mode":"enforce","algorithm":"token-bucket","limit":20,"remaining":0,"resetAfter":2,"used":20}""",
             await shown.Content.ReadAsStringAsync());
         using var reset = await node.SendAsync(HttpMethod.Delete, path);
         Assert.Equal("""{"reset":true}""", await reset.Content.ReadAsStringAsync());
