@@ -40,7 +40,10 @@ public static class SimulationCommand
         var steps = new Option<double>("--steps") { Description = "Stop after so many events, such as 1e9.", HelpName = "N", DefaultValueFactory = _ => 10_000_000 };
         var only = new Option<int[]>("--only") { Description = "Use only these steps of the story, as a report names them.", HelpName = "N", AllowMultipleArgumentsPerToken = true };
         var byMessage = new Option<bool>("--by-message") { Description = "Let buckets answer by messages only, without the faster ways." };
-        var mode = new Option<SiloMode?>("--mode") { Description = "Let idle buckets stay awake, sleep as rows, or also answer from their rows." };
+        var mode = new Option<SiloMode?>("--mode")
+        {
+            Description = "Let idle buckets stay awake, sleep as rows, or also answer from their rows.",
+        };
         var book = new Option<bool>("--book") { Description = "Run sequences of the account book instead of stories." };
         var laws = new Option<Law[]>("--laws")
         {

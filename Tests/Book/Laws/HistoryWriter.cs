@@ -76,7 +76,7 @@ internal sealed class HistoryWriter(Dice dice)
                 break;
             case < 8:
                 DateTimeOffset? until = dice.OneIn(3) ? null : _now.AddSeconds(Minute + AnySeconds());
-                Add(new SetOverride(new(History.RuleId, key, _limits.Override(_versions[^1]), EditNote.Program, until)));
+                Add(new SetOverride(AnyOverride(key) with { Until = until }));
                 break;
             default:
                 Add(new RemoveOverride(key));
@@ -149,6 +149,10 @@ internal sealed class HistoryWriter(Dice dice)
         _now = _now.AddMilliseconds(dice.Between(1000, 1500));
         _steps.Add(step with { At = _now, Caller = dice.Between(0, 3) });
     }
+
+    private KeyOverride AnyOverride(string key) => _versions[^1].Plans is not null && dice.OneIn(4)
+        ? KeyOverride.OfPlan(History.RuleId, key, dice.OneOf("default", "pro", "trial", LimitWriter.Prepaid), EditNote.Program)
+        : new(History.RuleId, key, _limits.Override(_versions[^1]), EditNote.Program);
 
     private string NewId() => $"id-{_steps.Count}";
 

@@ -58,12 +58,13 @@ internal sealed class LimitWriter(Dice dice)
     private static Rule Map(Rule rule, Func<LimiterSpec, LimiterSpec> change) => rule with
     {
         Limit = change(rule.Limit),
-        Plans = rule.Plans is { } plans ? plans with { All = [.. plans.All.Select(plan => plan with { Limit = change(plan.Limit) })] } : null,
+        Plans = rule.Plans is { } plans ? new(plans.By, [.. plans.All.Select(plan => plan with { Limit = change(plan.Limit) })]) : null,
     };
 
     private Rule WithBilling(Rule rule) => Map(rule, limit => limit switch
     {
-        FixedWindowSpec { Calendar: CalendarUnit.Month } month when _isBilled => month with { BillingDayBy = "day", TimeZone = _billingZone },
+        FixedWindowSpec { Calendar: CalendarUnit.Month } month when _isBilled =>
+            month with { BillingDayBy = "day", TimeZone = _billingZone },
         FixedWindowSpec window => window with { BillingDayBy = null },
         _ => limit,
     });
@@ -108,7 +109,9 @@ internal sealed class LimitWriter(Dice dice)
 
     private FixedWindowSpec Calendar()
     {
-        var unit = dice.OneIn(2) ? CalendarUnit.Month : dice.OneOf(CalendarUnit.Hour, CalendarUnit.Day, CalendarUnit.Week, CalendarUnit.Year);
+        var unit = dice.OneIn(2)
+            ? CalendarUnit.Month
+            : dice.OneOf(CalendarUnit.Hour, CalendarUnit.Day, CalendarUnit.Week, CalendarUnit.Year);
         var mayBeBilled = unit == CalendarUnit.Month;
         return new(Size(), WindowTicks: 0, unit, mayBeBilled || dice.OneIn(2) ? _billingZone : dice.OneOf(Zones));
     }
