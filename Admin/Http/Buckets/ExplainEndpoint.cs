@@ -45,7 +45,7 @@ internal sealed class ExplainEndpoint(
         var hasBucket = bucket.Error is null && bucket.Rule.Limit.HasBuckets;
 
         // A look needs no write, unlike the request that it stands for.
-        var storeFault = hasBucket && bucket.Rule.IsPersisted() && one.Rules is [{ IsAllowed: true }] ? store?.Warning : null;
+        var storeFault = hasBucket && bucket.Rule.IsPersisted() && one.Rules is [{ IsAllowed: true }, ..] ? store?.Warning : null;
         return new(
             new(found),
             name,
@@ -55,7 +55,7 @@ internal sealed class ExplainEndpoint(
             one.Rules.All(answer => answer.IsAllowed) && (storeFault is null || found.OnError == OnError.Allow),
             hasBucket ? bucket.Limiter.Remaining : null,
             hasBucket ? bucket.Limiter.Limit : null,
-            one.Rules is [{ Limiter.NeverFits: true }] ? null : Ticks.ToSeconds(one.Rules is [var only] ? only.RetryAfter.Ticks : 0),
+            RetryAfterOf(one),
             hasBucket && bucket.Limiter.ResetAfterTicks < Ticks.Never ? Ticks.ToUnixSeconds(Ticks.Add(now, bucket.Limiter.ResetAfterTicks)) : null,
             holders.Waiting,
             holders.Leases.Select(Bodies.LeaseHeld.Of),
@@ -75,6 +75,14 @@ internal sealed class ExplainEndpoint(
             PausedUntil = standing is { PausedUntil: > 0 } ? Ticks.ToUnixSeconds(standing.PausedUntil) : null,
         };
     }
+
+    /// <summary>A single answer counts even if it is that of a shadow rule, which the decision ignores.</summary>
+    private static decimal? RetryAfterOf(Decision one) => one.Rules switch
+    {
+        [] => 0,
+        [var only] => only.Limiter.NeverFits ? null : Ticks.ToSeconds(only.RetryAfter.Ticks),
+        _ => one.NeverFits ? null : Ticks.ToSeconds(one.RetryAfter.Ticks),
+    };
 
     private static void CheckPlan(Rule rule, string? plan)
     {

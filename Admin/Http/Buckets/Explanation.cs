@@ -13,7 +13,7 @@ internal static class Explanation
     /// <summary>Returns one or more sentences.</summary>
     /// <param name="rule">The rule as it is written.</param>
     /// <param name="bucket">The state of the bucket.</param>
-    /// <param name="one">The answer to a request for one permit, for this rule alone.</param>
+    /// <param name="one">The answer to a request for one permit, for this rule and those into which it overflows.</param>
     /// <param name="holders">Who uses the bucket.</param>
     /// <param name="standing">The balance, the pause and the presumed use; null if the bucket could not be asked.</param>
     /// <param name="plan">The plan of the request; null if none matters.</param>
@@ -21,12 +21,14 @@ internal static class Explanation
     public static string Of(
         Rule rule, RuleDecision bucket, Decision one, Holders holders, Standing? standing, AssumedPlan? plan, long now)
     {
-        if (one.Rules is not [var answer])
+        if (one.Rules.Count == 0)
         {
             return "The rule is off, so it refuses nothing.";
         }
 
+        var answer = one.Rules.First(each => each.Rule.Id == rule.Id);
         var sentences = AnswerUnder(plan, answer, bucket.Limiter, standing?.PausedUntil ?? 0);
+        sentences.AddRange(one.Rules.Where(each => each.Rule.Id != rule.Id).Select(OfOverflow));
         if (Presumption.Of(standing, now) is { } presumption && answer.Rule.Limit.HasBuckets)
         {
             sentences.Add($"{presumption}");
@@ -85,6 +87,9 @@ internal static class Explanation
 
         return sentences;
     }
+
+    private static string OfOverflow(RuleDecision target) =>
+        $"The request overflows into rule '{target.Rule.Id}', which would {(target.IsAllowed ? "allow" : "refuse")} it.";
 
     private static string AnswerOf(in RuleDecision one, in LimiterDecision bucket) => one switch
     {
