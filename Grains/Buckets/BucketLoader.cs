@@ -95,6 +95,12 @@ internal static partial class BucketLoader
         var bucket = SinceWritten(stored, record, turn.Now) ?? Bucket.Create(limit, turn.Now);
         owner.Durable.BeginFromStorage(bucket, record, isRestored: ReferenceEquals(bucket, stored));
         owner.Key.RecallCaller(bucket, record?.Plan, turn.Now);
+        if (record is { OverridesBefore: 0 } && owner.Key.Rule is { } rule && !KeyLimit.IsQuota(rule.Limit))
+        {
+            // A record of an earlier release does not tell the second of its use, so a limit of seconds counts all of it.
+            bucket.KeepLog(default);
+        }
+
         owner.Durable.Adapt(turn.Now);
     }
 
