@@ -17,10 +17,12 @@ internal static class RuleTable
     {
         var table = Tables.Create("Rule", "Matches", "Key", "Limit");
         table.Columns[0].NoWrap = rules.All(rule => RuleText.Name(rule).Length <= LongestUnbrokenId);
+        var targets = rules.Select(rule => rule.Overflow).ToHashSet(StringComparer.Ordinal);
         foreach (var rule in rules)
         {
+            var match = targets.Contains(rule.Id) ? ["by overflow or name"] : RuleText.Match(rule);
             table.AddRow(
-                Tables.Text(RuleText.Name(rule)), Lines(RuleText.Match(rule)), Tables.Text(RuleText.Key(rule)), Lines(RuleText.Limit(rule).Concat(MoreLines(rule))));
+                Tables.Text(RuleText.Name(rule)), Lines(match), Tables.Text(RuleText.Key(rule)), Lines(RuleText.Limit(rule).Concat(MoreLines(rule))));
         }
 
         return table;
@@ -40,6 +42,11 @@ internal static class RuleTable
         if (rule.InsteadOf.Count > 0)
         {
             yield return $"instead of {string.Join(", ", rule.InsteadOf)}";
+        }
+
+        if (rule.Overflow is { } target)
+        {
+            yield return $"overflow into {target}";
         }
 
         if (rule.AcrossRegions)

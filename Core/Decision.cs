@@ -131,6 +131,12 @@ public sealed partial class Decision
     /// <summary>One entry for each matching rule, shadow rules included, in the order of the rules; empty when none matched.</summary>
     public IReadOnlyList<RuleDecision> Rules => _all ?? (Rule is null ? [] : [Single]);
 
+    /// <summary>
+    /// The id of the rule that has paid by <see cref="Rule.Overflow"/>; null if no rule has overflowed. If several have, this is the first
+    /// <see cref="RuleDecision.PaidBy"/>.
+    /// </summary>
+    public string? PaidBy => _all is null ? null : Array.Find(_all, static rule => rule.PaidBy is not null).PaidBy;
+
     /// <summary>One text for the leases of all rules that granted one; null when none did.</summary>
     public string? Lease => !IsAllowed ? null : _all is not null ? LeaseText.Join(_all, static rule => rule.Lease) : Rule is null ? null : Single.Lease;
 

@@ -8,6 +8,9 @@ namespace Throttle.Core;
 /// <summary>The answer of one rule to one request.</summary>
 public readonly record struct RuleDecision
 {
+    // An error or the id of a payer. They exclude each other, and a further field would enlarge the answers of all rules.
+    private readonly object? _errorOrPayer;
+
     /// <summary>Creates a rule's answer from the answer of its limiter.</summary>
     public RuleDecision(Rule rule, string key, LimiterDecision limiter)
     {
@@ -21,7 +24,7 @@ public readonly record struct RuleDecision
     {
         Rule = rule;
         Key = key;
-        Error = error;
+        _errorOrPayer = error;
 #if DEBUG
         Undecided?.Invoke(this);
 #endif
@@ -40,7 +43,17 @@ public readonly record struct RuleDecision
     public LimiterDecision Limiter { get; }
 
     /// <summary>The reason why the rule could not be asked, or null.</summary>
-    public Failure? Error { get; }
+    public Failure? Error => _errorOrPayer as Failure;
+
+    /// <summary>
+    /// The id of the rule that has paid in place of this one, or null; see <see cref="Rule.Overflow"/>. This rule has then allowed the
+    /// request, and granted no permits.
+    /// </summary>
+    public string? PaidBy
+    {
+        get => _errorOrPayer as string;
+        internal init => _errorOrPayer = value ?? _errorOrPayer;
+    }
 
     /// <summary>The current factor of an adaptive bucket, from <see cref="IThrottle.InspectAsync"/>; otherwise null.</summary>
     public Factor? Factor { get; init; }

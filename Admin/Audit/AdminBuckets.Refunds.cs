@@ -100,16 +100,17 @@ internal sealed partial class AdminBuckets
 
     private bool MayReachBalance(in ThrottleRequest request)
     {
+        var set = rules.Current;
+        bool MayReach(int index) => set.ChainOf(index).Any(payer => HasBalances(set.Rules[payer]));
         if (request.Rule is { } named)
         {
-            return HasBalances(RuleOf(named));
+            return MayReach(set.IndexOf(named));
         }
 
-        var set = rules.Current;
         var matches = new MatchBuffer(stackalloc int[16]);
         set.Match(request.Attributes, ref matches);
         var indexes = matches.Items.ToArray();
         matches.Dispose();
-        return Array.Exists(indexes, index => HasBalances(set.Rules[index]));
+        return Array.Exists(indexes, MayReach);
     }
 }

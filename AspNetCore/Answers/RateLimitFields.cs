@@ -49,7 +49,9 @@ public static class RateLimitFields
         {
             foreach (var rule in decisions[i].Rules)
             {
-                if (rule.Rule is { Mode: RuleMode.Enforce, Limit.HasBuckets: true } && !IsIn(decisions[(i + 1)..], rule.Rule)
+                // A client would wait for an exhausted rule, although another one pays for it.
+                if (rule is { PaidBy: null, Rule: { Mode: RuleMode.Enforce, Limit.HasBuckets: true } }
+                    && !IsIn(decisions[(i + 1)..], rule.Rule)
                     && (ReferenceEquals(rule.Rule, decisions[i].Rule) || others++ < MaxOthers))
                 {
                     AppendMember(policies ??= new(), Policies.GetValue(rule.Rule, Policy));

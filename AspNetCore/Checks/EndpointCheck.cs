@@ -100,7 +100,8 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
         }
 
         // The rules of a server or a cluster may be those of other applications.
-        var own = parts is not null && services.GetService<IThrottle>() is { AnswersAtOnce: true } ? RulesInForce.Of(services)?.Rules.ToArray() : null;
+        var set = parts is not null && services.GetService<IThrottle>() is { AnswersAtOnce: true } ? RulesInForce.Of(services) : null;
+        var own = set?.Rules.Select(set.AsMatched).ToArray();
         foreach (var warning in RuleNames.Warnings(own ?? []))
         {
             yield return warning;

@@ -19,7 +19,7 @@ internal sealed class Admission(IThrottle throttle, TimeProvider time) : IAsyncD
     {
         // Only the whole decision keeps the id of its request.
         RuleDecision[] rules = [.. decision.Rules.Where(isIncluded)];
-        var decisive = Enumerable.Range(0, rules.Length).Where(i => rules[i].Rule.Mode == RuleMode.Enforce)
+        var decisive = Enumerable.Range(0, rules.Length).Where(i => rules[i] is { Rule.Mode: RuleMode.Enforce, PaidBy: null })
             .OrderBy(i => rules[i].Limiter.Remaining).FirstOrDefault(-1);
         return rules.Length == decision.Rules.Count ? decision : Decision.Of(default, rules, decisive, isAllowed: true, TimeSpan.Zero, decision.At);
     }

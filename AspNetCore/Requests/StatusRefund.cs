@@ -46,7 +46,10 @@ internal sealed partial class StatusRefund(
     }
 
     private bool IsRefunded(RuleDecision rule) => rule is { Limiter.Grant.Permits: > 0, Lease: null }
-        && counted.TryGetValue(rule.Rule.Id, out var statuses) && !statuses.Contains(context.Response.StatusCode) && !statuses.Contains(_endpointStatus);
+        && (IsUncounted(rule) || decision.Rules.Any(other => other.PaidBy == rule.Rule.Id && IsUncounted(other)));
+
+    private bool IsUncounted(RuleDecision rule) => counted.TryGetValue(rule.Rule.Id, out var statuses)
+        && !statuses.Contains(context.Response.StatusCode) && !statuses.Contains(_endpointStatus);
 
     [LoggerMessage(1, LogLevel.Warning, "A response with status {Status} counts against its limit, because its permits could not be given back")]
     private static partial void LogKept(ILogger log, int status, Exception reason);

@@ -20,6 +20,13 @@ internal sealed class RuleGate(ClusterFormat format)
                     $"rules[{index}].deliver.{field}",
                     $"Rule '{rule.Id}': deliver.{field} needs version 0.4.0 or later on every silo; finish the upgrade first."));
             }
+
+            if (rule.Overflow is not null && !format.Has(ClusterFormat.DeliveryFields))
+            {
+                faults.Add(new(
+                    $"rules[{index}].overflow",
+                    $"Rule '{rule.Id}': overflow needs version 0.4.0 or later on every silo; finish the upgrade first."));
+            }
         }
 
         return faults;

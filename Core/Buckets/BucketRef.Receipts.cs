@@ -155,7 +155,7 @@ public ref partial struct BucketRef<TState>
             return new(OnceOutcome.New, isReturned);
         }
 
-        var returned = request.Cost - Apply(request, RequestEvent.Refund, op.Grant.Permits, op.Call).Cost;
+        var returned = request.Cost - Apply(request, RequestEvent.Refund, op.AtMost ?? op.Grant.Permits, op.Call).Cost;
         return new(OnceOutcome.New, returned > 0, returned);
     }
 

@@ -26,7 +26,18 @@ public ref partial struct BucketRef<TState>
             return new(OnceOutcome.NoRoom, Peek(0));
         }
 
+        if (op.PassOn == PassOn.Always)
+        {
+            return Pass(op);
+        }
+
         var decision = op.Given is { } given ? Again(given) : Acquire(op.Permits, op.MaxWaitTicks);
+        var isPaused = Pause?.Until > Now;
+        if (op.PassOn == PassOn.IfLacking && decision.Lacks(op.Permits) && !isPaused)
+        {
+            return Pass(op);
+        }
+
         if (decision.IsAllowed && (request.Units > 0 || request.IsHold))
         {
             Remember(Open(request, decision));
@@ -44,9 +55,20 @@ public ref partial struct BucketRef<TState>
             return new(null, 0, Peek(0));
         }
 
+        if (request.IsPassedOn)
+        {
+            // The payer settles. A cancellation also frees the id here.
+            if (op.Units == 0 || op.Price == 0)
+            {
+                Apply(request, RequestEvent.Cancel, 0, op.LastCall);
+            }
+
+            return new(default(Settlement), 0, Peek(0)) { IsPassedOn = true };
+        }
+
         if (request.HasEnded)
         {
-            return new(request.Settlement, 0, LevelFor(request)) { IsRepeated = true };
+            return AnswerOf(request, 0) with { IsRepeated = true };
         }
 
         var (grant, units) = (request.Grant, request.Units);
@@ -60,7 +82,46 @@ public ref partial struct BucketRef<TState>
         var isLease = grant.LeaseId != default;
         var cost = isLease ? 0 : (long)Int128.Min((Int128)price.Value * (op.Units ?? Math.Max(1, units)), Limits.MaxPermits);
         var ended = Apply(request, cost == 0 ? RequestEvent.Cancel : RequestEvent.Settle, cost, op.LastCall);
-        return new(ended.Settlement, isLease ? 0 : request.Cost - ended.Cost, LevelFor(request));
+        return AnswerOf(ended, isLease ? 0 : request.Cost - ended.Cost);
+    }
+
+    /// <summary>Runs a <see cref="ChargeExcessOp"/>.</summary>
+    internal SettleAnswer ChargeExcess(ChargeExcessOp op)
+    {
+        var id = ChargeExcessOp.IdOf(op.Request);
+        if (FindRequest(id) is { } known && known.Content == op.Hold)
+        {
+            return new(known.Settlement, 0, LevelFor(known)) { IsRepeated = true };
+        }
+
+        var charged = IsBalance ? ChargeBalance(op.Permits) : ChargeQuotas(op.Permits);
+        var settlement = new Settlement(charged, op.Permits - charged, IsLate: false);
+        var present = Peek(0);
+        Remember(new RequestEntry(id, op.KnownUntil)
+        {
+            State = RequestEntry.StateOf(settlement),
+            Settlement = settlement,
+            Content = op.Hold,
+            Units = 1,
+            Grant = new(charged, Now),
+            CountsUntil = HasLevel ? Ticks.Never : Ticks.Add(Now, present.ResetAfterTicks),
+            IsOfBalance = IsBalance,
+        });
+        return new(settlement, -charged, present);
+    }
+
+    /// <summary>Runs a <see cref="FindRequestOp"/>.</summary>
+    internal readonly RequestTrace Trace(FindRequestOp op)
+    {
+        var excess = FindRequest(ChargeExcessOp.IdOf(op.Id)) is { } charge ? charge.Grant.Permits : 0;
+        var trace = new RequestTrace(null, default, excess, FindReceipt(op.Receipt) is not null);
+        return FindRequest(op.Id) switch
+        {
+            null or { State: RequestState.Cancelled, Grant.Permits: 0 } => trace,
+            { IsPassedOn: true } passed => trace with { PassedOn = passed.Secret == default ? passed.Id : passed.Secret },
+            { State: RequestState.Settled } late when late.EndsAt <= Now => trace with { State = RequestState.Expired },
+            { } request => trace with { State = request.State },
+        };
     }
 
     /// <summary>Runs a <see cref="WithdrawOp"/>.</summary>
@@ -135,6 +196,20 @@ public ref partial struct BucketRef<TState>
         IsOfBalance = IsBalance,
     };
 
+    private readonly SettleAnswer AnswerOf(RequestEntry ended, long returned)
+    {
+        var answer = new SettleAnswer(ended.Settlement, returned, LevelFor(ended));
+        return ended.Settlement.Uncharged == 0 ? answer : answer with { Request = ended.Id, KnownUntil = ended.ForgottenAt };
+    }
+
+    /// <summary>Leaves a new request to the overflow.</summary>
+    private OnceAnswer Pass(AcquireOnceOp op)
+    {
+        Remember(Open(op.Request, Peek(0)) with { IsPassedOn = true });
+        Undo = new UndoOp.OfRequest(op.Request.Id);
+        return new(OnceOutcome.New, Peek(op.Permits).AsRefusal(Peek(0))) { Secret = op.Request.Secret, IsPassedOn = true };
+    }
+
     private OnceAnswer Repeat(RequestEntry known, AcquireOnceOp op)
     {
         var request = op.Request;
@@ -154,7 +229,9 @@ public ref partial struct BucketRef<TState>
             Remember(known with { Calls = op.IsWithdrawable ? known.Calls.With(request.Call) : known.Calls with { Holding = [] } });
         }
 
-        return new(OnceOutcome.Repeated, Again(known.Grant)) { Secret = known.Secret };
+        // If an edit has removed the overflow since, the request stays paid.
+        var decision = known.IsPassedOn && op.PassOn != PassOn.Never ? Peek(op.Permits).AsRefusal(Peek(0)) : Again(known.Grant);
+        return new(OnceOutcome.Repeated, decision) { Secret = known.Secret, IsPassedOn = known.IsPassedOn };
     }
 
     /// <summary>Returns the answer to a request that already has its permits.</summary>

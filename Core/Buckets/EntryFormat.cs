@@ -24,7 +24,10 @@ internal static class EntryFormat
 
         // Format 3.
         Refunded = 32,
-        All = Hold | OfBalance | Repeated | Receipt | Calls | Refunded,
+
+        // Format 4. Only a rule with an overflow sets it.
+        PassedOn = 64,
+        All = Hold | OfBalance | Repeated | Receipt | Calls | Refunded | PassedOn,
     }
 
     public static StateWriter Write(StateWriter writer, IReadOnlyCollection<LedgerEntry> entries)
@@ -85,6 +88,7 @@ internal static class EntryFormat
     {
         var marks = (request.IsHold ? Marks.Hold : Marks.None) | (request.IsOfBalance ? Marks.OfBalance : Marks.None)
             | (request.IsRefunded ? Marks.Refunded : Marks.None) | request.Calls.Holding switch { null => Marks.None, [] => Marks.Repeated, _ => Marks.Calls };
+        marks |= request.IsPassedOn ? Marks.PassedOn : Marks.None;
         Columns.Of(request).Write(writer).Add((long)marks).Add(request.GraceTicks).Add(request.Secret);
         if (request.Calls.Holding is { Length: > 0 } calls)
         {
@@ -155,6 +159,7 @@ internal static class EntryFormat
             IsHold = marks.HasFlag(Marks.Hold),
             IsOfBalance = marks.HasFlag(Marks.OfBalance),
             IsRefunded = marks.HasFlag(Marks.Refunded),
+            IsPassedOn = marks.HasFlag(Marks.PassedOn),
         };
     }
 }

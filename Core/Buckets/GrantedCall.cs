@@ -12,7 +12,10 @@ internal sealed record GrantedCall(string BucketsId, string Key, long Call, Guid
     /// <summary>The number of a hold under an unlimited rule. Its settlement need not look for a resting bucket.</summary>
     public static readonly Guid NothingHeld = Guid.AllBitsSet;
 
-    public bool IsAnyRepeated => IsRepeated || Earlier is { IsAnyRepeated: true };
+    /// <inheritdoc cref="RequestEntry.IsPassedOn"/>
+    public bool IsPassedOn { get; init; }
+
+    public bool IsAnyRepeated => (IsRepeated && !IsPassedOn) || Earlier is { IsAnyRepeated: true };
 
     /// <summary>Finds the grant of a bucket in the list; null if there is none.</summary>
     public GrantedCall? Find(string bucketsId, string key) => BucketsId == bucketsId && Key == key ? this : Earlier?.Find(bucketsId, key);

@@ -47,6 +47,11 @@ internal sealed record RequestEntry(Guid Id, long EndsAt) : LedgerEntry(Id, Ends
     /// <summary>Whether a refund of the request has left a receipt. If not, a receipt under its id belongs to an earlier request with that id.</summary>
     public bool IsRefunded { get; init; }
 
+    /// <summary>
+    /// Whether the bucket took nothing, and left the request to its overflow. Every repeat then goes there, even if the bucket has room.
+    /// </summary>
+    public bool IsPassedOn { get; init; }
+
     /// <summary>Whether the request is settled or cancelled.</summary>
     public bool HasEnded => State is RequestState.Settled or RequestState.Cancelled;
 

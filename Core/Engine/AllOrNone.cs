@@ -147,7 +147,8 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         all.CopyAnswers(together.Answers, step);
     }
 
-    private async ValueTask WaitUntilDueAsync(BucketRequests all, CancellationToken cancellationToken)
+    /// <summary>Waits for the granted instant, if the caller wants that. A cancellation gives all permits back.</summary>
+    public async ValueTask WaitUntilDueAsync(BucketRequests all, CancellationToken cancellationToken)
     {
         if (all is { WaitUntilDue: true, MaxWaitTicks: > 0, Calls.Length: > 0 })
         {

@@ -38,6 +38,12 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
     /// <summary>Whether the call goes to a balance or a quota that rests because its rule is removed, or has no such buckets at the moment.</summary>
     internal bool IsToResting => Index < 0;
 
+    /// <summary>Whether another rule pays if this one lacks the permits.</summary>
+    internal bool MayOverflow => Rule is { Overflow: not null, Mode: RuleMode.Enforce };
+
+    /// <summary>Returns a call to the key's real bucket, past <c>block</c> and <c>unlimited</c>. It names no plan.</summary>
+    internal BucketCall ToBucket() => new BucketCall(Set, Index, Key, Permits).By(null);
+
     /// <summary>Returns a call that can only give back or settle earlier permits; see <see cref="IsToResting"/>.</summary>
     internal static BucketCall ToResting(RuleSet set, Rule rule, string key) => new(set, -1, key, 0) { Rule = rule with { Limit = KeyLimit.None, Plans = null } };
 

@@ -39,9 +39,15 @@ internal sealed class DecisionMaker(MonotonicClock clock, ThrottleInstruments in
             return null;
         }
 
+        Count(decision, calls, answers, once);
+        return decision;
+    }
+
+    /// <summary>Counts a request, and the answers of its rules.</summary>
+    public void Count(Decision decision, ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, OnceRequest? once)
+    {
         Count(calls, answers, decision.IsAllowed, once);
         instruments.Usage.Requests.Count(decision.IsAllowed);
-        return decision;
     }
 
     /// <summary>Like <see cref="Combine(ReadOnlySpan{BucketCall}, ReadOnlySpan{Answer{LimiterDecision}}, OnceRequest?)"/>, for any answers.</summary>
@@ -106,7 +112,7 @@ internal sealed class DecisionMaker(MonotonicClock clock, ThrottleInstruments in
         ? new(call.Rule, call.Key, answer.Value.NeverFits ? RuleAnswers.WithEndOfBlock(call.Rule, answer.Value, clock) : answer.Value)
         : new(call.Rule, call.Key, answer.Error);
 
-    private static bool IsMoreDecisive(in RuleDecision one, in RuleDecision other)
+    public static bool IsMoreDecisive(in RuleDecision one, in RuleDecision other)
     {
         if (one.IsAllowed != other.IsAllowed)
         {

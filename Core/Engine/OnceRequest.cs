@@ -32,6 +32,18 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
             ? WaitForLeaseAsync(call, maxWaitTicks, cancellationToken)
             : AskAsync(call, OpFor(call, maxWaitTicks), cancellationToken);
 
+    /// <summary>Takes permits from a bucket in a chain of overflows.</summary>
+    /// <returns>The answer, and whether the bucket has left the request to its overflow. The call must then be paid or withdrawn.</returns>
+    public async ValueTask<(Answer<LimiterDecision> Answer, bool IsPassedOn)> AcquireAsync(
+        BucketCall call, long maxWaitTicks, PassOn passOn, CancellationToken cancellationToken)
+    {
+        // A bucket can be asked twice, and a late withdrawal of the first call must not end the second.
+        var op = OpFor(call, maxWaitTicks) with { Request = request.Again(), PassOn = passOn };
+        var before = Granted;
+        var answer = await AskAsync(call, op, cancellationToken).ConfigureAwait(false);
+        return (answer, !ReferenceEquals(Granted, before) && Granted!.IsPassedOn);
+    }
+
     /// <summary>Withdraws the call from a bucket, if that has granted it.</summary>
     /// <returns>The permits that came back.</returns>
     public async Task<long> WithdrawAsync(BucketCall call, WithdrawCause cause) => Granted?.Find(call.Rule.BucketsId, call.Key) is { } grant
@@ -40,7 +52,7 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
 
     /// <summary>Whether an answer was lost, or another copy of the message could still be granted after a refusal.</summary>
     private static bool MayBeGrantedUnseen(in Answer<OnceAnswer> answer) => answer.Error is { IsOutcomeUnknown: true }
-        || answer.Value is { WasResent: true } and ({ Outcome: OnceOutcome.NoRoom } or { Decision.IsAllowed: false });
+        || answer.Value is { WasResent: true, IsPassedOn: false } and ({ Outcome: OnceOutcome.NoRoom } or { Decision.IsAllowed: false });
 
     private AcquireOnceOp OpFor(in BucketCall call, long maxWaitTicks) => new(request, call.Permits, maxWaitTicks) { IsWithdrawable = true };
 
@@ -101,7 +113,7 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
 
     private void NoteGrant(in BucketCall call, long number, in OnceAnswer answer)
     {
-        if (!answer.Decision.IsAllowed)
+        if (!answer.Decision.IsAllowed && !answer.IsPassedOn)
         {
             return;
         }
@@ -109,13 +121,12 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
         // A bucket that knows this call's secret has only seen its message twice.
         var isRepeated = answer.Outcome == OnceOutcome.Repeated && (answer.Secret == default || answer.Secret != request.Secret);
         var hold = answer.Secret == default ? request.Id : answer.Secret;
-        GrantedCall? earlier;
+        GrantedCall grant;
         do
         {
-            earlier = Granted;
+            grant = new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, Granted) { IsPassedOn = answer.IsPassedOn };
         }
-        while (!ReferenceEquals(
-            earlier, Interlocked.CompareExchange(ref _granted, new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, earlier), earlier)));
+        while (!ReferenceEquals(grant.Earlier, Interlocked.CompareExchange(ref _granted, grant, grant.Earlier)));
     }
 
     private Task<Answer<long>> WithdrawUnseenAsync(BucketCall call, AcquireOnceOp op) =>

@@ -37,6 +37,27 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
         return calls;
     }
 
+    /// <summary>Returns the call to the overflow of a rule; null if there is none, or if that rule cannot price the request.</summary>
+    public BucketCall? OverflowOf(in BucketCall call, in ThrottleRequest request)
+    {
+        var index = call.Set.OverflowOf(call.Index);
+        if (index < 0)
+        {
+            return null;
+        }
+
+        try
+        {
+            CreateCall(call.Set, index, request, isFree: false, out var target);
+            return target;
+        }
+        catch (ArgumentException)
+        {
+            // The refusal stands. Behind a proxy that fails open, an error would let the request pass for free.
+            return null;
+        }
+    }
+
     private static void Check(in ThrottleRequest request)
     {
         if (request.Cost is < 0 or > Limits.MaxPermits)

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Throttle.Core.Engine;
 
 /// <content>
-/// Answers several requests. Those without an id or a wait are sent together; the others are answered one by one.
+/// Answers several requests. Those without an id, a wait or an overflow are sent together; the others are answered one by one.
 /// </content>
 public sealed partial class ThrottleEngine
 {
@@ -39,7 +39,7 @@ public sealed partial class ThrottleEngine
     }
 
     private static bool Share(BucketCall[] some, BucketCall[] others) =>
-        Array.Exists(some, a => Array.Exists(others, b => a.Index == b.Index && a.Key == b.Key));
+        Array.Exists(some, a => Array.Exists(others, b => Overflows.SharePayer(a, b) && a.Key == b.Key));
 
     /// <summary>
     /// Whether a request names another plan for a bucket than the request before. It must then wait for that one: permits that a refused request
@@ -71,7 +71,7 @@ public sealed partial class ThrottleEngine
         Dictionary<(int, string), string?>? plans = null;
         foreach (var (place, calls) in DecideFirstDirectly(requests, places, decisions))
         {
-            var isPlain = IsPlain(requests[place]) || calls.Length == 0;
+            var isPlain = (IsPlain(requests[place]) && !Overflows.AreNeeded(calls)) || calls.Length == 0;
             if (isPlain ? ChangesPlan(calls, ref plans) : together.Exists(earlier => Share(earlier.Calls, calls)))
             {
                 await StartTogetherAsync().ConfigureAwait(false);

@@ -30,6 +30,7 @@ public sealed partial class ThrottleEngine
 
             // A bucket that took nothing may still know the id of the request.
             var isKnown = answered.Rule.Limit.HasBuckets && decision.Granted?.Find(answered.Rule.BucketsId, answered.Key) is not null;
+            isKnown |= answered.PaidBy is not null && decision.Request is not null;
             if ((!isFree || isKnown) && CallToReturn(answered) is { } call)
             {
                 var answer = await ReturnAsync(call, answered.Limiter, decision, isUnseen, cancellationToken).ConfigureAwait(false);
@@ -68,12 +69,11 @@ public sealed partial class ThrottleEngine
     {
         cancellationToken.ThrowIfCancellationRequested();
         request.Id?.Check();
-        var validAt = at?.UtcTicks ?? _clock.Now;
-        var calls = Array.FindAll(_matcher.Match(_rules.Current, request), c => c.Rule.Limit is not ConcurrencySpec);
         var (asked, answers, isRepeated) = (new List<BucketCall>(), new List<Answer<LimiterDecision>>(), (bool?)null);
-        foreach (var call in calls.Select(matched => CallToRefund(matched, request, at)))
+        foreach (var part in await FindPayersAsync(request, at, cancellationToken).ConfigureAwait(false))
         {
-            var refund = await RefundAsync(request, call, new(call.Permits, validAt), cancellationToken).ConfigureAwait(false);
+            var call = CallToRefund(part.Call, request, at);
+            var refund = await RefundAsync(request, part with { Call = call }, cancellationToken).ConfigureAwait(false);
             isRepeated = call.Rule.Limit.HasBuckets ? refund.Value && isRepeated != false : isRepeated;
             var level = refund.IsAnswered ? await _buckets.RunAsync(call, new PeekOp(0), cancellationToken).ConfigureAwait(false) : refund.Without<LimiterDecision>();
             var shown = level.IsStale ? await ShowAsync(call.Rule.Id, call.Key, cancellationToken).ConfigureAwait(false) : (call, level);
@@ -85,6 +85,27 @@ public sealed partial class ThrottleEngine
         }
 
         return _decisions.Combine([.. asked], [.. answers]).WithAnswerOfId(null, isRepeated == true);
+    }
+
+    /// <summary>Finds all buckets of a refund before the first one pays.</summary>
+    private async Task<List<RefundPart>> FindPayersAsync(ThrottleRequest request, DateTimeOffset? at, CancellationToken cancellationToken)
+    {
+        var id = request.Id;
+        var validAt = at?.UtcTicks ?? _clock.Now;
+        var receipt = id is { IsOfRefund: true } ? RequestNote.ReceiptId("refund", id.Text) : default;
+        var requestId = id is null ? default : RequestNote.IdOf(id.Text);
+        var parts = new List<RefundPart>();
+        foreach (var call in _matcher.Match(_rules.Current, request).Where(call => call.Rule.Limit is not ConcurrencySpec))
+        {
+            var part = new RefundPart(call, new(new(call.Permits, validAt), receipt, RequestNote.NextCall()) { Request = requestId });
+            parts.AddRange(call.Rule.Overflow is null
+                ? [part]
+                : await _overflowRefunds.FindAsync(request, part, cancellationToken).ConfigureAwait(false));
+        }
+
+        // Rules can share a target.
+        var byRule = parts.GroupBy(part => part.Call.Index);
+        return [.. byRule.Select(same => same.First() with { PassedOnBy = [.. same.SelectMany(part => part.PassedOnBy)] })];
     }
 
     /// <summary>Leads a refund past an override without buckets, if the permits were taken before it. A blocked key cannot have taken others.</summary>
@@ -104,18 +125,19 @@ public sealed partial class ThrottleEngine
 
     /// <summary>Gives the permits of a request back to one bucket.</summary>
     /// <returns>Whether the bucket had done that before.</returns>
-    private async ValueTask<Answer<bool>> RefundAsync(ThrottleRequest request, BucketCall call, Grant grant, CancellationToken cancellationToken)
+    private async ValueTask<Answer<bool>> RefundAsync(ThrottleRequest request, RefundPart part, CancellationToken cancellationToken)
     {
+        var (call, op) = part;
+        if (part.Error is { } error)
+        {
+            return Answer<bool>.Failed(error);
+        }
+
         if (request.Key is not null && await CheckKeyAsync(call, call.Key, cancellationToken).ConfigureAwait(false) is { IsAnswered: false } unanswered)
         {
             return unanswered.Without<bool>();
         }
 
-        var id = request.Id;
-        var op = new RefundOp(grant, id is { IsOfRefund: true } ? RequestNote.ReceiptId("refund", id.Text) : default, RequestNote.NextCall())
-        {
-            Request = id is null ? default : RequestNote.IdOf(id.Text),
-        };
         var refund = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
         if (refund.Value.Outcome == OnceOutcome.OtherRequest)
         {
@@ -123,6 +145,11 @@ public sealed partial class ThrottleEngine
         }
 
         Count(call, op.ReturnedBy(refund.Value));
+        if (refund.IsAnswered && await _overflowRefunds.FreeIdAsync(part, cancellationToken).ConfigureAwait(false) is { } failure)
+        {
+            return Answer<bool>.Failed(failure);
+        }
+
         return refund.IsAnswered ? new(refund.Value.Outcome == OnceOutcome.Repeated) : refund.Without<bool>();
     }
 
@@ -155,6 +182,7 @@ public sealed partial class ThrottleEngine
         }
 
         var settled = new List<SettledRule>();
+        List<ExcessCharges.Excess>? excess = null;
         foreach (var (call, op) in Price(hold, cost, attributes))
         {
             var answer = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
@@ -175,8 +203,24 @@ public sealed partial class ThrottleEngine
                 throw WrongTerms(call.Rule, nameof(attributes));
             }
 
+            if (answer.Value.IsPassedOn)
+            {
+                continue;
+            }
+
+            if (call.MayOverflow && answer.Value.Settlement is { Uncharged: > 0 })
+            {
+                excess ??= [];
+                excess.Add(new(settled.Count, call, op, answer.Value));
+            }
+
             Count(call, answer.Value.Returned);
             settled.Add(new(call.Rule, call.Key, answer.Value.Settlement, answer.Value.Present.Remaining, answer.Error) { IsRepeated = answer.Value.IsRepeated });
+        }
+
+        if (excess is not null)
+        {
+            await _excess.ChargeAsync(settled, excess, attributes, cancellationToken).ConfigureAwait(false);
         }
 
         return settled;

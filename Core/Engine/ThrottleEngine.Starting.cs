@@ -41,7 +41,7 @@ public sealed partial class ThrottleEngine : ICallSpacing
         foreach (var answered in decision.Rules)
         {
             // If the key attributes changed, the same key means another bucket.
-            if (answered is { Limiter.Grant.Permits: > 0, Rule.Limit.HasBuckets: true }
+            if (answered is { Limiter.Grant.Permits: > 0, Rule.Limit.HasBuckets: true } or { PaidBy: not null }
                 && CallForGrant(answered.Rule.BucketsId, answered.Key) is { } call
                 && call.Rule.Key == answered.Rule.Key)
             {

@@ -26,6 +26,9 @@ public sealed partial class ThrottleEngine : IThrottle
     private readonly AllOrNone _allOrNone;
     private readonly ShadowRules _shadows;
     private readonly DecisionMaker _decisions;
+    private readonly Overflows _overflows;
+    private readonly ExcessCharges _excess;
+    private readonly OverflowRefunds _overflowRefunds;
 
     /// <summary>Creates an engine.</summary>
     /// <param name="rules">The current rules.</param>
@@ -52,6 +55,9 @@ public sealed partial class ThrottleEngine : IThrottle
         (_rules, _buckets, _clock, _instruments, _monitor) = (rules, buckets, clock, instruments, instruments.Usage.Monitor);
         (_matcher, _allOrNone, _decisions) = (new(rules.Overrides, clock), new(buckets, clock), new(clock, instruments, rules, watch));
         (_shadows, Pauses) = (new(buckets, _allOrNone, _decisions), new(buckets, clock, _allOrNone));
+        _overflows = new(buckets, clock, _matcher, _allOrNone, _shadows, Pauses, _decisions);
+        _excess = new(buckets, rules.Overrides, clock, instruments);
+        _overflowRefunds = new(buckets, _matcher);
         instruments.CountUnmatched(watch);
         instruments.MeasureVersion(rules);
     }
@@ -93,8 +99,18 @@ public sealed partial class ThrottleEngine : IThrottle
         {
             var all = new BucketRequests(_matcher.Match(_rules.Current, request), BucketRequests.One) { MaxWaitTicks = request.MaxWait.Ticks };
             cancellationToken.ThrowIfCancellationRequested();
-            await _allOrNone.PeekAsync(all, all.PlacesOf(Range.All), isWithPermits: true, cancellationToken).ConfigureAwait(false);
-            if (_decisions.Combine(request, all.Calls, all.Answers) is { } decision)
+            Decision? decision;
+            if (Overflows.AreNeeded(all.Calls))
+            {
+                decision = await _overflows.PeekAsync(request, all, cancellationToken).ConfigureAwait(false);
+            }
+            else
+            {
+                await _allOrNone.PeekAsync(all, all.PlacesOf(Range.All), isWithPermits: true, cancellationToken).ConfigureAwait(false);
+                decision = _decisions.Combine(request, all.Calls, all.Answers);
+            }
+
+            if (decision is not null)
             {
                 return decision;
             }
@@ -142,7 +158,7 @@ public sealed partial class ThrottleEngine : IThrottle
             return TryDecideAll(request, calls ??= [only]);
         }
 
-        if (IsPlain(request) && _buckets.TryAcquire(only, out var answer))
+        if (IsPlain(request) && _buckets.TryAcquire(only, out var answer) && (answer.IsAllowed || only.Rule.Overflow is null))
         {
             return _decisions.Decide(only, answer);
         }
@@ -155,6 +171,11 @@ public sealed partial class ThrottleEngine : IThrottle
     [MethodImpl(MethodImplOptions.NoInlining)]
     private Decision? TryDecideAll(in ThrottleRequest request, ReadOnlySpan<BucketCall> calls)
     {
+        if (Overflows.AreNeeded(calls))
+        {
+            return null;
+        }
+
         var few = default(InlineArray4<Answer<LimiterDecision>>);
         var answers = calls.Length <= 4 ? few[..calls.Length] : new Answer<LimiterDecision>[calls.Length];
         return calls.Length == 0 || (IsPlain(request) && _buckets.TryAcquireAll(calls, answers)) ? _decisions.Decide(request, calls, answers) : null;
@@ -170,8 +191,18 @@ public sealed partial class ThrottleEngine : IThrottle
             WaitUntilDue = waitUntilDue,
             Once = request.Id is null ? null : new(_buckets, RequestNote.Of(request)),
         };
-        await AnswerAsync(all, cancellationToken).ConfigureAwait(false);
-        if (_decisions.Decide(request, calls, all.Answers, all.Once) is { } decision)
+        Decision? decision;
+        if (Overflows.AreNeeded(calls))
+        {
+            decision = await _overflows.AcquireAsync(request, all, cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            await AnswerAsync(all, cancellationToken).ConfigureAwait(false);
+            decision = _decisions.Decide(request, calls, all.Answers, all.Once);
+        }
+
+        if (decision is not null)
         {
             return decision;
         }

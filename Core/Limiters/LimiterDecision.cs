@@ -92,6 +92,13 @@ public readonly record struct LimiterDecision
         return new(true, false, limit, remaining, delayTicks, resetAfterTicks, grant);
     }
 
+    /// <summary>Whether this is a refusal by a bucket that has fewer permits than these.</summary>
+    internal bool Lacks(long permits) => !IsAllowed && Remaining < permits;
+
+    /// <summary>Returns this refusal, or else one of a second with the level of another answer.</summary>
+    internal LimiterDecision AsRefusal(in LimiterDecision level) =>
+        IsAllowed ? Refused(level.Limit, level.Remaining, Ticks.PerSecond, level.ResetAfterTicks) : this;
+
     /// <summary>Returns the same answer with another grant.</summary>
     internal LimiterDecision With(in Grant grant) => new(IsAllowed, NeverFits, Limit, Remaining, WaitTicks, ResetAfterTicks, grant);
 

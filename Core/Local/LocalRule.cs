@@ -25,6 +25,7 @@ public sealed class LocalRule
     /// <param name="permits">0 to <see cref="Limits.MaxPermits"/>. The rule's cost is not applied. 0 asks without taking.</param>
     /// <returns>
     /// The limiter's answer. The rule's mode does not matter: a shadow rule refuses here, too, and the caller decides what to do.
+    /// Only this bucket is asked: for <see cref="Rule.Overflow"/>, name the rule in a <see cref="ThrottleRequest"/>.
     /// </returns>
     /// <exception cref="ArgumentOutOfRangeException">The permits are negative.</exception>
     /// <exception cref="InvalidOperationException">

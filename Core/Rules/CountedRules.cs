@@ -37,6 +37,12 @@ internal static class CountedRules
             return null;
         }
 
+        // A queue admits work by the times of a single bucket.
+        if (rules[place].Overflow is not null)
+        {
+            return $"{Field} names '{id}', which has an overflow; name a rule without one";
+        }
+
         // The conditions of a rule do not apply where it is named.
         var needed = RuleNames.ReadBy(rules[place] with { Match = [] });
         var missing = string.Join(", ", needed.Except(queue.Key.Select(part => part.Attribute), StringComparer.Ordinal));
@@ -49,6 +55,7 @@ internal static class CountedRules
     public static IEnumerable<string> Warnings(IReadOnlyList<Rule> rules)
     {
         var named = rules.Select(rule => rule.Deliver?.CountsAgainst).ToHashSet(StringComparer.Ordinal);
+        named.ExceptWith(rules.Select(rule => rule.Overflow));
         return
             from rule in rules
             where named.Contains(rule.Id) && rule is { OnlyByName: false, Match.Count: 0, Mode: not RuleMode.Off }

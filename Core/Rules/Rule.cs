@@ -86,6 +86,12 @@ public sealed record Rule
     /// </summary>
     public ValueList<string> InsteadOf { get; init; } = [];
 
+    /// <summary>
+    /// The id of the rule that pays a whole request for which this rule lacks permits; null for none. That rule must have the same
+    /// <see cref="Key"/>. It then matches no request by itself, as with <see cref="OnlyByName"/>.
+    /// </summary>
+    public string? Overflow { get; init; }
+
     /// <summary>Whether clients take permits ahead; see <see cref="RuleExtensions.MayPrefetch"/>.</summary>
     public Prefetch Prefetch { get; init; }
 

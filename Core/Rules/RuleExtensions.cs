@@ -80,6 +80,19 @@ public static class RuleExtensions
         return false;
     }
 
+    /// <summary>Returns the permits that a rule takes for one unit; null if an attribute of its cost is missing or invalid.</summary>
+    internal static long? FindPrice(this Rule rule, in Attributes attributes)
+    {
+        try
+        {
+            return rule.CostOf(attributes, 1);
+        }
+        catch (ArgumentException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Returns the permits that a request costs under a rule: its units times the rule's cost.</summary>
     /// <param name="rule">The rule.</param>
     /// <param name="attributes">The request's attributes.</param>
@@ -127,12 +140,13 @@ public static class RuleExtensions
 
     /// <summary>
     /// Whether clients may take permits ahead. The rule must be enforced, and have one limit for all callers. Its buckets must
-    /// live in the memory of one region, and its algorithm must support it.
+    /// live in the memory of one region, and its algorithm must support it. It must have no overflow.
     /// </summary>
     public static bool MayPrefetch(this Rule rule)
     {
         ArgumentNullException.ThrowIfNull(rule);
-        return rule is { Mode: RuleMode.Enforce, AcrossRegions: false, HasOwnLimits: false, Limit.CanPrefetch: true } && rule.Prefetch != Prefetch.Off && !rule.IsPersisted();
+        return rule is { Mode: RuleMode.Enforce, AcrossRegions: false, HasOwnLimits: false, Limit.CanPrefetch: true, Overflow: null }
+            && rule.Prefetch != Prefetch.Off && !rule.IsPersisted();
     }
 
     /// <summary>

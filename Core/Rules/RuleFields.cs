@@ -35,6 +35,15 @@ public static class RuleFields
             "only-by-name", Kinds.Flag, r => r.OnlyByName, (r, v) => r with { OnlyByName = v }, "Whether the rule applies only where it is named.")
         {
             IsExtension = true,
+        },
+        new Field<Rule, string?>(
+            OverflowRules.Field,
+            new TextKind("id", "credits", IdFaultOf),
+            r => r.Overflow,
+            (r, v) => r with { Overflow = v },
+            "The rule that pays a request for which this one lacks permits.")
+        {
+            IsExtension = true,
         })
     {
         ChecksTogether = CheckTogether,
@@ -255,6 +264,7 @@ public static class RuleFields
         CheckNamed(rule, add);
         CheckCallers(rule, add);
         Billing.Check(rule, add);
+        OverflowRules.CheckAlone(rule, add);
         if (rule is { Deliver: not null, Limit: not (QueueSpec or null) })
         {
             add("deliver", $"deliver goes with the algorithm queue, not with {rule.Limit.Algorithm}");

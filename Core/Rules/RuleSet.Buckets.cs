@@ -50,6 +50,7 @@ public sealed partial class RuleSet
         Rule Follow(Rule rule) => rule with
         {
             InsteadOf = [.. rule.InsteadOf.Select(id => id == old.Id ? newId : id)],
+            Overflow = rule.Overflow == old.Id ? newId : rule.Overflow,
             Deliver = rule.Deliver?.CountsAgainst == old.Id ? rule.Deliver with { CountsAgainst = newId } : rule.Deliver,
         };
     }

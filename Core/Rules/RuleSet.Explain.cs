@@ -11,7 +11,8 @@ public sealed partial class RuleSet
         var obstacles = new string?[Rules.Length];
         for (var i = 0; i < obstacles.Length; i++)
         {
-            obstacles[i] = compiled[i].FindObstacle(attributes);
+            var isTarget = IsOverflowTarget(Rules[i]) && Rules[i].Mode != RuleMode.Off;
+            obstacles[i] = isTarget ? "it applies only by overflow or by name" : compiled[i].FindObstacle(attributes);
         }
 
         var matches = Enumerable.Range(0, obstacles.Length).Where(i => obstacles[i] is null).ToList();
@@ -44,7 +45,7 @@ public sealed partial class RuleSet
         for (var i = 0; i < Math.Min(compiled.Length, MostRules); i++)
         {
             var holding = compiled[i].CountHolding(attributes, out var missing);
-            (holding, missing) = Rules[i].OnlyByName ? (0, null) : (holding, missing);
+            (holding, missing) = !compiled[i].CanMatch ? (0, null) : (holding, missing);
             if (holding > most && Rules[i].Mode != RuleMode.Off && compiled[i].FindObstacle(attributes) is { } reason)
             {
                 most = holding;

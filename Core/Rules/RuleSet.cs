@@ -9,6 +9,7 @@ public sealed partial class RuleSet
 {
     private readonly FrozenDictionary<string, int> _indexes;
     private readonly CompiledRules _compiled;
+    private readonly FrozenSet<string> _overflowTargets;
 
     // Null if no rule applies instead of another, which costs a match nothing.
     private readonly Replacements? _replacements;
@@ -32,7 +33,9 @@ public sealed partial class RuleSet
 
         _indexes = Rules.Select((rule, i) => KeyValuePair.Create(rule.Id, i)).ToFrozenDictionary(StringComparer.Ordinal);
         _renamed = RenamedOf(Rules);
-        _compiled = new(Rules);
+        _overflowTargets = Rules.Select(rule => rule.Overflow).OfType<string>().ToFrozenSet(StringComparer.Ordinal);
+        HasOverflow = _overflowTargets.Count > 0;
+        _compiled = new(Rules.Select(AsMatched));
         _replacements = Replacements.Of(Rules, IndexOf);
         _variants = VariantsOf(Rules);
         _comparesEach = Rules.Length <= FewRules && _replacements is null;
@@ -53,6 +56,9 @@ public sealed partial class RuleSet
     /// </summary>
     public int CommonRules => _compiled.Index.CommonRules;
 
+    /// <summary>Whether any rule has an <see cref="Rule.Overflow"/>.</summary>
+    internal bool HasOverflow { get; }
+
     /// <summary>Returns the index in <see cref="Rules"/> of the rule with this id, or -1.</summary>
     public int IndexOf(string ruleId) => _indexes.TryGetValue(ruleId, out var index) ? index : -1;
 
@@ -62,6 +68,24 @@ public sealed partial class RuleSet
     /// that nearly match, not with all rules. Nothing is allocated while the buffer has room.
     /// </summary>
     public void Match(in Attributes attributes, ref MatchBuffer matches) => MatchCounting(attributes, ref matches);
+
+    /// <summary>Whether another rule overflows into this one.</summary>
+    internal bool IsOverflowTarget(Rule rule) => _overflowTargets.Contains(rule.Id);
+
+    /// <summary>Returns a rule as requests are matched with it. The target of an overflow matches none.</summary>
+    internal Rule AsMatched(Rule rule) => IsOverflowTarget(rule) ? rule with { OnlyByName = true } : rule;
+
+    /// <summary>Returns the index of the rule into which a rule overflows, or -1.</summary>
+    internal int OverflowOf(int index) => Rules[index].Overflow is { } target ? IndexOf(target) : -1;
+
+    /// <summary>Returns the index of a rule, and then those of all rules that may pay for it. It is empty for -1.</summary>
+    internal IEnumerable<int> ChainOf(int index)
+    {
+        for (; index >= 0; index = OverflowOf(index))
+        {
+            yield return index;
+        }
+    }
 
     /// <summary>The same as <see cref="Match"/>.</summary>
     /// <returns>The number of rules that were compared one by one. It is the cost of a match, apart from the look-ups.</returns>
@@ -97,6 +121,6 @@ public sealed partial class RuleSet
     private CompiledRules CompiledFor(IgnoredSpelling ignored)
     {
         ref var spelled = ref _spelled[(int)ignored];
-        return Volatile.Read(ref spelled) ?? (spelled = new(Rules.Select(rule => Spelling.Of(rule, ignored))));
+        return Volatile.Read(ref spelled) ?? (spelled = new(Rules.Select(rule => Spelling.Of(AsMatched(rule), ignored))));
     }
 }

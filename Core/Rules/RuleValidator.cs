@@ -44,6 +44,11 @@ public static class RuleValidator
             {
                 faults.Add(Fault(rules[i], i, CountedRules.Field, fault));
             }
+
+            if (OverflowRules.FaultOf(rules[i], rules, firstPlaces) is { } ofOverflow)
+            {
+                faults.Add(Fault(rules[i], i, OverflowRules.Field, ofOverflow));
+            }
         }
 
         return faults;

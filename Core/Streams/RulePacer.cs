@@ -87,7 +87,7 @@ internal sealed class RulePacer : Pacer
         var (largest, step) = (long.MaxValue, long.MaxValue);
         foreach (var said in decision.Rules)
         {
-            if (said.Error is not null || said.Rule.Mode != RuleMode.Enforce || said.Limiter.Limit == 0)
+            if (said.Error is not null || said.PaidBy is not null || said.Rule.Mode != RuleMode.Enforce || said.Limiter.Limit == 0)
             {
                 continue;
             }

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Fields;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Grains.Interfaces.Operations;
@@ -122,19 +123,8 @@ internal static class OpRows
                 pack.AddMore(op);
             },
             static pack => pack.More(new SettleOp(pack.Guid()) { LastCall = pack.Number(), Units = pack.Optional(), Price = pack.Optional() }),
-            static (answer, pack) =>
-            {
-                pack.Add(answer.Settlement is not null);
-                if (answer.Settlement is { } settled)
-                {
-                    pack.Add(settled.Charged, settled.Uncharged).Add(settled.IsLate);
-                }
-
-                pack.Add(answer.Returned);
-                pack.Add(answer.Present);
-                pack.AddMore(answer);
-            },
-            static pack => pack.More(new SettleAnswer(pack.Flag() ? new(pack.Number(), pack.Number(), pack.Flag()) : null, pack.Number(), pack.Decision()))),
+            WriteSettled,
+            ReadSettled),
         new OpRow<DebitOp, CreditResult>(
             "debit",
             static (op, pack) =>
@@ -190,6 +180,32 @@ internal static class OpRows
             static pack => new(pack.Length("pause"), Math.Min(pack.Length("interval"), TimeSpan.TicksPerMinute)),
             static (decision, pack) => pack.Add(decision),
             static pack => pack.Decision()),
+        new OpRow<FindRequestOp, RequestTrace>(
+            "request",
+            static (op, pack) =>
+            {
+                pack.Add(op.Id);
+                pack.Add(op.Receipt);
+            },
+            static pack => new(pack.Guid(), pack.Guid()),
+            static (trace, pack) =>
+            {
+                pack.AddOptional((long?)trace.State);
+                pack.Add(trace.PassedOn);
+                pack.Add(trace.Excess);
+                pack.Add(trace.HasReceipt);
+            },
+            static pack => new((RequestState?)pack.Optional(), pack.Guid(), pack.Number(), pack.Flag())),
+        new OpRow<ChargeExcessOp, SettleAnswer>(
+            "excess",
+            static (op, pack) =>
+            {
+                pack.Add(op.Request);
+                pack.Add(op.Hold, op.Permits).Add(op.KnownUntil);
+            },
+            static pack => new(pack.Guid(), pack.Number(), pack.Permits(), pack.Length("until")),
+            WriteSettled,
+            ReadSettled),
     ];
 
     private static readonly FrozenDictionary<string, OpRow> ByName = All.ToFrozenDictionary(row => row.Name, StringComparer.Ordinal);
@@ -211,4 +227,20 @@ internal static class OpRows
     public static OpRow Named(string name) => ByName.TryGetValue(name, out var row)
         ? row
         : throw new FormatException($"The operation is '{name}', which is not known to this version of Throttle; use one of {string.Join(", ", All.Select(r => r.Name))}.");
+
+    private static void WriteSettled(SettleAnswer answer, PackWriter pack)
+    {
+        pack.Add(answer.Settlement is not null);
+        if (answer.Settlement is { } settled)
+        {
+            pack.Add(settled.Charged, settled.Uncharged).Add(settled.IsLate);
+        }
+
+        pack.Add(answer.Returned);
+        pack.Add(answer.Present);
+        pack.AddMore(answer);
+    }
+
+    private static SettleAnswer ReadSettled(PackReader pack) =>
+        pack.More(new SettleAnswer(pack.Flag() ? new(pack.Number(), pack.Number(), pack.Flag()) : null, pack.Number(), pack.Decision()));
 }

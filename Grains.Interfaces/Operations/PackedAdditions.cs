@@ -11,6 +11,9 @@ namespace Throttle.Grains.Interfaces.Operations;
 /// </summary>
 internal static class PackedAdditions
 {
+    // Stands for a missing length of time before further numbers.
+    private const long NoTicks = -1;
+
     public static void AddMore(this PackWriter pack, ReturnOp op)
     {
         if (op.IsOfBalance is { } isOfBalance)
@@ -32,11 +35,27 @@ internal static class PackedAdditions
         {
             pack.Add(true);
         }
+
+        if (op.PassOn != PassOn.Never)
+        {
+            pack.Add((long)op.PassOn);
+        }
     }
 
-    public static AcquireOnceOp More(this PackReader pack, AcquireOnceOp op) => pack.TryNumber(out var flag)
-        ? op with { Request = op.Request with { IsHold = flag != 0, Secret = pack.Guid() }, IsWithdrawable = pack.TryNumber(out _) }
-        : op;
+    public static AcquireOnceOp More(this PackReader pack, AcquireOnceOp op)
+    {
+        if (!pack.TryNumber(out var flag))
+        {
+            return op;
+        }
+
+        return op with
+        {
+            Request = op.Request with { IsHold = flag != 0, Secret = pack.Guid() },
+            IsWithdrawable = pack.TryNumber(out _),
+            PassOn = pack.TryNumber(out var passOn) ? (PassOn)Math.Clamp(passOn, 0, (long)PassOn.Always) : PassOn.Never,
+        };
+    }
 
     public static void AddMore(this PackWriter pack, WithdrawOp op)
     {
@@ -51,13 +70,19 @@ internal static class PackedAdditions
 
     public static void AddMore(this PackWriter pack, in OnceAnswer answer)
     {
-        if (answer.Secret != default)
+        if (answer.Secret != default || answer.IsPassedOn)
         {
             pack.Add(true).Add(answer.Secret);
         }
+
+        if (answer.IsPassedOn)
+        {
+            pack.Add(true);
+        }
     }
 
-    public static OnceAnswer More(this PackReader pack, in OnceAnswer answer) => pack.TryNumber(out _) ? answer with { Secret = pack.Guid() } : answer;
+    public static OnceAnswer More(this PackReader pack, in OnceAnswer answer) =>
+        pack.TryNumber(out _) ? answer with { Secret = pack.Guid(), IsPassedOn = pack.TryNumber(out _) } : answer;
 
     public static void AddMore(this PackWriter pack, SettleOp op)
     {
@@ -73,14 +98,24 @@ internal static class PackedAdditions
 
     public static void AddMore(this PackWriter pack, in SettleAnswer answer)
     {
-        if (answer.IsRepeated || answer.IsInWrongTerms)
+        var isForOverflow = answer.IsPassedOn || answer.Request != default;
+        if (answer.IsRepeated || answer.IsInWrongTerms || isForOverflow)
         {
             pack.Add(answer.IsRepeated).Add(answer.IsInWrongTerms);
         }
+
+        if (isForOverflow)
+        {
+            pack.Add(answer.IsPassedOn).Add(answer.Request);
+            pack.Add(answer.KnownUntil);
+        }
     }
 
-    public static SettleAnswer More(this PackReader pack, in SettleAnswer answer) =>
-        pack.TryNumber(out var flag) ? answer with { IsRepeated = flag != 0, IsInWrongTerms = pack.Flag() } : answer;
+    public static SettleAnswer More(this PackReader pack, in SettleAnswer answer)
+    {
+        var read = pack.TryNumber(out var flag) ? answer with { IsRepeated = flag != 0, IsInWrongTerms = pack.Flag() } : answer;
+        return pack.TryNumber(out flag) ? read with { IsPassedOn = flag != 0, Request = pack.Guid(), KnownUntil = pack.Number() } : read;
+    }
 
     public static void AddMore(this PackWriter pack, RefundOp op)
     {
@@ -89,7 +124,12 @@ internal static class PackedAdditions
             pack.Add(true).Add(op.Request);
         }
 
-        if (op.ResetAfterTicks is { } ticks)
+        if (op.AtMost is not null)
+        {
+            pack.Add(op.ResetAfterTicks ?? NoTicks);
+            pack.AddOptional(op.AtMost);
+        }
+        else if (op.ResetAfterTicks is { } ticks)
         {
             pack.Add(ticks);
         }
@@ -103,7 +143,8 @@ internal static class PackedAdditions
         }
 
         op = op with { Request = pack.Guid() };
-        return pack.TryNumber(out var ticks) ? op with { ResetAfterTicks = ticks } : op;
+        op = pack.TryNumber(out var ticks) && ticks != NoTicks ? op with { ResetAfterTicks = ticks } : op;
+        return pack.TryNumber(out var flag) ? op with { AtMost = flag != 0 ? pack.Permits() : null } : op;
     }
 
     public static void AddMore(this PackWriter pack, in RefundResult result)

@@ -1,5 +1,6 @@
 using Throttle.Core;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 
 namespace Throttle.Server.Envoy;
 
@@ -12,7 +13,7 @@ internal static class DescriptorCalls
         var all = matched.Refusal;
         foreach (var request in matched.RequestsFor(0))
         {
-            all = Join(all, await throttle.PeekAsync(request).ConfigureAwait(false));
+            all = Join(all, await LookAsync(throttle, request).ConfigureAwait(false));
         }
 
         return all ?? new(0);
@@ -45,10 +46,13 @@ internal static class DescriptorCalls
         foreach (var request in matched.RequestsFor(hits))
         {
             var together = await ReserveAsync(throttle, request).ConfigureAwait(false);
-            foreach (var rule in together.Rules.Where(rule => rule is { Error: null, Rule.Limit.HasBuckets: true } && !(together.IsAllowed && rule.IsAllowed)))
+
+            // The target of an overflow is charged through the rule that names it.
+            var own = together.Rules.Where(rule => rule is { Error: null, Rule.Limit.HasBuckets: true } && !IsTarget(rule, together));
+            foreach (var rule in own.Where(rule => !(together.IsAllowed && rule.IsAllowed)))
             {
                 var named = request with { Rule = rule.Rule.Id };
-                if (!rule.IsAllowed || (await ReserveAsync(throttle, named).ConfigureAwait(false)).Rules is [{ IsAllowed: false }])
+                if (!rule.IsAllowed || (await ReserveAsync(throttle, named).ConfigureAwait(false)).Rules is [{ IsAllowed: false }, ..])
                 {
                     await DrainAsync(throttle, named, rule).ConfigureAwait(false);
                 }
@@ -73,6 +77,32 @@ internal static class DescriptorCalls
         return new(rules, Array.FindIndex(rules, rule => (rule.Rule.Id, rule.Key) == (decisive.Rule?.Id, decisive.Key)), decisive.IsAllowed, 0, decisive.At.UtcTicks);
     }
 
+    private static bool IsTarget(RuleDecision rule, Decision all) => all.Rules.Any(other => other.Rule.Overflow == rule.Rule.Id);
+
+    private static bool IsOverflowing(RuleDecision rule, Attributes attributes) =>
+        rule is { Rule: { Overflow: not null, Mode: RuleMode.Enforce }, Error: null }
+        && rule.Limiter.Remaining < rule.Rule.FindPrice(attributes);
+
+    /// <summary>Returns the state of a request's buckets. The rule that would pay the next hit replaces one that overflows.</summary>
+    private static async ValueTask<Decision> LookAsync(IThrottle throttle, ThrottleRequest look)
+    {
+        var state = await throttle.PeekAsync(look).ConfigureAwait(false);
+        if (!state.IsAllowed || !state.Rules.Any(rule => IsOverflowing(rule, look.Attributes)))
+        {
+            return state;
+        }
+
+        Decision? all = null;
+        foreach (var rule in state.Rules)
+        {
+            var named = look with { Rule = rule.Rule.Id };
+            var next = IsOverflowing(rule, look.Attributes) ? await throttle.PeekAsync(named with { Cost = 1 }).ConfigureAwait(false) : null;
+            all = Join(all, await throttle.PeekAsync(named with { Rule = next?.PaidBy ?? named.Rule }).ConfigureAwait(false));
+        }
+
+        return all!;
+    }
+
     /// <summary>Takes permits. An override can give any key a limit with leases, which a proxy would never end.</summary>
     private static async ValueTask<Decision> ReserveAsync(IThrottle throttle, ThrottleRequest request)
     {
@@ -89,7 +119,8 @@ internal static class DescriptorCalls
     private static async Task DrainAsync(IThrottle throttle, ThrottleRequest used, RuleDecision state)
     {
         var limit = state.Rule.Limit;
-        if (state.Limiter.Remaining == 0 && limit is not (TokenBucketSpec { Debt: > 0 } or CreditsSpec { Debt: > 0 }))
+        var mayOwe = limit is TokenBucketSpec { Debt: > 0 } or CreditsSpec { Debt: > 0 };
+        if (state.Limiter.Remaining == 0 && !mayOwe && state.Rule.Overflow is null)
         {
             return;
         }

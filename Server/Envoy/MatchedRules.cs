@@ -13,6 +13,7 @@ namespace Throttle.Server.Envoy;
 internal sealed class MatchedRules
 {
     private readonly List<Bucket> _buckets = [];
+    private Dictionary<string, long>? _overflowPrices;
     private readonly Attributes _attributes;
     private bool _asksByName;
 
@@ -45,7 +46,9 @@ internal sealed class MatchedRules
     public string? LeasingRule => _buckets.Find(bucket => bucket.IsLeased)?.Rule;
 
     /// <summary>Returns the permits that a hit takes from a rule. A rule with leases takes none.</summary>
-    public long PriceOf(Rule rule) => _buckets.Find(bucket => bucket.Rule == rule.Id) is { IsLeased: false } found ? found.Price : 0;
+    public long PriceOf(Rule rule) => _buckets.Find(bucket => bucket.Rule == rule.Id) is { IsLeased: false } found
+        ? found.Price
+        : _overflowPrices?.GetValueOrDefault(rule.Id) ?? 0;
 
     /// <summary>Returns the requests that ask each bucket once.</summary>
     /// <param name="hits">The hits, 0 or more.</param>
@@ -92,6 +95,7 @@ internal sealed class MatchedRules
             if (!_buckets.Exists(bucket => (bucket.Rule, bucket.Key) == (rule.Id, key)))
             {
                 _buckets.Add(new(rule.Id, key, attributes, rule.CostOf(attributes, 1), rule.Limit is ConcurrencySpec));
+                AddOverflowPrices(set, index, attributes);
             }
         }
         catch (ArgumentException)
@@ -99,6 +103,15 @@ internal sealed class MatchedRules
             // The end user may have chosen the value, and an error would let the request pass.
             _asksByName = true;
             Refusal ??= rule.Mode == RuleMode.Enforce ? new(rule, key, LimiterDecision.TooLarge(0, 0, 0), 0) : null;
+        }
+    }
+
+    private void AddOverflowPrices(RuleSet set, int index, Attributes attributes)
+    {
+        for (var target = set.OverflowOf(index); target >= 0; target = set.OverflowOf(target))
+        {
+            _overflowPrices ??= new(StringComparer.Ordinal);
+            _overflowPrices[set.Rules[target].Id] = set.Rules[target].FindPrice(attributes) ?? 0;
         }
     }
 

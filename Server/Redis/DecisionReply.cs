@@ -29,6 +29,7 @@ internal static class DecisionReply
         var at = decision.IsAllowed && rules.Count > 0 ? decision.At : (DateTimeOffset?)null;
         var retry = Retry(decision.IsAllowed, decision.NeverFits, decision.RetryAfter);
         var rest = new Rest(at, decision.Lease, decision.Hold, decision.Error, Mode: null, decision.Reason, decision.IsRepeated, isUnknown, isUnknown ? id : null);
+        rest = rest with { PaidBy = decision.PaidBy };
         WriteHead(writer, decision.IsAllowed, rest);
         WriteLevel(writer, decision.Rule, decision.Key, decision.Error is null ? (decision.Limit, decision.Remaining) : null);
         WriteTimes(writer, retry, decision.ResetAfter, decision.Delay);
@@ -105,6 +106,7 @@ internal static class DecisionReply
         }
 
         WriteIfAny(writer, "id"u8, rest.Id);
+        WriteIfAny(writer, "paid-by"u8, rest.PaidBy);
     }
 
     private static void WriteIfAny(RespWriter writer, ReadOnlySpan<byte> name, string? value)
@@ -148,7 +150,9 @@ internal static class DecisionReply
     private readonly record struct Rest(
         DateTimeOffset? At, string? Lease, string? Hold, Failure? Error, string? Mode, string? Reason, bool IsRepeated = false, bool IsOutcomeUnknown = false, string? Id = null)
     {
+        public string? PaidBy { get; init; }
+
         public int Count => (At is null ? 0 : 1) + (Lease is null ? 0 : 1) + (Hold is null ? 0 : 1) + (Error is null ? 0 : 1) + (Mode is null ? 0 : 1) + (Reason is null ? 0 : 1)
-            + (IsRepeated ? 1 : 0) + (IsOutcomeUnknown ? 1 : 0) + (Id is null ? 0 : 1);
+            + (IsRepeated ? 1 : 0) + (IsOutcomeUnknown ? 1 : 0) + (Id is null ? 0 : 1) + (PaidBy is null ? 0 : 1);
     }
 }

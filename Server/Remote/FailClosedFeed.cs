@@ -44,7 +44,7 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
 
     private static Wire.FailClosedRules WholeOf(RuleSet set)
     {
-        var needed = set.Rules.Where(rule => FailsClosed(rule) || rule.InsteadOf.Count > 0).ToList();
+        var needed = set.Rules.Where(rule => FailsClosed(rule) || rule.InsteadOf.Count > 0).Select(set.AsMatched).ToList();
         var ids = needed.Select(rule => rule.Id).ToHashSet(StringComparer.Ordinal);
         return Tagged(set, isWhole: true, needed.Select(rule => new Wire.FailClosedRule
         {
@@ -56,7 +56,7 @@ internal sealed class FailClosedFeed(IRules rules, HttpContext context)
     private static Wire.FailClosedRules OutlineOf(RuleSet set)
     {
         var exceptions = set.Rules.SelectMany(rule => rule.InsteadOf, (rule, id) => (rule, id)).ToLookup(pair => pair.id, pair => pair.rule, StringComparer.Ordinal);
-        return Tagged(set, isWhole: false, set.Rules.Where(FailsClosed).Select(rule => new Wire.FailClosedRule
+        return Tagged(set, isWhole: false, set.Rules.Where(FailsClosed).Select(set.AsMatched).Select(rule => new Wire.FailClosedRule
         {
             Rule = rule.Id,
             Terms = RuleTerms.Write(rule),

@@ -31,6 +31,7 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
             Lease = decision.Lease ?? "",
             Hold = decision.Hold ?? "",
             Repeated = decision.IsRepeated,
+            PaidBy = decision.PaidBy ?? "",
             Reason = decision.Reason ?? "",
             ExpiresAt = decision.IsAllowed && decision.ExpiresAt is var expiresAt && expiresAt < NeverExpires ? MessageTime.Write(expiresAt) : null,
         };

@@ -31,6 +31,7 @@ internal static class RuleMessages
             NeverFits = limiter.NeverFits,
             Override = answer.Rule.Override?.Key ?? "",
             Error = answer.Error?.ToString() ?? "",
+            PaidBy = answer.PaidBy ?? "",
             Grant = withGrant ? GrantOf(answer) : null,
         };
     }
@@ -49,7 +50,10 @@ internal static class RuleMessages
         var reset = MessageTime.ReadEnd(answer.ResetAfter);
         return new(rule, answer.Key, answer.NeverFits ? LimiterDecision.TooLarge(answer.Limit, answer.Remaining, reset)
             : answer.Allowed ? LimiterDecision.Allowed(answer.Limit, answer.Remaining, MessageTime.Read(answer.Delay).Ticks, reset, Read(grant))
-            : LimiterDecision.Refused(answer.Limit, answer.Remaining, MessageTime.Read(answer.RetryAfter).Ticks, reset));
+            : LimiterDecision.Refused(answer.Limit, answer.Remaining, MessageTime.Read(answer.RetryAfter).Ticks, reset))
+        {
+            PaidBy = answer.PaidBy.Length > 0 ? answer.PaidBy : null,
+        };
     }
 
     /// <summary>Reads a grant.</summary>

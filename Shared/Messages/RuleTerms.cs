@@ -28,6 +28,8 @@ internal static class RuleTerms
             InsteadOf = [],
             Plans = null,
             Deliver = null,
+            Overflow = null,
+            Prefetch = rule.Overflow is null ? rule.Prefetch : Prefetch.Off,
             Limit = rule.Limit is FairShareSpec shares ? shares with { Weights = [] } : rule.Limit,
         };
 
@@ -42,7 +44,8 @@ internal static class RuleTerms
     {
         // Clients of release 0.2.0 cannot read the field. A condition that no request meets has the same effect.
         var match = rule.OnlyByName ? [Condition.Present("only-by-name")] : rule.Match;
-        return new JsonArray([.. PartsOf(RuleFields.Pack(rule with { Deliver = null, OnlyByName = false, Match = match })), null]).ToJsonString();
+        var shown = rule with { Deliver = null, OnlyByName = false, Overflow = null, Match = match };
+        return new JsonArray([.. PartsOf(RuleFields.Pack(shown)), null]).ToJsonString();
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote. Equal terms are one rule.</summary>

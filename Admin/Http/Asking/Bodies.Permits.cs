@@ -57,6 +57,7 @@ internal static partial class Bodies
     /// <param name="Repeated">True if an earlier request with the same id took the permits; otherwise missing.</param>
     /// <param name="OutcomeUnknown">True if a rule that gave no answer may have taken permits; otherwise missing.</param>
     /// <param name="Id">If the outcome is unknown: the id with which to repeat the request.</param>
+    /// <param name="PaidBy">The rule that has paid because another one overflowed; otherwise missing.</param>
     public sealed record Answer(
         bool Allowed,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Matched,
@@ -77,7 +78,8 @@ internal static partial class Bodies
         IReadOnlyList<RuleAnswer> Rules,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Repeated = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? OutcomeUnknown = null,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Id = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Id = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PaidBy = null);
 
     /// <summary>The decision of one rule.</summary>
     /// <param name="Rule">The rule's id.</param>
@@ -93,6 +95,7 @@ internal static partial class Bodies
     /// <param name="NeverFits">Whether the cost is above the limit.</param>
     /// <param name="Lease">The lease that holds the permits.</param>
     /// <param name="Error">The reason why the rule could not be asked.</param>
+    /// <param name="PaidBy">The rule that has paid because this one overflowed; otherwise missing.</param>
     public sealed record RuleAnswer(
         string Rule,
         string Key,
@@ -106,7 +109,8 @@ internal static partial class Bodies
         decimal Delay,
         bool NeverFits,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Lease,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Error);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Error,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PaidBy = null);
 
     /// <summary>The answer to a faulty request in a batch.</summary>
     /// <param name="Error">The fault of the request.</param>

@@ -71,6 +71,7 @@ public static class DecisionJson
         }
 
         WriteDecisive(writer, decision);
+        WritePayer(writer, decision.PaidBy);
         SecondsJson.Write(writer, "retryAfter"u8, decision.RetryAfter.Ticks);
         SecondsJson.Write(writer, "resetAfter"u8, decision.ResetAfter.Ticks);
         SecondsJson.Write(writer, "delay"u8, decision.Delay.Ticks);
@@ -136,6 +137,7 @@ public static class DecisionJson
         WriteName(writer, rule);
         writer.WriteBoolean("allowed"u8, rule.IsAllowed);
         WriteLevel(writer, rule);
+        WritePayer(writer, rule.PaidBy);
         SecondsJson.Write(writer, "retryAfter"u8, rule.RetryAfter.Ticks);
         SecondsJson.Write(writer, "resetAfter"u8, rule.ResetAfter.Ticks);
         SecondsJson.Write(writer, "delay"u8, rule.Delay.Ticks);
@@ -147,6 +149,14 @@ public static class DecisionJson
 
         WriteError(writer, rule);
         writer.WriteEndObject();
+    }
+
+    private static void WritePayer(Utf8JsonWriter writer, string? payer)
+    {
+        if (payer is not null)
+        {
+            writer.WriteString("paidBy"u8, payer);
+        }
     }
 
     private static void WriteName(Utf8JsonWriter writer, in RuleDecision rule)

@@ -133,6 +133,16 @@ public static class TokenPolicies
         }
     }
 
+    /// <summary>Throws if the removal of a rule would affect a rule for which the caller's token is not valid.</summary>
+    internal static void CheckRemoval(this HttpContext context, RuleSet rules, string ruleId)
+    {
+        if (context.User.Identity is CallerIdentity { Token: { IsLimited: true } token }
+            && token.FaultOfOverflow(rules, ruleId, target: null) is { } fault)
+        {
+            throw new ApiProblemException(NotCovered(token, fault));
+        }
+    }
+
     /// <summary>Throws if the caller's token is only for some rules. Call it where a request concerns no rule that a token could name.</summary>
     internal static void CheckAllRules(this HttpContext context)
     {

@@ -174,6 +174,7 @@ internal sealed partial class RuleEndpoint(
             before =>
             {
                 CheckNoneMatch(context, before, id);
+                context.CheckRemoval(before, id);
                 return before.IndexOf(id) is >= 0 and var index ? before.Rules.RemoveAt(index) : throw NoSuchRule(id);
             },
             context.RequestAborted).ConfigureAwait(false);

@@ -14,6 +14,9 @@ public sealed record AcquireOnceOp(RequestNote Request, long Permits, long MaxWa
     /// <summary>Whether the bucket must remember this call even if it only repeats the request; see <see cref="RequestCalls"/>.</summary>
     internal bool IsWithdrawable { get; init; }
 
+    /// <summary>When to leave the request to the rule's overflow. Only a withdrawable call can ask for that.</summary>
+    internal PassOn PassOn { get; init; }
+
     /// <inheritdoc/>
     public bool IsRepeatable => true;
 
@@ -22,7 +25,7 @@ public sealed record AcquireOnceOp(RequestNote Request, long Permits, long MaxWa
         where TState : struct => bucket.AcquireOnce(this);
 
     /// <summary>A repeated grant must be stored, too, because the first write may have failed.</summary>
-    public OpEffect EffectOf(OnceAnswer result) => result.Decision.IsAllowed ? OpEffect.SaveFirst : OpEffect.None;
+    public OpEffect EffectOf(OnceAnswer result) => result.Decision.IsAllowed || result.IsPassedOn ? OpEffect.SaveFirst : OpEffect.None;
 
     /// <inheritdoc/>
     public long ReturnedBy(OnceAnswer result) => result.Outcome == OnceOutcome.New && Given is null ? -result.Decision.Grant.Permits : 0;

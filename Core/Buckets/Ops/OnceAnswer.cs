@@ -14,4 +14,7 @@ public readonly record struct OnceAnswer(OnceOutcome Outcome, LimiterDecision De
 
     /// <summary>Whether the caller sent its message more than once, so that another copy may still arrive. It does not travel.</summary>
     internal bool WasResent { get; init; }
+
+    /// <inheritdoc cref="RequestEntry.IsPassedOn"/>
+    internal bool IsPassedOn { get; init; }
 }

@@ -18,6 +18,9 @@ internal sealed record RefundOp(Grant Grant, Guid Id, long Call) : IBucketOp<Ref
     /// <summary>The <see cref="LimiterDecision.ResetAfterTicks"/> of the answer with the grant; null if the caller lacks it.</summary>
     public long? ResetAfterTicks { get; init; }
 
+    /// <summary>The most permits to give back, if another rule returns the rest of the refund; otherwise null.</summary>
+    public long? AtMost { get; init; }
+
     /// <summary>Whether the permits came from a balance, which alone never refills; null if that is not known.</summary>
     public bool? IsOfBalance => ResetAfterTicks is null or 0 ? null : ResetAfterTicks == Ticks.Never;
 

@@ -18,4 +18,13 @@ public readonly record struct SettleAnswer(Settlement? Settlement, long Returned
 
     /// <summary>Whether nothing was settled, because the real cost is not given in the terms of the estimate.</summary>
     internal bool IsInWrongTerms { get; init; }
+
+    /// <inheritdoc cref="RequestEntry.IsPassedOn"/>
+    internal bool IsPassedOn { get; init; }
+
+    /// <summary>The <see cref="RequestNote.Id"/>, if a part of the cost is uncharged. The text of a hold does not tell it.</summary>
+    internal Guid Request { get; init; }
+
+    /// <summary>With <see cref="Request"/>: the instant until which the settlement can be repeated, in ticks.</summary>
+    internal long KnownUntil { get; init; }
 }

@@ -113,6 +113,15 @@ public sealed class PackedOperationTests
             $"refund {PackedGrant} -1 -1 6 1 0 0 70",
             (new(OnceOutcome.New, true), "0 1")),
         Of(new PauseOp(50, 6), "pause 50 6", (Allowed, PackedAllowed)),
+        Of(
+            new AcquireOnceOp(Note, 7, 8) { IsWithdrawable = true, PassOn = PassOn.Always },
+            $"once {PackedId} 11 5 1 60 12 7 8 0 0 0 0 1 2",
+            (new(OnceOutcome.New, Refused) { IsPassedOn = true }, $"0 {PackedRefused} 1 0 0 1")),
+        Of(new FindRequestOp(Id, Guid.AllBitsSet), $"request {PackedId} -1 -1", (new(RequestState.Open, Id, 7, true), $"1 0 {PackedId} 7 1")),
+        Of(
+            new ChargeExcessOp(Id, -5, 7, 90),
+            $"excess {PackedId} -5 7 90",
+            (new(null, 0, Allowed) { IsPassedOn = true, Request = Id, KnownUntil = 9 }, $"0 0 {PackedAllowed} 0 0 1 {PackedId} 9")),
     ];
 
     public static TheoryData<string> Forms => [.. Pins.Select(pin => pin.Packed)];

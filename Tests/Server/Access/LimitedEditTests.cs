@@ -11,6 +11,22 @@ public sealed class LimitedEditTests
     private static readonly AccessToken Token = new("a", AccessScopes.Edit, "") { Rules = ["a-*"] };
 
     [Theory]
+    [InlineData(null, "a-wallet", true)]
+    [InlineData(null, "wallet", false)]
+    [InlineData("wallet", "wallet", true)]
+    [InlineData("wallet", null, false)]
+    [InlineData("a-wallet", null, true)]
+    public void Overflow_IntoAnUncoveredRule_NeedsAnAdministrator(string? before, string? after, bool isAllowed)
+    {
+        var quota = LimitBy.FixedWindow("a-quota", 10, "1d", "user") with { Overflow = before };
+        var wallet = LimitBy.Credits("wallet", 10, 0, "user");
+        var rules = new RuleSet([quota, wallet, wallet with { Id = "a-wallet", OnlyByName = true }]);
+
+        Assert.Equal(isAllowed, Token.FaultOfEdit(rules, quota with { Overflow = after }) is null);
+        Assert.Equal(before == "wallet", Token.FindUncovered(rules, Throttle.Core.LeaseText.Format("wallet", "x", Guid.NewGuid())) is null);
+    }
+
+    [Theory]
     [InlineData("match: { team: b }", "match: { team: a }", true)]
     [InlineData("match: { team: b }", "match: { team: [a, b] }", false)]
     [InlineData("match: { team: b }", "match: { team: '*' }", false)]

@@ -20,6 +20,8 @@ public sealed class KuadrantTests : IAsyncLifetime
           - { id: priced, match: { domain: priced }, key: [user], cost: 3, limit: { algorithm: token-bucket, capacity: 12, refill: 12/m } }
           - { id: owing, match: { domain: debt }, key: [user], limit: { algorithm: token-bucket, capacity: 10, refill: 10/m, debt: 20 } }
           - { id: both, match: { domain: debt }, limit: { algorithm: fixed-window, limit: 1000, window: 1d } }
+          - { id: month, match: { domain: paid }, key: [user], overflow: wallet, limit: { algorithm: fixed-window, limit: 10, window: 1d } }
+          - { id: wallet, key: [user], limit: { algorithm: credits, max: 20, initial: 20 } }
         """;
 
     private TestNode? _node;
@@ -35,6 +37,19 @@ public sealed class KuadrantTests : IAsyncLifetime
     {
         _caller!.Dispose();
         await _node!.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(10, 5, 15)]
+    [InlineData(4, 25, 1)]
+    [InlineData(10, 21, 0)]
+    public async Task Report_BeyondAQuota_ChargesItsOverflowOnce(uint first, uint second, long left)
+    {
+        await ReportAsync(first, "paid");
+        await ReportAsync(second, "paid");
+
+        var answer = await _caller!.AskAsync<RateLimitRequest, RateLimitResponse>($"{Service}CheckRateLimit", Request("paid"));
+        Assert.Equal((left > 0 ? Code.Ok : Code.OverLimit, left), (answer.OverallCode, await RemainingOfAsync("wallet")));
     }
 
     [Fact]

@@ -55,6 +55,19 @@ public sealed class QuotaTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.InRange(Envoy.Passed, _allowed * leastPercent / 100, _allowed);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("cost: 7,")]
+    public async Task HeavyUser_WithAnOverflow_GetsTheQuotaAndTheBalance(string fields)
+    {
+        const string Wallet = "{ id: wallet, key: [user], cost: 2, limit: { algorithm: credits, max: 600, initial: 600 } }";
+        await StartAsync($"{RuleOf(Daily, $"{fields} overflow: wallet,")}, {Wallet}");
+
+        await RunAsync(40, step => Offer("heavy", step == 0 ? 1 : 50));
+
+        Assert.Equal(_allowed, Envoy.Passed);
+    }
+
     [Fact]
     public async Task Rule_WithLessBurstThanOneSecond_GivesItsRate()
     {

@@ -1,0 +1,14 @@
+namespace Throttle.Core.Buckets.Ops;
+
+/// <summary>Finds out whether a bucket has paid for a request.</summary>
+/// <param name="Id">See <see cref="RequestNote.Id"/>.</param>
+/// <param name="Receipt">The id of the receipt of its refund; empty for none.</param>
+internal sealed record FindRequestOp(Guid Id, Guid Receipt = default) : IBucketOp<RequestTrace>
+{
+    public bool IsRepeatable => true;
+
+    public RequestTrace Run<TState>(ref BucketRef<TState> bucket)
+        where TState : struct => bucket.Trace(this);
+
+    public OpEffect EffectOf(RequestTrace result) => OpEffect.None;
+}

@@ -1,0 +1,180 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>Finds the payers of one request, for those of its rules that have an <see cref="Rule.Overflow"/>.</summary>
+/// <remarks>
+/// A bucket either grants an id or notes that it has passed it on, in one step. So concurrent repeats all reach the same payer. The
+/// targets are searched for the id first, because a reset, an override or a crash can hide that note.
+/// </remarks>
+internal sealed class OverflowChains
+{
+    private readonly IBuckets _buckets;
+    private readonly MonotonicClock _clock;
+    private readonly BucketRequests _request;
+    private readonly Dictionary<int, OverflowLink> _links = [];
+    private readonly OverflowLink[] _heads;
+    private bool _isLooking;
+
+    public OverflowChains(IBuckets buckets, MonotonicClock clock, BucketRequests request, Func<BucketCall, BucketCall?> overflowOf)
+    {
+        _buckets = buckets;
+        _clock = clock;
+        _request = request;
+        _heads = [.. request.Calls.Where(call => call.MayOverflow).Select(Link)];
+
+        OverflowLink Link(BucketCall call)
+        {
+            if (!_links.TryGetValue(call.Index, out var link))
+            {
+                link = new(call, overflowOf(call) is { } next ? Link(next) : null);
+                _links.Add(call.Index, link);
+            }
+
+            return link;
+        }
+    }
+
+    /// <summary>The first link of each chain.</summary>
+    public IReadOnlyList<OverflowLink> Heads => _heads;
+
+    /// <summary>Gives each chain the answer that it would get, unless it has one. Nothing is taken.</summary>
+    public async Task PeekAsync(CancellationToken cancellationToken)
+    {
+        _isLooking = true;
+        foreach (var head in _heads.Where(head => head.Answer is null))
+        {
+            await AnswerAsync(head, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Takes the permits from one bucket of each chain, until a chain refuses.</summary>
+    /// <returns>Whether all chains have paid. Otherwise, and after an exception, call <see cref="ReturnAsync"/>.</returns>
+    public async Task<bool> TakeAsync(CancellationToken cancellationToken)
+    {
+        if (_request.Once is { } once)
+        {
+            var find = new FindRequestOp(once.Request.Id);
+            await Task.WhenAll(_links.Values.Except(_heads).Select(async target =>
+            {
+                var trace = await _buckets.RunAsync(target.Call.ToBucket(), find, cancellationToken).ConfigureAwait(false);
+                target.IsChosen = trace.Value.IsGranted;
+            })).ConfigureAwait(false);
+        }
+
+        foreach (var head in _heads)
+        {
+            await AnswerAsync(head, cancellationToken).ConfigureAwait(false);
+            if (head.IsRefused)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Gives back all that the request has taken.</summary>
+    public async Task ReturnAsync()
+    {
+        foreach (var head in _heads)
+        {
+            // A target without an answer may have paid. The notes then stay, and lead the repeat to it.
+            if (head.Last.Answer?.Error is not { IsOutcomeUnknown: true })
+            {
+                await ReturnFromAsync(head).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task ReturnFromAsync(OverflowLink first)
+    {
+        foreach (var link in first.Path.Reverse().Where(link => link.IsHeld))
+        {
+            link.IsHeld = false;
+            if (_request.Once is { } once)
+            {
+                await once.WithdrawAsync(link.Call, WithdrawCause.Refused).ConfigureAwait(false);
+            }
+            else
+            {
+                await _buckets.RunAsync(link.Call, ReturnOp.Of(link.Answer!.Value.Value), CancellationToken.None).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Asks a chain without a wait. If all refuse, a caller that may wait asks the bucket that has room first.</summary>
+    private async Task AnswerAsync(OverflowLink head, CancellationToken cancellationToken)
+    {
+        var isPaused = false;
+        for (var link = head; link.Answer is null; link = head.Last)
+        {
+            await AskAsync(link, 0, link.CanPassOn, cancellationToken).ConfigureAwait(false);
+            var answer = link.Answer!.Value;
+            if (link is { IsPassedOn: false, CanPassOn: true } && answer.IsAnswered && answer.Value.Lacks(link.Call.Permits))
+            {
+                isPaused = await PassUnlessPausedAsync(link, cancellationToken).ConfigureAwait(false);
+            }
+            else if (answer.Value.NeverFits)
+            {
+                link.Answer = new(RuleAnswers.WithEndOfBlock(link.Call.Rule, answer.Value, _clock));
+            }
+        }
+
+        var first = head.Decisive;
+        var left = _request.MaxWaitTicks == 0 ? 0 : Ticks.Add(_request.AskedAt, _request.MaxWaitTicks) - _clock.Now;
+        var needed = first.Answer!.Value.Value.RetryAfterTicks;
+        var canReserve = first.Call.Rule.Limit.HasBuckets && !(isPaused && first == head.Last);
+        if (canReserve && needed > 0 && needed <= left)
+        {
+            await ReturnFromAsync(first).ConfigureAwait(false);
+            await AskAsync(first, left, mayPassOn: false, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>Whether the bucket is paused. Its refusal then ends with the pause, after which the request can overflow.</returns>
+    private async Task<bool> PassUnlessPausedAsync(OverflowLink link, CancellationToken cancellationToken)
+    {
+        var pause = await _buckets.RunAsync(link.Call.ToBucket(), PauseOp.Read, cancellationToken).ConfigureAwait(false);
+        var hasBucketDecided = _request.Once is not null && !_isLooking;
+        if (pause.IsGranted() && !hasBucketDecided)
+        {
+            link.IsPassedOn = true;
+            return false;
+        }
+
+        var level = link.Answer!.Value.Value;
+        var ticks = Math.Max(1, pause.Value.RetryAfterTicks);
+        link.Answer = pause.IsAnswered ? new(LimiterDecision.Refused(level.Limit, level.Remaining, ticks, level.ResetAfterTicks)) : pause;
+        return pause.IsAnswered;
+    }
+
+    private async Task AskAsync(OverflowLink link, long maxWaitTicks, bool mayPassOn, CancellationToken cancellationToken)
+    {
+        var call = link.Call;
+        link.IsPassedOn = false;
+        if (_isLooking)
+        {
+            link.Answer = await _buckets.RunAsync(call, new PeekOp(call.Permits, maxWaitTicks), cancellationToken).ConfigureAwait(false);
+        }
+        else if (_request.Once is { } once)
+        {
+            var when = link.IsBeforeChosen ? PassOn.Always : PassOn.IfLacking;
+            var passOn = mayPassOn ? when : PassOn.Never;
+            var (answer, isPassedOn) = await once.AcquireAsync(call, maxWaitTicks, passOn, cancellationToken).ConfigureAwait(false);
+            link.Answer = isPassedOn ? new(answer.Value.AsRefusal(answer.Value)) : answer;
+            link.IsHeld = isPassedOn || answer.IsGranted();
+            link.IsPassedOn = isPassedOn && mayPassOn;
+        }
+        else
+        {
+            var answer = await _buckets.AcquireAsync(call, maxWaitTicks, waitUntilDue: false, cancellationToken).ConfigureAwait(false);
+            link.Answer = answer;
+            link.IsHeld = answer.Value.Grant.Permits > 0;
+        }
+    }
+}
