@@ -23,6 +23,9 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
 
     public Rule[] Rules => Versions[^1];
 
+    /// <summary>The customer with an overflow; null until it has its rules.</summary>
+    public OverflowAccount? Overflow { get; set; }
+
     public List<Sale> Sales { get; } = [];
 
     public IEnumerable<Account> Accounts => _accounts.Values;
@@ -119,6 +122,7 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
     public void Crash()
     {
         _crashedAt = Now;
+        Overflow?.Crash();
         Accounts.ToList().ForEach(account => account.Crash(Now));
         _subscriptions.Values.ToList().ForEach(subscription => subscription.Crash(Now));
     }

@@ -28,6 +28,31 @@ internal sealed class EpisodeWriter(Dice dice, RuleWriter rules, CallWriter call
         _ => [Use(calls.One().Key, dice.OneIn(2))],
     };
 
+    /// <summary>Draws the requests of a customer with an overflow. No edit of the rules may follow.</summary>
+    public IEnumerable<BookStep> WriteOverflow(string key)
+    {
+        yield return new OpenOverflow(key, IsWindow: dice.OneIn(2));
+        for (var i = 0; i < 12; i++)
+        {
+            var step = i % 4 == 0 ? new UseOverflow(OverflowAction.Acquire, dice.OneOf(100, 300, 500, 501, 700)) : AfterOverflow();
+            yield return calls.Troubled(step) with { Caller = dice.Between(0, 3), GivesUp = false };
+            if (dice.OneIn(12))
+            {
+                yield return new Restart(dice.Between(0, 2), IsCrash: dice.OneIn(2));
+            }
+
+            yield return new UseOverflow(OverflowAction.Look);
+        }
+    }
+
+    private UseOverflow AfterOverflow() => dice.Between(0, 6) switch
+    {
+        < 2 => new(OverflowAction.Repeat),
+        < 4 => new(OverflowAction.Settle, dice.OneOf(0, 50, 600, 900, 3000)),
+        < 6 => new(OverflowAction.MakeRoom, dice.OneOf(1, 500)),
+        _ => new(OverflowAction.Refund, dice.OneOf(40, 500, 3000)),
+    };
+
     private Acquire Sale() => new(calls.Anyone(), calls.Cost(), calls.Id());
 
     private BookStep RefundRequest(int back) => calls.Troubled(new RefundRequest(back, dice.OneOf(100, 100, 100, 40, 150), dice.OneIn(4)));

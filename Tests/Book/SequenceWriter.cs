@@ -43,7 +43,7 @@ internal sealed class SequenceWriter
             steps.InsertRange(_dice.Between(0, steps.Count), episodes.Write().Select(step => step with { Caller = _dice.Between(0, 3) }));
         }
 
-        return new(_rules.HasTokenBuckets, first, [.. steps, .. audit]);
+        return new(_rules.HasTokenBuckets, first, [.. steps, .. audit, .. episodes.WriteOverflow(_keys[0])]);
     }
 
     private (int Weight, Func<BookStep> Draw)[] Calls() =>
