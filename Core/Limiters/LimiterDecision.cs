@@ -46,9 +46,12 @@ public readonly record struct LimiterDecision
 
     /// <summary>Explains why waiting does not help.</summary>
     internal string NoWaitHelps => Limit == 0 ? "nothing is allowed"
-        : ResetAfterTicks == Ticks.Never
+        : IsOfBalance
         ? $"{Remaining} of {Limit} left, and nothing comes back by time"
         : $"above its limit of {Limit}";
+
+    /// <summary>Only a balance never refills, or is as new without being full.</summary>
+    private bool IsOfBalance => ResetAfterTicks == Ticks.Never || (ResetAfterTicks == 0 && Remaining < Limit);
 
     private long WaitTicks { get; }
 

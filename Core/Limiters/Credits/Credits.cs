@@ -10,14 +10,14 @@ namespace Throttle.Core.Limiters;
 /// <remarks>
 /// <para>A refusal has no time to retry, because only a credit helps.</para>
 /// <para>Each credit has an id, and a credit whose id the bucket remembers is not added again. A bucket remembers the ids of its latest
-/// <see cref="RememberedIds"/> credits for as long as it exists.</para>
+/// <see cref="RememberedIds"/> credits and debits for as long as it exists.</para>
 /// <para>The maximum only refuses credits. A balance can be above it, after a refund or under a smaller maximum.</para>
 /// <para>Permits are never spent ahead in storage, because a crash must not lose permits that were paid for. So when the bucket is
 /// persisted, every grant waits for storage.</para>
 /// </remarks>
 internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<CreditsState>
 {
-    /// <summary>The number of credit ids that a bucket remembers: 64, with 16 bytes each.</summary>
+    /// <summary>The number of credit and debit ids that a bucket remembers: 64, with 16 bytes each.</summary>
     public const int RememberedIds = 64;
 
     /// <summary>The format of saved states.</summary>
@@ -90,20 +90,24 @@ internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<Credits
             return CreditOutcome.Repeated;
         }
 
+        if (state.Ids?.Contains(OfDebit(hash)) == true)
+        {
+            return CreditOutcome.OtherAmount;
+        }
+
         if (permits > Limit - state.Balance)
         {
             return CreditOutcome.TooMuch;
         }
 
-        // A new array, because copies of the state share the old one.
-        state.Ids = [.. (state.Ids ?? []).TakeLast(RememberedIds - 1), hash];
+        Remember(ref state, hash);
         state.Balance += permits;
         state.Funded = Math.Min(Limits.MaxPermits, state.Funded + permits);
         state.Last = Math.Max(state.Last, now);
         return CreditOutcome.Added;
     }
 
-    /// <summary>Takes permits, unless the state has the id of a credit or the balance would be below the allowed debt.</summary>
+    /// <summary>Takes permits, unless the state has the id or the balance would be below the allowed debt.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The permits or the id are out of range.</exception>
     public CreditOutcome Debit(ref CreditsState state, long permits, string id)
     {
@@ -114,11 +118,17 @@ internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<Credits
             return CreditOutcome.OtherAmount;
         }
 
+        if (state.Ids?.Contains(OfDebit(hash)) == true)
+        {
+            return CreditOutcome.Repeated;
+        }
+
         if (permits > state.Balance + MaxDebt)
         {
             return CreditOutcome.TooMuch;
         }
 
+        Remember(ref state, OfDebit(hash));
         state.Balance -= permits;
         return CreditOutcome.Added;
     }
@@ -188,8 +198,9 @@ internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<Credits
             writer.Add(id);
         }
 
-        // Without a further number, the limit counts as funded.
-        return (state.Funded > Limit ? writer.Add(state.Funded) : writer).ToArray();
+        // Without a further number, the limit counts as funded. Earlier releases read no number below 1.
+        var funded = Math.Max(1, Math.Max(state.Funded, state.Balance));
+        return (funded != Limit ? writer.Add(funded) : writer).ToArray();
     }
 
     /// <inheritdoc/>
@@ -214,6 +225,12 @@ internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<Credits
         reader.End();
         return state;
     }
+
+    // A new array, because copies of the state share the old one.
+    private static void Remember(ref CreditsState state, Guid hash) => state.Ids = [.. (state.Ids ?? []).TakeLast(RememberedIds - 1), hash];
+
+    // Another byte order tells a debit from a credit with the same id.
+    private static Guid OfDebit(Guid hash) => new(hash.ToByteArray(), bigEndian: true);
 
     // Part of a cryptographic hash, so that nobody can find another id with the same hash.
     private static Guid HashOf(string id)

@@ -15,6 +15,6 @@ public record struct CreditsState
     /// <summary>The latest instant that the bucket has seen, in ticks.</summary>
     internal long Last { get; set; }
 
-    /// <summary>The hashes of the latest credit ids, the oldest first; null when there are none. Never changed in place.</summary>
+    /// <summary>The hashes of the latest transfer ids, the oldest first; null when there are none. Never changed in place.</summary>
     internal Guid[]? Ids { get; set; }
 }

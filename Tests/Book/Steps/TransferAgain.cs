@@ -12,8 +12,15 @@ internal sealed record TransferAgain(Customer Customer, int Back, int Factor) : 
 
     public override async Task<bool> RunAsync(BookRun run)
     {
-        if (run.Book.PrepaidLineOf(Customer) is not { } line
-            || Pick(line.Account.Transfers.Where(each => run.Book.Now - each.Value.At < Memory), Back) is not { Key: { } id, Value.Amount: var amount })
+        if (run.Book.PrepaidLineOf(Customer) is not { } line)
+        {
+            return false;
+        }
+
+        // The latest 64 ids are kept for ever, but without their amounts.
+        var isAnyAgeKnown = Math.Abs(Factor) == 1 && line.Account.Transfers.Count <= 64;
+        var known = line.Account.Transfers.Where(each => isAnyAgeKnown || run.Book.Now - each.Value.At < Memory);
+        if (Pick(known, Back) is not { Key: { } id, Value.Amount: var amount })
         {
             return false;
         }

@@ -9,7 +9,7 @@ internal static class FirstFormat
     public static byte[] Save(Bucket bucket)
     {
         var state = bucket is Bucket<CreditsState> credits
-            ? credits.Limiter.Save(credits.State with { Balance = Math.Max(0, credits.State.Balance), Funded = 0 })
+            ? credits.Limiter.Save(credits.State with { Balance = Math.Max(0, credits.State.Balance), Funded = credits.Limiter.Limit })
             : bucket.CopyState().Save();
         if (bucket.Ids is not { } ids || ids.All.OfType<RequestEntry>().Where(request => request.EndsAt > ids.ExpiredUntil).ToArray() is not [_, ..] requests)
         {

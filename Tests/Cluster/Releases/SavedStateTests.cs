@@ -15,6 +15,11 @@ public sealed class SavedStateTests
     public void Restore_StateOfARelease_EqualsTheStateAfterTheSameHistory(string release, string name)
     {
         var live = StateSamples.All[name]();
+        if (live is Bucket<CreditsState> balance && release is "0.1.0" or "0.2.0" or "0.3.0")
+        {
+            // These releases stored the funded amount only above the maximum.
+            balance.State = balance.State with { Funded = Math.Max(balance.State.Funded, balance.Limiter.Limit) };
+        }
 
         var restored = Bucket.Restore(live.Spec, Convert.FromHexString(StatesOf(release)[name]));
 
