@@ -22,7 +22,10 @@ internal static class RuleTable
         {
             var match = targets.Contains(rule.Id) ? ["by overflow or name"] : RuleText.Match(rule);
             table.AddRow(
-                Tables.Text(RuleText.Name(rule)), Lines(match), Tables.Text(RuleText.Key(rule)), Lines(RuleText.Limit(rule).Concat(MoreLines(rule))));
+                Tables.Text(RuleText.Name(rule)),
+                Lines(match),
+                Tables.Text(RuleText.Key(rule)),
+                Lines(RuleText.Limit(rule).Concat(MoreLines(rule))));
         }
 
         return table;

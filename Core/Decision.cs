@@ -149,6 +149,12 @@ public sealed partial class Decision
     /// <summary>Whether an earlier call with the same id was granted, so that this one was not charged again.</summary>
     public bool IsRepeated => _ofId is { IsRepeated: true };
 
+    /// <summary>
+    /// For the answer to a refund: whether its permits came back, now or by the call that it repeats. If the refund concerns balances or
+    /// quotas, only they count. It is false if the request cost nothing, or if its window has closed.
+    /// </summary>
+    public bool IsReturned => _ofId is { IsReturned: true };
+
     /// <summary>The buckets that have granted the request, if it had an id and this process has asked them.</summary>
     internal GrantedCall? Granted => _ofId?.Granted;
 
@@ -158,9 +164,10 @@ public sealed partial class Decision
     /// <summary>Adds what the buckets said about the request's id. Call it before anybody else has the decision.</summary>
     /// <param name="hold">See <see cref="Hold"/>; null if it follows from the id.</param>
     /// <param name="isRepeated">See <see cref="IsRepeated"/>.</param>
-    internal Decision WithAnswerOfId(string? hold, bool isRepeated)
+    /// <param name="isReturned">See <see cref="IsReturned"/>.</param>
+    internal Decision WithAnswerOfId(string? hold, bool isRepeated, bool isReturned = false)
     {
-        _ofId = new(Request, Granted, isRepeated) { Hold = hold };
+        _ofId = new(Request, Granted, isRepeated) { Hold = hold, IsReturned = isReturned };
         return this;
     }
 
@@ -220,5 +227,7 @@ public sealed partial class Decision
     private sealed record AnswerOfId(RequestNote? Request, GrantedCall? Granted, bool IsRepeated)
     {
         public string? Hold { get; set; }
+
+        public bool IsReturned { get; init; }
     }
 }

@@ -34,7 +34,8 @@ public sealed class FakeThrottle(Func<ThrottleRequest, Decision> decide) : IThro
 
     ValueTask<bool> IThrottle.ReturnAsync(Decision decision, CancellationToken cancellationToken) => new(true);
 
-    ValueTask<Decision> IThrottle.ReturnAsync(ThrottleRequest request, DateTimeOffset? at, CancellationToken cancellationToken) => new(Decision.Allowed());
+    ValueTask<Decision> IThrottle.ReturnAsync(ThrottleRequest request, DateTimeOffset? at, CancellationToken cancellationToken) =>
+        new(Decision.Allowed().WithAnswerOfId(null, isRepeated: false, isReturned: true));
 
     ValueTask<IReadOnlyList<SettledRule>> IThrottle.SettleAsync(string hold, long? cost, Attributes attributes, CancellationToken cancellationToken) =>
         new(Array.Empty<SettledRule>());

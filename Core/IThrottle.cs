@@ -81,7 +81,9 @@ public interface IThrottle
     /// <param name="cancellationToken">Stops before anything is returned.</param>
     /// <returns>
     /// The state of each matching rule afterwards. Rules of the algorithm <c>concurrency</c> are left out: end their lease instead.
+    /// <see cref="Decision.IsReturned"/> tells whether the permits came back.
     /// </returns>
+    /// <exception cref="ArgumentException">A rule has an overflow, no bucket knows the request, and it names no rule.</exception>
     ValueTask<Decision> ReturnAsync(
         ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default);
 

@@ -57,7 +57,7 @@ public sealed partial class RemoteThrottle
         }
 
         ForgetRefusals(answer.State.Rules.Append(answer.State.Rule).Where(rule => rule is not null).Select(rule => (rule.Rule, rule.Key)));
-        return AnswerMessages.Read(request with { Id = null }, answer.State);
+        return AnswerMessages.Read(request with { Id = null }, answer.State).WithAnswerOfId(null, answer.State.Repeated, answer.Returned);
     }
 
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client.Rules;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
@@ -9,7 +10,8 @@ using Throttle.Grains.Interfaces.Operations;
 namespace Throttle.Client.Buckets;
 
 /// <summary>Sends operations to the grains of buckets, one message for each. Safe for concurrent use.</summary>
-internal sealed class OpCalls(ClusterRules rules, GrainCalls calls)
+internal sealed class OpCalls(
+    ClusterRules rules, GrainCalls calls, ClusterFormat format, [FromKeyedServices(TimeProviderNames.Grains)] TimeProvider time)
 {
     // Bounds the memory and the messages that an outage causes.
     private const int MaxRepeating = 10_000;
@@ -71,6 +73,11 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls)
     private async ValueTask<Answer<TResult>> SendAsync<TResult>(
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
+        if (op is RefundOp { NamesPayer: true } refund && !format.Has(ClusterFormat.DeliveryFields))
+        {
+            op = (IBucketOp<TResult>)(object)refund.InThirdFormat(time.GetUtcNow().UtcTicks);
+        }
+
         var (messages, repeat) = (0, op.IsRepeatable ? CallRepeat.Always : CallRepeat.Never);
         var (reply, error) = await calls.CallAsync(bucket, call.Rule.Id, OpWire.From(op), AttemptAsync, repeat, cancellationToken).ConfigureAwait(false);
         Notice(call, reply.RulesVersion);

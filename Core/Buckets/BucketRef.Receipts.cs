@@ -16,23 +16,28 @@ public ref partial struct BucketRef<TState>
         var (known, request) = (FindReceipt(op.Id), FindRequest(op.Request));
         if (known is not null && !IsChargedAgain(request, known, op))
         {
-            return new(known.Amount != op.Grant.Permits ? OnceOutcome.OtherRequest : known.IsOf(op.Call) ? OnceOutcome.New : OnceOutcome.Repeated, false);
+            var repeat = known.IsOf(op.Call) ? OnceOutcome.New : OnceOutcome.Repeated;
+            return new(known.Amount == op.Grant.Permits ? repeat : OnceOutcome.OtherRequest, false) { WasReturned = !known.IsEmpty };
         }
 
         var deadline = DeadlineOf(op);
         var lacksRequest = op.NeedsRequest && request?.State != RequestState.Open;
-        if (lacksRequest || Now >= deadline)
+        var lacksPayer = request is null && op.Payer is RefundPayer.Nobody or RefundPayer.InDoubt;
+        if (lacksRequest || lacksPayer || Now >= deadline)
         {
             return new(OnceOutcome.New, false);
         }
 
-        var isToBalance = request?.IsOfBalance ?? op.IsOfBalance ?? IsBalance;
+        var isToBalance = request?.IsOfBalance ?? IsOfBalance(op) ?? IsBalance;
+        deadline ??= isToBalance ? null : EndOfQuotaReceipt();
         var before = LevelOf(isToBalance);
         var result = isToBalance ? RefundBalance(op, request, out var undo) : RefundQuotas(op, request, out undo);
         Undo = new UndoOp.WithEntries(undo, [known, request]);
         if (op.Id != default)
         {
-            KeepReceipt(op.Id, ReceiptKind.Refund, op.Grant.Permits, op.Call, before, isToBalance, deadline);
+            var receipt = ReceiptOf(op.Id, ReceiptKind.Refund, op.Grant.Permits, op.Call, before, isToBalance);
+            var grantedAt = op.IsDated ? op.Grant.ValidAt : 0;
+            Remember(receipt with { EndsAt = deadline ?? receipt.EndsAt, IsEmpty = !result.IsReturned, GrantedAt = grantedAt });
             if (FindRequest(op.Request) is { } refunded)
             {
                 Remember(refunded with { IsRefunded = true });
@@ -62,6 +67,9 @@ public ref partial struct BucketRef<TState>
 
         return (wasUsed, false);
     }
+
+    /// <summary>Whether the balance is as new. No grant of it can be open then, except one from before a reset or an erasure.</summary>
+    internal readonly bool IsBalanceNew() => ReadBalance() is { } balance && balance.Limiter.IsFresh(balance.State, Now);
 
     internal readonly ReceiptEntry? FindReceipt(Guid id) => _ledger?.Ids?.Find(id) as ReceiptEntry;
 
@@ -105,9 +113,23 @@ public ref partial struct BucketRef<TState>
 
     /// <summary>Whether a request was charged anew after the refund of a receipt, so that a later call with that id is a new refund.</summary>
     /// <remarks>A cancelled request has nothing to refund, so a call with the receipt's amount more likely repeats the earlier refund.</remarks>
-    private static bool IsChargedAgain(RequestEntry? request, ReceiptEntry refund, RefundOp op) =>
-        request is { IsRefunded: false, Grant.Permits: > 0 } && (request.State != RequestState.Cancelled || refund.Amount != op.Grant.Permits)
-        && refund.Effect.At <= request.Grant.ValidAt && !RequestNote.IsSameOrAfter(refund.Call, op.Call);
+    private readonly bool IsChargedAgain(RequestEntry? request, ReceiptEntry refund, RefundOp op)
+    {
+        if (RequestNote.IsSameOrAfter(refund.Call, op.Call))
+        {
+            return false;
+        }
+
+        var named = op.Grant.ValidAt;
+        if (request is null)
+        {
+            return op.IsDated && refund.Precedes(named) && named <= Now;
+        }
+
+        var namesEarlierRequest = op.IsDated && !refund.Precedes(named) && named < request.Grant.ValidAt;
+        return request is { IsRefunded: false, Grant.Permits: > 0 } && !namesEarlierRequest && refund.Effect.At <= request.Grant.ValidAt
+            && (request.State != RequestState.Cancelled || refund.Amount != op.Grant.Permits || (op.IsDated && refund.Precedes(named)));
+    }
 
     /// <summary>
     /// Returns the instant from which the grant of a known answer stays spent; null for any other refund. Its receipt lasts just as long,
@@ -120,8 +142,40 @@ public ref partial struct BucketRef<TState>
         { } ticks => Ticks.Add(op.Grant.ValidAt, Math.Max(ticks, TimeSpan.TicksPerMinute)),
     };
 
+    /// <summary>Whether an unknown request was paid from the balance; null if the present limit paid.</summary>
+    private readonly bool? IsOfBalance(RefundOp op) => op.Payer switch
+    {
+        RefundPayer.Balance => true,
+        RefundPayer.Quota or RefundPayer.ClosedWindow => false,
+        RefundPayer.LastPlan when Context.Plan is { HasBuckets: true } plan => plan is CreditsSpec,
+
+        // Clients of earlier releases name only the plan.
+        _ when Context is { HasOverride: false, Plan: { HasBuckets: true } plan } && !IsLeased => op.IsOfBalance ?? plan is CreditsSpec,
+        _ => op.IsOfBalance,
+    };
+
+    /// <summary>A repeat of a refund would pay again for as long as a quota counts the present use.</summary>
+    private readonly long EndOfQuotaReceipt()
+    {
+        var resting = _ledger?.Resting?.All.Max(limit => limit.Bucket.IsBalance ? null : (long?)limit.Until) ?? 0;
+        var counted = Math.Max(resting - Now, CountsUse ? Peek(0).ResetAfterTicks : 0);
+        return Ticks.Add(Now, Math.Clamp(counted, Ticks.PerDay, BalanceReceiptTicks));
+    }
+
     private RefundResult RefundBalance(RefundOp op, RequestEntry? request, out UndoOp undo)
     {
+        // As with a credit, the plan of the refund gives the numbers, and the key need not have a balance yet.
+        if (request is null && op.ResetAfterTicks is null && BalanceUnderPlan() is { } planned)
+        {
+            var raised = planned.State;
+            var isReturned = planned.Limiter.Return(ref raised, op.Grant, Now);
+            Credits.MarkUsed(ref raised);
+            RestUnderPlan();
+            WriteBalance(raised);
+            undo = new UndoOp.OfBalance(op.Id, raised.Balance - planned.State.Balance, planned.State.Ids);
+            return new(OnceOutcome.New, isReturned);
+        }
+
         var before = ReadBalance()?.State ?? default;
         var result = GiveBack(op, request);
         undo = new UndoOp.OfBalance(op.Id, (Balance ?? 0) - before.Balance, before.Ids);
@@ -149,9 +203,14 @@ public ref partial struct BucketRef<TState>
 
     private RefundResult GiveBack(RefundOp op, RequestEntry? request)
     {
+        if (request is null && op.Payer == RefundPayer.ClosedWindow)
+        {
+            return new(OnceOutcome.New, ReturnOfClosedWindow(op.Grant));
+        }
+
         if (request is null)
         {
-            var isReturned = op.IsOfBalance is { } isOfBalance ? Return(op.Grant, isOfBalance) : Return(op.Grant);
+            var isReturned = IsOfBalance(op) is { } isOfBalance ? Return(op.Grant, isOfBalance) : Return(op.Grant);
             return new(OnceOutcome.New, isReturned);
         }
 
@@ -160,12 +219,17 @@ public ref partial struct BucketRef<TState>
     }
 
     /// <summary>Returns the balance, or the permits that the present limit has left.</summary>
-    private readonly long LevelOf(bool isBalance) => isBalance ? Balance ?? 0 : Peek(0).Remaining;
+    private readonly long LevelOf(bool isBalance) => isBalance ? Balance ?? BalanceUnderPlan()?.State.Balance ?? 0 : Peek(0).Remaining;
 
-    private ReceiptEntry KeepReceipt(Guid id, ReceiptKind kind, long amount, long call, long before, bool isOfBalance, long? until = null)
+    private readonly ReceiptEntry ReceiptOf(Guid id, ReceiptKind kind, long amount, long call, long before, bool isOfBalance)
     {
-        var endsAt = until ?? Ticks.Add(Now, isOfBalance ? BalanceReceiptTicks : Ticks.PerDay);
-        var receipt = new ReceiptEntry(id, endsAt, kind, amount, call, new(Now, before, LevelOf(isOfBalance)));
+        var endsAt = Ticks.Add(Now, isOfBalance ? BalanceReceiptTicks : Ticks.PerDay);
+        return new(id, endsAt, kind, amount, call, new(Now, before, LevelOf(isOfBalance)));
+    }
+
+    private ReceiptEntry KeepReceipt(Guid id, ReceiptKind kind, long amount, long call, long before, bool isOfBalance)
+    {
+        var receipt = ReceiptOf(id, kind, amount, call, before, isOfBalance);
         Remember(receipt);
         return receipt;
     }

@@ -188,8 +188,8 @@ public ref partial struct BucketRef<TState>
         Calls = new(request.Call),
         Grant = decision.Grant,
 
-        // A level takes permits back at any time, so a hold that returns them costs nothing afterwards.
-        CountsUntil = request.ReturnsAtEnd && HasLevel ? Ticks.Never : Ticks.Add(Now, decision.ResetAfterTicks),
+        // A level takes permits back at any time.
+        CountsUntil = HasLevel ? Ticks.Never : Ticks.Add(Now, decision.ResetAfterTicks),
         GraceTicks = request.IsHold ? Ticks.PerDay : IsBalance || IsLeased ? RequestId.MaxLifetime.Ticks : 0,
         ReturnsAtEnd = request.ReturnsAtEnd,
         IsHold = request.IsHold,
@@ -332,6 +332,12 @@ public ref partial struct BucketRef<TState>
         if (request.IsOfBalance)
         {
             return ReturnToBalance(unused, isProven: true);
+        }
+
+        // The permits came from a window that has closed, and the key has had another limit since.
+        if (Now >= request.CountsUntil && (HasLevel || _ledger?.Resting is not null))
+        {
+            return ReturnOfClosedWindow(unused);
         }
 
         // A reservation is returned as a whole, so that waiting callers move up. A level may owe permits to others, which must not stop the refund.

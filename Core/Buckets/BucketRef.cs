@@ -135,14 +135,25 @@ public ref partial struct BucketRef<TState>
         }
     }
 
-    private readonly bool ReturnToResting(in Grant grant)
+    private readonly bool ReturnToResting(in Grant grant, Predicate<RestingLimit>? isMeant = null)
     {
         if (!Unsafe.IsNullRef(ref _log))
         {
             _log.Remove(grant, _shared.Calendar);
         }
 
-        return _ledger?.Resting?.Return(grant, Now) == true;
+        return _ledger?.Resting?.Return(grant, Now, isMeant) == true;
+    }
+
+    /// <summary>
+    /// Returns the grant of a window that has closed. A longer window knows whether it counts the permits. A level would take any, so it
+    /// gets them only if it already rested when they were granted.
+    /// </summary>
+    private bool ReturnOfClosedWindow(Grant grant)
+    {
+        bool MayCount(RestingLimit limit) => limit.Since <= grant.ValidAt || limit.Bucket.Spec.SteadyRates is [];
+        var isReturned = ReturnToResting(grant, MayCount);
+        return (CountsUse && !HasLevel && ReturnToLimiter(grant)) || isReturned;
     }
 
     /// <summary>Counts a grant beside the present limit; see <see cref="KeyLimit.CountsUse"/>.</summary>

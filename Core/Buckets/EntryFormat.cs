@@ -123,8 +123,17 @@ internal static class EntryFormat
             request.CountsUntil,
             request.HasEnded ? request.Settlement : null);
 
-        public static Columns Of(ReceiptEntry receipt) =>
-            new(receipt.Id, receipt.Call, receipt.Amount, (long)receipt.Kind, false, new(0, receipt.Effect.At), receipt.EndsAt, 0, null);
+        // Earlier releases ignore the two named columns of a receipt.
+        public static Columns Of(ReceiptEntry receipt) => new(
+            receipt.Id,
+            receipt.Call,
+            receipt.Amount,
+            (long)receipt.Kind,
+            ReturnsAtEnd: receipt.IsEmpty,
+            new(0, receipt.Effect.At),
+            receipt.EndsAt,
+            CountsUntil: receipt.GrantedAt,
+            null);
 
         public static Columns Read(ref StateReader reader)
         {
@@ -142,6 +151,10 @@ internal static class EntryFormat
 
         public ReceiptEntry ToReceipt(long before, long after) => Units <= (long)ReceiptKind.Refund
             ? new(Id, EndsAt, (ReceiptKind)Units, Content, Call, new(Grant.ValidAt, before, after))
+            {
+                IsEmpty = ReturnsAtEnd,
+                GrantedAt = CountsUntil,
+            }
             : throw new FormatException($"The saved state has a receipt of the unknown kind {Units}.");
 
         public RequestEntry ToRequest(Marks marks, long graceTicks, Guid secret) => new(Id, EndsAt)

@@ -10,4 +10,7 @@ internal readonly record struct OpContext(bool IsOutOfIds, LimiterSpec? Plan = n
 {
     /// <summary>The caller whose plan the bucket follows, see <see cref="Rules.CallerText"/>; null if there is none.</summary>
     public string? LastCaller { get; init; }
+
+    /// <summary>Whether the key has an override; null if the owner does not tell.</summary>
+    public bool? HasOverride { get; init; }
 }

@@ -9,6 +9,15 @@ namespace Throttle.Core.Buckets;
 /// <param name="Effect">The instant of the change, and the permits before and after it.</param>
 internal sealed record ReceiptEntry(Guid Id, long EndsAt, ReceiptKind Kind, long Amount, long Call, Receipt Effect) : LedgerEntry(Id, EndsAt)
 {
+    /// <summary>Whether this is a refund that gave nothing back.</summary>
+    public bool IsEmpty { get; init; }
+
+    /// <summary>The instant of the grant that a refund has named, in ticks; 0 for none.</summary>
+    public long GrantedAt { get; init; }
+
+    /// <summary>Whether a grant at this instant is too late to be the one that was refunded.</summary>
+    public bool Precedes(long grantedAt) => grantedAt > Math.Max(Effect.At, GrantedAt);
+
     /// <summary>Whether this very call made the change. Its message has then only arrived twice.</summary>
     public bool IsOf(long call) => call != 0 && Call == call;
 }

@@ -85,6 +85,19 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         return _bySecret.GetValueOrDefault(secret);
     }
 
+    /// <summary>Returns only the receipts of refunds, whose repeats must not pay into a new count; null if there are none.</summary>
+    public RememberedIds? CopyRefunds()
+    {
+        RememberedIds? copy = null;
+        foreach (var receipt in All.Where(entry => entry is ReceiptEntry { Kind: ReceiptKind.Refund }))
+        {
+            copy ??= new();
+            copy.Set(receipt);
+        }
+
+        return copy;
+    }
+
     /// <summary>Whether this is the latest form of an entry that is still remembered.</summary>
     public bool IsPresent(LedgerEntry entry) => ReferenceEquals(Find(entry.Id), entry);
 

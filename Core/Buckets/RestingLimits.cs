@@ -78,10 +78,10 @@ internal sealed class RestingLimits
 
     /// <summary>Returns a grant to every quota that has counted it.</summary>
     /// <returns>Whether there was one.</returns>
-    public bool Return(in Grant grant, long now)
+    public bool Return(in Grant grant, long now, Predicate<RestingLimit>? isMeant = null)
     {
         var isReturned = false;
-        foreach (var limit in _all.Where(limit => !limit.Bucket.IsBalance))
+        foreach (var limit in _all.Where(limit => !limit.Bucket.IsBalance && isMeant?.Invoke(limit) != false))
         {
             limit.Charge(0, now);
             var meanwhile = grant.ValidAt >= limit.Since ? Math.Min(limit.Owed, grant.Permits) : 0;

@@ -48,7 +48,8 @@ internal sealed class ExcessCharges(IBuckets buckets, KeyOverrides overrides, Mo
 
     private static SettledRule WithoutExcess(SettledRule rule) => rule with { Settlement = rule.Settlement!.Value with { Uncharged = 0 } };
 
-    private async Task ChargeChainAsync(List<SettledRule> settled, Excess excess, Attributes attributes, CancellationToken cancellationToken)
+    private async Task ChargeChainAsync(
+        List<SettledRule> settled, Excess excess, Attributes attributes, CancellationToken cancellationToken)
     {
         var (set, first, key, _) = excess.Call;
         var place = excess.Place;

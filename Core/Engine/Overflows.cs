@@ -84,7 +84,8 @@ internal sealed class Overflows(
     private static BucketRequests OthersOf(BucketRequests all) =>
         all.Only(all.Where(i => !all.Calls[i].MayOverflow)) with { WaitUntilDue = false };
 
-    private static IEnumerable<Entry> EntriesOf(BucketRequests all) => all.Calls.Zip(all.Answers, (call, answer) => new Entry(call, answer));
+    private static IEnumerable<Entry> EntriesOf(BucketRequests all) =>
+        all.Calls.Zip(all.Answers, (call, answer) => new Entry(call, answer));
 
     private static Entry EntryOf(OverflowLink link) => new(link.Call, link.Answer!.Value);
 

@@ -69,12 +69,22 @@ public sealed partial class ThrottleEngine
     {
         cancellationToken.ThrowIfCancellationRequested();
         request.Id?.Check();
-        var (asked, answers, isRepeated) = (new List<BucketCall>(), new List<Answer<LimiterDecision>>(), (bool?)null);
-        foreach (var part in await FindPayersAsync(request, at, cancellationToken).ConfigureAwait(false))
+        var asked = new List<BucketCall>();
+        var answers = new List<Answer<LimiterDecision>>();
+        var results = new List<(BucketCall Call, RefundResult Result)>();
+        var parts = await FindPayersAsync(request, at, cancellationToken).ConfigureAwait(false);
+
+        // A bucket that may refuse the refund comes first, so that no other has paid by then.
+        var refunds = new Answer<RefundResult>[parts.Count];
+        foreach (var (i, part) in parts.Index().OrderBy(one => one.Item.Op.Payer != RefundPayer.InDoubt))
         {
-            var call = CallToRefund(part.Call, request, at);
-            var refund = await RefundAsync(request, part with { Call = call }, cancellationToken).ConfigureAwait(false);
-            isRepeated = call.Rule.Limit.HasBuckets ? refund.Value && isRepeated != false : isRepeated;
+            refunds[i] = await RefundAsync(request, part, cancellationToken).ConfigureAwait(false);
+        }
+
+        foreach (var (part, refund) in parts.Zip(refunds))
+        {
+            var call = part.Call.Override is { Limit: BlockSpec } ? part.Call.ToBucket().By(part.Call.Caller) : part.Call;
+            results.Add((call, refund.Value));
             var level = refund.IsAnswered ? await _buckets.RunAsync(call, new PeekOp(0), cancellationToken).ConfigureAwait(false) : refund.Without<LimiterDecision>();
             var shown = level.IsStale ? await ShowAsync(call.Rule.Id, call.Key, cancellationToken).ConfigureAwait(false) : (call, level);
             if (shown is var (present, answer))
@@ -84,7 +94,19 @@ public sealed partial class ThrottleEngine
             }
         }
 
-        return _decisions.Combine([.. asked], [.. answers]).WithAnswerOfId(null, isRepeated == true);
+        var isRepeated = results.Exists(one => one.Result.Outcome == OnceOutcome.Repeated)
+            && results.TrueForAll(one => one.Result.Outcome == OnceOutcome.Repeated || !one.Result.HasPaid)
+            && Array.TrueForAll(refunds, refund => refund.Error is null);
+        return _decisions.Combine([.. asked], [.. answers]).WithAnswerOfId(null, isRepeated, HasPaid(results));
+    }
+
+    /// <summary>Whether a refund has paid. A rate or a shadow rule must not hide that a balance or a quota took nothing back.</summary>
+    private static bool HasPaid(List<(BucketCall Call, RefundResult Result)> results)
+    {
+        var ranks = results.GroupBy(one => (one.Call.Rule.Mode == RuleMode.Enforce, IsLasting(one.Call)));
+        return ranks.MaxBy(rank => rank.Key)?.Any(one => one.Result.HasPaid) == true;
+
+        static bool IsLasting(BucketCall call) => call.Set.Rules[call.Index].AllLimits.Append(call.Rule.Limit).Any(RefundPayers.IsLasting);
     }
 
     /// <summary>Finds all buckets of a refund before the first one pays.</summary>
@@ -95,62 +117,59 @@ public sealed partial class ThrottleEngine
         var receipt = id is { IsOfRefund: true } ? RequestNote.ReceiptId("refund", id.Text) : default;
         var requestId = id is null ? default : RequestNote.IdOf(id.Text);
         var parts = new List<RefundPart>();
-        foreach (var call in _matcher.Match(_rules.Current, request).Where(call => call.Rule.Limit is not ConcurrencySpec))
+        foreach (var call in _matcher.Match(_rules.Current, request))
         {
-            var part = new RefundPart(call, new(new(call.Permits, validAt), receipt, RequestNote.NextCall()) { Request = requestId });
+            var op = new RefundOp(new(call.Permits, validAt), receipt, RequestNote.NextCall()) { Request = requestId };
+            var part = new RefundPart(call, op with { IsDated = at is not null });
             parts.AddRange(call.Rule.Overflow is null
                 ? [part]
                 : await _overflowRefunds.FindAsync(request, part, cancellationToken).ConfigureAwait(false));
         }
 
         // Rules can share a target.
-        var byRule = parts.GroupBy(part => part.Call.Index);
-        return [.. byRule.Select(same => same.First() with { PassedOnBy = [.. same.SelectMany(part => part.PassedOnBy)] })];
-    }
-
-    /// <summary>Leads a refund past an override without buckets, if the permits were taken before it. A blocked key cannot have taken others.</summary>
-    private static BucketCall CallToRefund(in BucketCall call, in ThrottleRequest request, DateTimeOffset? at)
-    {
-        if (call.Override is not { Limit.HasBuckets: false } own)
-        {
-            return call;
-        }
-
-        var resting = new BucketCall(call.Set, call.Index, call.Key, call.Permits).By(call.Caller);
-        return own.Limit is BlockSpec ? resting
-            : request.Key is not null && at is null && resting.Rule.Limit is CreditsSpec ? throw new ArgumentException(
-                $"The key has no limit under rule '{call.Rule.Id}' at the moment, so its requests cost nothing. Use a credit to add to its balance.", nameof(request))
-            : call;
+        return
+        [
+            .. from same in parts.GroupBy(part => part.Call.Index)
+               let part = same.First()
+               let payer = new RefundPayers(request, part.Call, _rules.Overrides, _clock.Now).Find(part.Op)
+               where part.Call.Rule.Limit is not ConcurrencySpec || payer is not (RefundPayer.Present or RefundPayer.Nobody)
+               select part with { Op = part.Op with { Payer = payer }, PassedOnBy = [.. same.SelectMany(one => one.PassedOnBy)] },
+        ];
     }
 
     /// <summary>Gives the permits of a request back to one bucket.</summary>
-    /// <returns>Whether the bucket had done that before.</returns>
-    private async ValueTask<Answer<bool>> RefundAsync(ThrottleRequest request, RefundPart part, CancellationToken cancellationToken)
+    private async ValueTask<Answer<RefundResult>> RefundAsync(ThrottleRequest request, RefundPart part, CancellationToken cancellationToken)
     {
         var (call, op) = part;
         if (part.Error is { } error)
         {
-            return Answer<bool>.Failed(error);
+            return Answer<RefundResult>.Failed(error);
         }
 
-        if (request.Key is not null && await CheckKeyAsync(call, call.Key, cancellationToken).ConfigureAwait(false) is { IsAnswered: false } unanswered)
+        if (request.Key is not null
+            && await CheckKeyAsync(call, call.Key, cancellationToken).ConfigureAwait(false) is { IsAnswered: false } unanswered)
         {
-            return unanswered.Without<bool>();
+            return unanswered.Without<RefundResult>();
         }
 
-        var refund = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        var refund = await _buckets.RunAsync(part.ToBucket(), op, cancellationToken).ConfigureAwait(false);
         if (refund.Value.Outcome == OnceOutcome.OtherRequest)
         {
             throw new ArgumentException("The id was used for a refund of another amount. Use a new id for each refund.", nameof(request));
         }
 
-        Count(call, op.ReturnedBy(refund.Value));
-        if (refund.IsAnswered && await _overflowRefunds.FreeIdAsync(part, cancellationToken).ConfigureAwait(false) is { } failure)
+        if (op.Payer == RefundPayer.InDoubt && refund is { IsAnswered: true, Value.IsKnown: false })
         {
-            return Answer<bool>.Failed(failure);
+            var advice = op.IsDated ? "at about that time. Use" : "before. Send the 'at' of the request's answer, or use";
+            throw new ArgumentException(
+                $"Rule '{call.Rule.Id}' does not know the request, and the key had another kind of limit {advice} a credit for a balance.",
+                nameof(request));
         }
 
-        return refund.IsAnswered ? new(refund.Value.Outcome == OnceOutcome.Repeated) : refund.Without<bool>();
+        Count(call, op.ReturnedBy(refund.Value));
+        return refund.IsAnswered && await _overflowRefunds.FreeIdAsync(part, cancellationToken).ConfigureAwait(false) is { } failure
+            ? Answer<RefundResult>.Failed(failure)
+            : refund;
     }
 
     /// <summary>Returns a grant, or cancels the request that has it. Leases are not counted, because they always come back.</summary>
@@ -185,27 +204,15 @@ public sealed partial class ThrottleEngine
         List<ExcessCharges.Excess>? excess = null;
         foreach (var (call, op) in Price(hold, cost, attributes))
         {
-            var answer = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
-            if (answer is { Error: null, Value.Settlement: null } && call.IsToResting)
+            var answer = await SettleAsync(call, op, cancellationToken).ConfigureAwait(false);
+            if (answer.Value.IsPassedOn || (answer is { Error: null, Value.Settlement: null } && call.IsToResting))
             {
                 continue;
-            }
-
-            if (answer is { Error: null, Value: { Settlement: null, IsInWrongTerms: false } } && call.Rule.Limit is QueueSpec or { HasBuckets: false }
-                && op.Id != GrantedCall.NothingHeld)
-            {
-                var resting = await _buckets.RunAsync(BucketCall.ToResting(call.Set, call.Rule, call.Key), op, cancellationToken).ConfigureAwait(false);
-                answer = resting.IsStale ? answer : resting;
             }
 
             if (answer.Value.IsInWrongTerms)
             {
                 throw WrongTerms(call.Rule, nameof(attributes));
-            }
-
-            if (answer.Value.IsPassedOn)
-            {
-                continue;
             }
 
             if (call.MayOverflow && answer.Value.Settlement is { Uncharged: > 0 })
@@ -224,6 +231,21 @@ public sealed partial class ThrottleEngine
         }
 
         return settled;
+    }
+
+    /// <summary>Settles a hold in one bucket. If its rule has no such buckets any more, the hold may rest.</summary>
+    private async ValueTask<Answer<SettleAnswer>> SettleAsync(BucketCall call, SettleOp op, CancellationToken cancellationToken)
+    {
+        var answer = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        var mayRest = call is { IsToResting: false, Rule.Limit: QueueSpec or { HasBuckets: false } } && op.Id != GrantedCall.NothingHeld;
+        if (!mayRest || answer is not { Error: null, Value: { Settlement: null, IsInWrongTerms: false } })
+        {
+            return answer;
+        }
+
+        var toResting = BucketCall.ToResting(call.Set, call.Rule, call.Key);
+        var resting = await _buckets.RunAsync(toResting, op, cancellationToken).ConfigureAwait(false);
+        return resting.IsStale ? answer : resting;
     }
 
     /// <summary>Computes all prices before any bucket is asked, so that a wrong attribute changes nothing.</summary>

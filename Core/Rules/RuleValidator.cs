@@ -40,15 +40,7 @@ public static class RuleValidator
         new ReplacementCheck(rules, firstPlaces, (i, field, message) => faults.Add(Fault(rules[i], i, field, message))).Run();
         foreach (var i in validAlone)
         {
-            if (CountedRules.FaultOf(rules[i], rules, firstPlaces) is { } fault)
-            {
-                faults.Add(Fault(rules[i], i, CountedRules.Field, fault));
-            }
-
-            if (OverflowRules.FaultOf(rules[i], rules, firstPlaces) is { } ofOverflow)
-            {
-                faults.Add(Fault(rules[i], i, OverflowRules.Field, ofOverflow));
-            }
+            CheckNamedRules(rules, i, firstPlaces, faults);
         }
 
         return faults;
@@ -73,6 +65,20 @@ public static class RuleValidator
                 faults.Add(Fault(
                     rules[i], i, "buckets", $"buckets is '{ShownText.Of(buckets)}', which rules[{owners[buckets]}] has as its id or its buckets; two rules cannot share the name"));
             }
+        }
+    }
+
+    private static void CheckNamedRules(IReadOnlyList<Rule> rules, int index, Dictionary<string, int> places, List<RuleFault> faults)
+    {
+        var rule = rules[index];
+        if (CountedRules.FaultOf(rule, rules, places) is { } ofQueue)
+        {
+            faults.Add(Fault(rule, index, CountedRules.Field, ofQueue));
+        }
+
+        if (OverflowRules.FaultOf(rule, rules, places) is { } ofOverflow)
+        {
+            faults.Add(Fault(rule, index, OverflowRules.Field, ofOverflow));
         }
     }
 

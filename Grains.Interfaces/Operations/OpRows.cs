@@ -155,7 +155,7 @@ internal static class OpRows
             },
             static pack => pack.More(new RefundOp(pack.Grant(), pack.Guid(), pack.Number())),
             static (refund, pack) => pack.Add((long)refund.Outcome, refund.IsReturned ? 1 : 0).AddMore(refund),
-            static pack => new((OnceOutcome)pack.Number(), pack.Flag(), pack.TryNumber(out var permits) ? permits : null)),
+            static pack => pack.More(new RefundResult((OnceOutcome)pack.Number(), pack.Flag()))),
         new OpRow<ResetOnceOp, (bool WasUsed, bool IsRepeated)>(
             "reset-once",
             static (op, pack) => pack.AddId(op.Id, op.Call),

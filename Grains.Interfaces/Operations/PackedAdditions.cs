@@ -119,15 +119,17 @@ internal static class PackedAdditions
 
     public static void AddMore(this PackWriter pack, RefundOp op)
     {
-        if (op.Request != default || op.ResetAfterTicks is not null)
+        if (op.Request != default || op.ResetAfterTicks is not null || op.NamesPayer)
         {
             pack.Add(true).Add(op.Request);
         }
 
-        if (op.AtMost is not null)
+        if (op.NamesPayer)
         {
             pack.Add(op.ResetAfterTicks ?? NoTicks);
             pack.AddOptional(op.AtMost);
+            pack.Add((long)op.Payer);
+            pack.Add(op.IsDated);
         }
         else if (op.ResetAfterTicks is { } ticks)
         {
@@ -144,15 +146,40 @@ internal static class PackedAdditions
 
         op = op with { Request = pack.Guid() };
         op = pack.TryNumber(out var ticks) && ticks != NoTicks ? op with { ResetAfterTicks = ticks } : op;
-        return pack.TryNumber(out var flag) ? op with { AtMost = flag != 0 ? pack.Permits() : null } : op;
+        if (!pack.TryNumber(out var flag))
+        {
+            return op;
+        }
+
+        return op with
+        {
+            AtMost = flag != 0 ? pack.Permits() : null,
+            Payer = (RefundPayer)Math.Clamp(pack.Number(), 0, (long)RefundPayer.InDoubt),
+            IsDated = pack.Flag(),
+        };
     }
 
     public static void AddMore(this PackWriter pack, in RefundResult result)
     {
-        if (result.Permits is { } permits)
+        if (result.WasReturned is { } wasReturned)
+        {
+            pack.Add(0L);
+            pack.Add(wasReturned);
+        }
+        else if (result.Permits is { } permits)
         {
             pack.Add(permits);
         }
+    }
+
+    public static RefundResult More(this PackReader pack, in RefundResult result)
+    {
+        if (!pack.TryNumber(out var permits))
+        {
+            return result;
+        }
+
+        return pack.TryNumber(out var flag) ? result with { WasReturned = flag != 0 } : result with { Permits = permits };
     }
 
     /// <summary>Adds the id of a change, and the number of its call if it has one.</summary>

@@ -17,7 +17,8 @@ internal sealed class DecisionConverter : IConverter<Decision, DecisionSurrogate
             value.At.UtcTicks,
             value.Request is { } request ? RequestNoteWire.From(request) : null,
             value.Hold,
-            value.IsRepeated);
+            value.IsRepeated,
+            value.IsReturned);
     }
 
     public Decision ConvertFromSurrogate(in DecisionSurrogate surrogate) => new Decision(
@@ -26,5 +27,5 @@ internal sealed class DecisionConverter : IConverter<Decision, DecisionSurrogate
         surrogate.IsAllowed,
         surrogate.DelayTicks,
         surrogate.AtTicks,
-        surrogate.Request?.ToNote()).WithAnswerOfId(surrogate.Hold, surrogate.IsRepeated);
+        surrogate.Request?.ToNote()).WithAnswerOfId(surrogate.Hold, surrogate.IsRepeated, surrogate.IsReturned);
 }

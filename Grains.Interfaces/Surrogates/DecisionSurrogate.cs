@@ -12,4 +12,5 @@ internal readonly record struct DecisionSurrogate(
     [property: Id(4)] long AtTicks,
     [property: Id(5)] RequestNoteWire? Request,
     [property: Id(6)] string? Hold,
-    [property: Id(7)] bool IsRepeated);
+    [property: Id(7)] bool IsRepeated,
+    [property: Id(8)] bool IsReturned = false);

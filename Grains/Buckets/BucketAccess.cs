@@ -19,7 +19,8 @@ internal readonly record struct BucketAccess(long RulesVersion, string? Caller =
     public bool MaySkipBucket => IsRequest || (IsLook && RulesVersion == 0);
 
     /// <summary>Whether earlier permits come back. They reach their balance or quota even if the rule was removed since.</summary>
-    public bool OutlivesRule => RulesVersion > 0 && Op is SettleOp or WithdrawOp or ReturnOp { IsOfBalance: not null };
+    public bool OutlivesRule => RulesVersion > 0 && Op is SettleOp or WithdrawOp or ReturnOp { IsOfBalance: not null }
+        or RefundOp { Payer: not RefundPayer.Present };
 
     /// <summary>Whether such permits may belong to a stored state that a bucket in memory has not read.</summary>
     public bool NeedsRecord(Bucket bucket, Rule? rule, long now) => Op switch
@@ -27,6 +28,8 @@ internal readonly record struct BucketAccess(long RulesVersion, string? Caller =
         SettleOp { Id: var id } => (bucket.Ids?.Find(id) ?? bucket.Ids?.FindBySecret(id)) is null,
         ReturnOp { IsOfBalance: { } isOfBalance } op => isOfBalance || MayBeOfRestingQuota(op.Grant, bucket, rule, now),
         RefundOp { IsOfBalance: { } isOfBalance } op => isOfBalance || MayBeOfRestingQuota(op.Grant, bucket, rule, now),
+        RefundOp { Payer: not RefundPayer.Present } op =>
+            op.Payer is RefundPayer.Balance or RefundPayer.InDoubt || MayBeOfRestingQuota(op.Grant, bucket, rule, now),
         _ => false,
     };
 

@@ -63,6 +63,7 @@ internal static class BucketOps
             var context = new OpContext(hasNoRoomForId, owner.Key.PlanOfOp(caller), owner.Durable.PresumedAt)
             {
                 LastCaller = owner.Key.Followed.Caller,
+                HasOverride = owner.Key.Rule?.Override is not null,
             };
             var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, context, out var undo);
             if (op.Op is AcquireOnceOp && effect == OpEffect.None)

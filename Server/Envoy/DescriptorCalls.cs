@@ -96,7 +96,9 @@ internal static class DescriptorCalls
         foreach (var rule in state.Rules)
         {
             var named = look with { Rule = rule.Rule.Id };
-            var next = IsOverflowing(rule, look.Attributes) ? await throttle.PeekAsync(named with { Cost = 1 }).ConfigureAwait(false) : null;
+            var next = IsOverflowing(rule, look.Attributes)
+                ? await throttle.PeekAsync(named with { Cost = 1 }).ConfigureAwait(false)
+                : null;
             all = Join(all, await throttle.PeekAsync(named with { Rule = next?.PaidBy ?? named.Rule }).ConfigureAwait(false));
         }
 

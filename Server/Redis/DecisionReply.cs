@@ -22,14 +22,15 @@ internal static class DecisionReply
     /// <param name="decision">The decision.</param>
     /// <param name="id">The id of the command, for its repeat if the outcome is unknown.</param>
     /// <param name="isPeek">Whether the command could change nothing.</param>
-    public static void Write(RespWriter writer, Decision decision, string? id = null, bool isPeek = false)
+    /// <param name="isEmptyRefund">Whether the command was a refund that gave nothing back.</param>
+    public static void Write(RespWriter writer, Decision decision, string? id = null, bool isPeek = false, bool isEmptyRefund = false)
     {
         var rules = decision.Rules;
         var isUnknown = !isPeek && rules.IsOutcomeUnknown();
         var at = decision.IsAllowed && rules.Count > 0 ? decision.At : (DateTimeOffset?)null;
         var retry = Retry(decision.IsAllowed, decision.NeverFits, decision.RetryAfter);
         var rest = new Rest(at, decision.Lease, decision.Hold, decision.Error, Mode: null, decision.Reason, decision.IsRepeated, isUnknown, isUnknown ? id : null);
-        rest = rest with { PaidBy = decision.PaidBy };
+        rest = rest with { PaidBy = decision.PaidBy, IsEmptyRefund = isEmptyRefund };
         WriteHead(writer, decision.IsAllowed, rest);
         WriteLevel(writer, decision.Rule, decision.Key, decision.Error is null ? (decision.Limit, decision.Remaining) : null);
         WriteTimes(writer, retry, decision.ResetAfter, decision.Delay);
@@ -107,6 +108,10 @@ internal static class DecisionReply
 
         WriteIfAny(writer, "id"u8, rest.Id);
         WriteIfAny(writer, "paid-by"u8, rest.PaidBy);
+        if (rest.IsEmptyRefund)
+        {
+            WriteNumber(writer, "returned"u8, 0);
+        }
     }
 
     private static void WriteIfAny(RespWriter writer, ReadOnlySpan<byte> name, string? value)
@@ -152,7 +157,10 @@ internal static class DecisionReply
     {
         public string? PaidBy { get; init; }
 
+        public bool IsEmptyRefund { get; init; }
+
         public int Count => (At is null ? 0 : 1) + (Lease is null ? 0 : 1) + (Hold is null ? 0 : 1) + (Error is null ? 0 : 1) + (Mode is null ? 0 : 1) + (Reason is null ? 0 : 1)
-            + (IsRepeated ? 1 : 0) + (IsOutcomeUnknown ? 1 : 0) + (Id is null ? 0 : 1) + (PaidBy is null ? 0 : 1);
+            + (IsRepeated ? 1 : 0) + (IsOutcomeUnknown ? 1 : 0) + (Id is null ? 0 : 1) + (PaidBy is null ? 0 : 1)
+            + (IsEmptyRefund ? 1 : 0);
     }
 }

@@ -83,7 +83,19 @@ internal static class RuleCommands
         }
 
         var (state, id) = await session.Front.Admin.ReturnAsync(NoteOf(session), request with { Id = null }, at, request.Id?.Text).ConfigureAwait(false);
-        Write(session, request, CallOutcomes.FailureOf(state) is { } failure ? throw Failed(failure, id) : state);
+        if (CallOutcomes.FailureOf(state) is { } failure)
+        {
+            throw Failed(failure, id);
+        }
+
+        if (state.IsReturned || id is null)
+        {
+            Write(session, request, state);
+        }
+        else
+        {
+            DecisionReply.Write(session.Writer, state, isEmptyRefund: true);
+        }
     }
 
     /// <summary>Whether <c>THROTTLE.RETURN</c> names a lease. A lease proves that its holder took the permits.</summary>

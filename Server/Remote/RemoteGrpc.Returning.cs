@@ -62,6 +62,7 @@ internal sealed partial class RemoteGrpc
 
         // A caller that wants grants reads the error of each rule.
         http.MarkRepeated((withGrants ? state : state.OrThrow()).IsRepeated);
-        return new() { Returned = state.Rules.Count > 0 && CallOutcomes.FailureOf(state) is null, State = RemoteAnswers.Write(state, withGrants, id) };
+        var isReturned = withGrants ? state.IsReturned : state.IsReturnedWith(id);
+        return new() { Returned = isReturned && CallOutcomes.FailureOf(state) is null, State = RemoteAnswers.Write(state, withGrants, id) };
     }
 }

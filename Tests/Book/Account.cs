@@ -38,6 +38,9 @@ internal sealed class Account(string rule, string key, bool isBucket)
     /// <summary>The refunds to the balance since the last reset, by id.</summary>
     public Dictionary<string, (long Amount, DateTimeOffset At)> Refunds { get; } = [];
 
+    /// <summary>The limits of all overrides that the key has had.</summary>
+    public List<LimiterSpec> PastOverrides { get; } = [];
+
     public (string Id, DateTimeOffset At)? LastReset { get; set; }
 
     /// <summary>Whether the quota had a refund. It may then count fewer permits than its open requests took.</summary>

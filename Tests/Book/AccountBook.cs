@@ -26,6 +26,12 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
     /// <summary>The customer with an overflow; null until it has its rules.</summary>
     public OverflowAccount? Overflow { get; set; }
 
+    /// <summary>Whether another sequence has used the host, so that the rules have a past which the book lacks.</summary>
+    public bool HasEarlierRules { get; set; }
+
+    /// <summary>The latest instant from which the clock may have been set back.</summary>
+    public DateTimeOffset ClockWasAt { get; private set; }
+
     public List<Sale> Sales { get; } = [];
 
     public IEnumerable<Account> Accounts => _accounts.Values;
@@ -52,6 +58,15 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
     /// <summary>Returns the accounts that a call concerns, each under its limit.</summary>
     public Line[] LinesOf(Customer customer) =>
         [.. Rules.Where(rule => customer.Rule is null || rule.BucketsId == customer.Rule).Select(rule => LineOf(rule, customer))];
+
+    /// <summary>Whether an edit or an override may have moved a customer between a balance, a quota and no limit.</summary>
+    public bool MayHaveChangedPayer(Customer customer)
+    {
+        var rules = Versions.Select(version => Array.Find(version, rule => rule.BucketsId == customer.Rule));
+        var limits = rules.Select(rule => rule is null ? new UnlimitedSpec() : PlanOf(rule, customer))
+            .Concat(AccountOf(customer.Rule!, customer.Key).PastOverrides);
+        return HasEarlierRules || limits.DistinctBy(limit => (limit.HasBuckets, limit is CreditsSpec)).Count() > 1;
+    }
 
     /// <summary>Returns the account that a credit or a debit reaches; null if the customer's plan is not prepaid. Only a prepaid override counts.</summary>
     public Line? PrepaidLineOf(Customer customer) => LinesOf(customer) switch
@@ -97,6 +112,7 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
         if (value is not null)
         {
             _overrides.Add((rule, key), value with { Rule = rule });
+            AccountOf(rule, key).PastOverrides.Add(value.Limit);
             _overrideEnds.AddRange(value.Until is { } until ? [until] : []);
         }
 
@@ -135,6 +151,7 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
             account.Quota.SetClockBack(Now - now);
         }
 
+        ClockWasAt = Now > ClockWasAt ? Now : ClockWasAt;
         Now = now < Now ? now : Now;
     }
 

@@ -38,6 +38,7 @@ public sealed class BookSequence
     public async Task<string?> RunAsync(IBookHost host, Action<string>? happened = null)
     {
         using var run = new BookRun(host, new(_hasTokenBuckets, host.Now));
+        run.Book.HasEarlierRules = host.ProcessOf(0).Rules.Current is { Rules.Length: > 0 } or { PastById.Count: > 0 };
         await run.EditAsync(_rules);
         foreach (var (number, step) in _steps.Index())
         {

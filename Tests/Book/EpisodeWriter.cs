@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Limiters;
 using Throttle.Testing.Book.Steps;
 
 namespace Throttle.Testing.Book;
@@ -27,6 +28,25 @@ internal sealed class EpisodeWriter(Dice dice, RuleWriter rules, CallWriter call
         13 => QuotaOfAnIdleKey(calls.One() with { Plan = null }),
         _ => [Use(calls.One().Key, dice.OneIn(2))],
     };
+
+    /// <summary>Draws a refund across the start or the end of a trial, which an override or an edit gives to a prepaid customer.</summary>
+    public BookStep[] WriteTrial(Customer customer)
+    {
+        var id = customer.Rule!;
+        var prepaid = new EditRule(id, RuleWriter.Plain(id, rules.Long()) with { Plans = new("plan", [new("gold", rules.Credits())]) });
+        var limit = dice.OneIn(2) ? rules.Long() : new UnlimitedSpec();
+        var isByEdit = dice.OneIn(2);
+        BookStep start = isByEdit ? new EditRule(id, RuleWriter.Plain(id, limit)) : new Override(id, customer.Key, limit);
+        BookStep end = isByEdit ? prepaid : new Override(id, customer.Key, null);
+        var wait = new Wait(TimeSpan.FromSeconds(dice.OneOf(12, 400)));
+        var sale = new Acquire(customer, 30, null);
+        var refund = calls.Troubled(new RefundLate(customer)) with { Caller = dice.Between(0, 3), GivesUp = false };
+        BookStep[] trial = dice.OneIn(2) ? [wait, sale, wait, start, wait, refund, end] : [start, wait, sale, wait, end, wait, refund];
+
+        // An earlier step may have set the clock back behind an edit.
+        var catchUp = new Wait(TimeSpan.FromMinutes(15));
+        return [catchUp, prepaid, new Transfer(customer, 50), .. trial, new Look(customer), new Look(customer with { Plan = null })];
+    }
 
     /// <summary>Draws the requests of a customer with an overflow. No edit of the rules may follow.</summary>
     public IEnumerable<BookStep> WriteOverflow(string key)

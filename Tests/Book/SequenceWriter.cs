@@ -43,7 +43,8 @@ internal sealed class SequenceWriter
             steps.InsertRange(_dice.Between(0, steps.Count), episodes.Write().Select(step => step with { Caller = _dice.Between(0, 3) }));
         }
 
-        return new(_rules.HasTokenBuckets, first, [.. steps, .. audit, .. episodes.WriteOverflow(_keys[0])]);
+        BookStep[] payers = [.. episodes.WriteTrial(new($"t{_keys[0]}", "gold", _ids[0])), .. episodes.WriteOverflow(_keys[0])];
+        return new(_rules.HasTokenBuckets, first, [.. steps, .. audit, .. payers]);
     }
 
     private (int Weight, Func<BookStep> Draw)[] Calls() =>

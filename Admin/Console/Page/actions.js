@@ -91,9 +91,19 @@ async function reset({ rule, key, balance, used, leases }) {
 /** @param {Explained} found */
 function giveBack({ rule, key }) {
   const id = newId();
+  const at = Date.now() / 1000;
   return ask(`Give permits back to ${keyName(key)}`, 'Give back', [
     field('cost', (rule.cost ?? 1) === 1 ? 'Permits' : `Requests, of ${rule.cost} permits each`, { type: 'number', min: '1', value: '1' }), field('reason', 'Reason'),
-  ], (/** @type {Values} */ { cost, reason }) => send('POST', 'v1/return', null, { rule: rule.id, key, cost: Number(cost), reason, id }));
+  ], async (/** @type {Values} */ { cost, reason }) => {
+    const refund = { rule: rule.id, key, cost: Number(cost), reason, id };
+    // The operator means the present limit. The server needs an instant for that only if the key had another kind of limit.
+    const answer = await send('POST', 'v1/return', null, refund)
+      .catch(error => error.status === 400 ? send('POST', 'v1/return', null, { ...refund, at }) : Promise.reject(error));
+    if (!answer.returned) {
+      throw new Error('No permits came back: the key lacks none, or has no limit at the moment.');
+    }
+    return answer;
+  });
 }
 
 /** @param {Explained} found */

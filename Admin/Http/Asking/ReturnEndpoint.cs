@@ -73,7 +73,7 @@ internal sealed class ReturnEndpoint(IThrottle throttle, AdminBuckets admin, IRu
         var (decision, id) = await Misuse.CatchAsync((request, _) => admin.ReturnAsync(note, request, asked.At, given), granted, "", CancellationToken.None).ConfigureAwait(false);
         context.NoteId(id);
         context.MarkRepeated(decision.OrThrow().IsRepeated);
-        return TypedResults.Ok(new Bodies.ReturnAnswer(decision.Rules.Count > 0, decision.Rules.Select(Bodies.Bucket.Of)));
+        return TypedResults.Ok(new Bodies.ReturnAnswer(decision.IsReturnedWith(id), decision.Rules.Select(Bodies.Bucket.Of)));
     }
 
     /// <summary>Renews a lease, which then lasts one lease time from now</summary>

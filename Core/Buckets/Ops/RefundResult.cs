@@ -4,4 +4,14 @@ namespace Throttle.Core.Buckets.Ops;
 /// <param name="Outcome">Whether the bucket knew the refund.</param>
 /// <param name="IsReturned">Whether permits came back now.</param>
 /// <param name="Permits">The permits that came back, if the refund has ended a request; otherwise null.</param>
-internal readonly record struct RefundResult(OnceOutcome Outcome, bool IsReturned, long? Permits = null);
+internal readonly record struct RefundResult(OnceOutcome Outcome, bool IsReturned, long? Permits = null)
+{
+    /// <summary>Whether the refund gave permits back when it first ran; null if the bucket has no receipt of it.</summary>
+    public bool? WasReturned { get; init; }
+
+    /// <summary>Whether the permits came back, now or before. Format 3 does not tell that of a repeat.</summary>
+    public bool HasPaid => IsReturned || (WasReturned ?? Outcome == OnceOutcome.Repeated);
+
+    /// <summary>Whether the bucket knew the request or the refund.</summary>
+    public bool IsKnown => HasPaid || Permits is not null || WasReturned is not null;
+}

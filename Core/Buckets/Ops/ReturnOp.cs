@@ -23,6 +23,11 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     public ReturnResult Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct
     {
+        if (IsOfBalance == true && bucket.IsBalanceNew())
+        {
+            return new(false, bucket.Peek(0));
+        }
+
         var isReturned = IsOfBalance is { } isOfBalance ? bucket.Return(Grant, isOfBalance) : bucket.Return(Grant);
         return new(isReturned, bucket.Peek(0));
     }

@@ -16,6 +16,7 @@ internal sealed record OpenOverflow(string Key, bool IsWindow) : BookStep
         LimiterSpec limit = IsWindow ? new FixedWindowSpec(Size, 0, CalendarUnit.Month) : new CreditsSpec(Size, Size);
         var allowance = purse with { Id = OverflowAccount.Allowance, Limit = limit, Overflow = purse.Id };
         await run.PutInForceAsync([.. run.Book.Rules, allowance, purse with { Cost = new(OverflowAccount.Price) }]);
+        await run.Host.PassAsync(TimeSpan.FromSeconds(1));
         await run.AcquireAsync(account.Request(Size / 2), givesUp: false);
         account.Left -= Size / 2;
         run.Book.Overflow = account;

@@ -1,5 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
+using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
@@ -77,5 +80,47 @@ public sealed class ClusterFormatTests
             Assert.Equal(isRefused ? typeof(InvalidRulesException) : null, ofClient?.GetType());
             Assert.Equal(isRefused ? typeof(ArgumentException) : null, ofGrain?.GetType());
         }
+    }
+
+    [Theory]
+    [InlineData(ClusterFormat.Oldest)]
+    [InlineData(ClusterFormat.Latest)]
+    public async Task Overflow_WaitsForTheLastOldSilo_ButRefundsFindTheirPayer(int format)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Services = services => services.AddSingleton(new SiloFormat(format)),
+        });
+        var wallet = LimitBy.Credits("wallet", 1000, 100, "user");
+        var quota = LimitBy.SlidingLog("quota", 10, "1d", "user");
+        var fault = await Record.ExceptionAsync(() => cluster.Rules.ReplaceAsync([quota with { Overflow = "wallet" }, wallet]).AsTask());
+        Assert.Equal(format == ClusterFormat.Oldest ? typeof(InvalidRulesException) : null, fault?.GetType());
+
+        await cluster.Rules.ReplaceAsync([quota with { Id = "api", Plans = new("plan", [new("prepaid", wallet.Limit)]) }]);
+        var throttle = cluster.Client.ServiceProvider.GetRequiredService<IThrottle>();
+        ThrottleRequest[] requests = [new([("user", "ann"), ("plan", "prepaid")], 5), new([("user", "ann")], 5)];
+        var paid = await throttle.ReserveEachAsync(requests);
+        foreach (var i in new[] { 0, 0, 1, 1 })
+        {
+            var refund = await throttle.ReturnAsync(requests[i] with { Id = new($"refund-{i}") { IsOfRefund = true } }, paid[i].At);
+            Assert.Equal((true, paid[i].Remaining + 5), (refund.IsReturned, refund.Remaining));
+        }
+    }
+
+    [Fact]
+    public async Task Refund_OfAnOldClient_ReachesThePlanThatItNames()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1 });
+        var prepaid = new Plan("prepaid", LimitBy.Credits("api", 1000, 100).Limit);
+        await cluster.Rules.ReplaceAsync([LimitBy.SlidingLog("api", 10, "1d", "user") with { Plans = new("plan", [prepaid]) }]);
+        var throttle = cluster.Client.ServiceProvider.GetRequiredService<ClusterThrottle>();
+        var request = new ThrottleRequest([("user", "ann"), ("plan", "prepaid")], 5);
+        var paid = await throttle.ReserveEachAsync([request, new([("user", "ann")], 5)]);
+
+        var call = new BucketCall(cluster.Rules.Current, 0, "ann", 5).By("prepaid");
+        await throttle.Buckets.RunAsync(call, new RefundOp(paid[0].Single.Limiter.Grant, Guid.NewGuid(), 1), default);
+
+        Assert.Equal(100, (await throttle.PeekAsync(request with { Cost = 0 })).Remaining);
     }
 }

@@ -117,7 +117,14 @@ public sealed class PackedOperationTests
             new AcquireOnceOp(Note, 7, 8) { IsWithdrawable = true, PassOn = PassOn.Always },
             $"once {PackedId} 11 5 1 60 12 7 8 0 0 0 0 1 2",
             (new(OnceOutcome.New, Refused) { IsPassedOn = true }, $"0 {PackedRefused} 1 0 0 1")),
-        Of(new FindRequestOp(Id, Guid.AllBitsSet), $"request {PackedId} -1 -1", (new(RequestState.Open, Id, 7, true), $"1 0 {PackedId} 7 1")),
+        Of(
+            new RefundOp(Granted, Guid.AllBitsSet, 6) { AtMost = 2, Payer = RefundPayer.InDoubt, IsDated = true },
+            $"refund {PackedGrant} -1 -1 6 1 0 0 -1 1 2 6 1",
+            (new(OnceOutcome.Repeated, false) { WasReturned = true }, "1 0 0 1")),
+        Of(
+            new FindRequestOp(Id, Guid.AllBitsSet),
+            $"request {PackedId} -1 -1",
+            (new(RequestState.Open, Id, 7, true), $"1 0 {PackedId} 7 1")),
         Of(
             new ChargeExcessOp(Id, -5, 7, 90),
             $"excess {PackedId} -5 7 90",

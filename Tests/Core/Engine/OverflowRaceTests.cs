@@ -79,13 +79,15 @@ public sealed class OverflowRaceTests
         private int _sent;
 
         public ValueTask<Answer<LimiterDecision>> AcquireAsync(
-            BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) => throw new NotSupportedException();
+            BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
 
         public ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
             BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
             throw new NotSupportedException();
 
-        public async ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+        public async ValueTask<Answer<TResult>> RunAsync<TResult>(
+            BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
         {
             var lost = Answer<TResult>.Failed(Failure.Of(FailureReason.NoAnswer));
             _sent++;

@@ -21,4 +21,36 @@ public sealed class RequestRefundTests
         Assert.Equal(70, await node.RemainingAsync("x"));
         Assert.Equal(["return x 70 100"], await node.AuditAsync());
     }
+
+    [Theory]
+    [InlineData("POST /v1/return {'rule':'a-paid','key':'x','cost':30}", "\"returned\":false")]
+    [InlineData("RESP THROTTLE.RETURN a-paid x 30", "returned,0")]
+    public async Task Refund_OfACancelledHold_SaysThatNothingCameBack(string refund, string returned)
+    {
+        await using var node = await ProtocolNode.StartAsync();
+        var hold = (await node.SendAsync("POST /v1/holds {'attributes':{'team':'a','user':'x'},'cost':30}", id: "job"))["hold"];
+        await node.SendAsync($"DELETE /v1/holds/{hold}");
+
+        Assert.Contains(returned, (await node.SendAsync(refund, id: "job")).Text, StringComparison.Ordinal);
+        Assert.Contains(returned, (await node.SendAsync(refund, id: "job")).Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("POST /v1/acquire {'attributes':{'member':'x'},'cost':30}", "paidBy")]
+    [InlineData("RESP THROTTLE.ACQUIRE month x 30", "paid-by")]
+    [InlineData("gRPC Acquire {'rule':'month','key':'x','cost':30}", "paidBy")]
+    public async Task Refund_OfARequestThatOverflowed_ReachesThePayerOfItsAnswer(string acquire, string field)
+    {
+        await using var node = await ProtocolNode.StartAsync();
+        await node.SendAsync("PUT /v1/rules/wallet {'key':['member'],'limit':{'algorithm':'credits','initial':100,'max':100}}");
+        await node.SendAsync("PUT /v1/rules/month {'key':['member'],'overflow':'wallet','limit':{'algorithm':'credits','max':10}}");
+
+        Assert.Matches($@"{field}\W+wallet", (await node.SendAsync(acquire)).Text);
+        Assert.Matches($@"{field}\W+wallet", (await node.SendAsync(acquire, id: "job")).Text);
+
+        const string Refund = "POST /v1/return {'attributes':{'member':'x'},'cost':30}";
+        Assert.Equal(400, (await node.SendAsync(Refund)).Status);
+        Assert.Equal(200, (await node.SendAsync(Refund, id: "job")).Status);
+        Assert.Equal(70, await node.RemainingAsync("x", "wallet"));
+    }
 }

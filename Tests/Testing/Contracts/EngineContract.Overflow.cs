@@ -121,7 +121,8 @@ public abstract partial class EngineContract
     [InlineData(7, 11)]
     public async Task Overflow_OfTwoRulesIntoOne_PaysOnce(long held, long used)
     {
-        await using var engine = await StartAsync(Allowance, LimitBy.SlidingLog("day", 5, "1d", "user") with { Overflow = "wallet" }, TopUp);
+        var day = LimitBy.SlidingLog("day", 5, "1d", "user") with { Overflow = "wallet" };
+        await using var engine = await StartAsync(Allowance, day, TopUp);
 
         var decision = await engine.Throttle.AcquireAsync(Spend(held, "job"));
         await engine.Throttle.SettleAsync(decision.Hold!, used);
@@ -140,7 +141,9 @@ public abstract partial class EngineContract
         await using var engine = await StartAsync(Allowance, TopUp);
         await engine.Throttle.AcquireAsync(Spend(10));
         await engine.Throttle.AcquireAsync(Spend(5, "job"));
-        await (by == "reset" ? engine.Throttle.RunAsync("api", "ann", new ResetOp()).AsTask() : engine.AdvanceAsync(TimeSpan.FromMinutes(2)));
+        await (by == "reset"
+            ? engine.Throttle.RunAsync("api", "ann", new ResetOp()).AsTask()
+            : engine.AdvanceAsync(TimeSpan.FromMinutes(2)));
         if (by == "edit")
         {
             await engine.Rules.ReplaceAsync([Allowance, TopUp with { Mode = RuleMode.Off }]);
@@ -218,7 +221,7 @@ public abstract partial class EngineContract
     [Fact]
     public async Task Overflow_RefundOfAForgottenRequest_MustNameThePayer()
     {
-        await using var engine = await StartAsync(Allowance, TopUp);
+        await using var engine = await StartEarlierAsync(Allowance, TopUp);
         var paid = await engine.Throttle.AcquireAsync(Spend(11, "job"));
         await engine.AdvanceAsync(TimeSpan.FromHours(2));
 
