@@ -48,7 +48,8 @@ internal sealed class AccountBook(bool hasTokenBuckets, DateTimeOffset start)
     private DateTimeOffset Today => new(Now.UtcDateTime.Date);
 
     /// <summary>Whether an override with this limit applies under a rule. Otherwise it rests.</summary>
-    public static bool Fits(LimiterSpec limit, Rule rule) => !limit.HasBuckets || rule.AllLimits.FirstOrDefault(own => own.HasBuckets)?.GetType() == limit.GetType();
+    public static bool Fits(LimiterSpec limit, Rule rule) =>
+        !limit.HasBuckets || rule.AllLimits.Any(own => own.GetType() == limit.GetType());
 
     /// <summary>Finds a rule by the id of its buckets, which a rename does not change.</summary>
     public Rule? Find(string? rule) => Array.Find(Rules, each => each.BucketsId == rule);

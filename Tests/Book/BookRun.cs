@@ -126,7 +126,8 @@ internal sealed class BookRun(IBookHost host, AccountBook book) : IDisposable
     public Task<CreditResult?> TransferAsync(Account account, Customer customer, long amount, string id, bool givesUp = false)
     {
         var rule = book.Find(account.Rule)!;
-        var transfer = new Transfer(amount < 0, Math.Abs(amount), id, rule.Plans is null ? null : customer.Plan ?? "default");
+        var plan = rule.Plans?.All.FirstOrDefault(own => own.Value == customer.Plan)?.Value ?? "default";
+        var transfer = new Transfer(amount < 0, Math.Abs(amount), id, rule.Plans is null ? null : plan);
         return AdministerAsync(() => Admin.TransferAsync(EditNote.Program, rule.Id, account.Key, transfer), givesUp);
     }
 
