@@ -43,6 +43,23 @@ public sealed class ExplainedPlanTests
         Assert.DoesNotContain("paused", await SentencesAsync(server), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Explain_OfAnExhaustedQuotaWithOverflow_NamesTheOtherRule(bool isStored)
+    {
+        await using var server = await PlanServer.StartAsync(isStored);
+        await server.SendAllAsync(
+            "PUT /v1/rules/wallet {'key':'user','only-by-name':true,'limit':{'algorithm':'credits','max':9,'initial':1}}",
+            "PUT /v1/rules/api {'key':'user','overflow':'wallet','limit':{'algorithm':'fixed-window','limit':1,'calendar':'day'}}");
+
+        foreach (var verb in new[] { "allow", "refuse" })
+        {
+            await server.AskAsync("ann", "any");
+            Assert.Contains($"into rule 'wallet', which would {verb}", await SentencesAsync(server), StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public async Task Explain_AfterTheStoredPlanWasRemoved_SaysThatTheOverrideRests()
     {

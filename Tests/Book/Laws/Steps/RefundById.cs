@@ -35,7 +35,12 @@ internal sealed record RefundById(string Id, long Permits) : HistoryStep
         {
             var refund = grant.Request with { Cost = Permits, Id = new(Id) { IsOfRefund = true } };
             var answer = await run.Throttle.ReturnAsync(refund, grant.Decision.At);
-            return answer.IsRepeated ? "repeated" : Returned;
+            if (answer.IsRepeated)
+            {
+                return "repeated";
+            }
+
+            return answer.IsReturned ? Returned : "not returned";
         }
         catch (ArgumentException)
         {
