@@ -39,13 +39,18 @@ internal static class LimitChange
         var balance = isUnused && bucket.IsBalance ? null : bucket.Balance;
         var (ids, resting, pause) = (bucket.Ids, bucket.Resting, bucket.Pause);
         var resumable = resting is null ? null : FindResumable(resting, from, limit);
-
+        var isNewCalendar = limit is FixedWindowSpec { Calendar: not null } && !Recount.HaveSameWindows(from, limit);
+        var countsResting = isNewCalendar && resting is { HasQuotas: true };
         var log = IsQuota(from) || resting is { HasQuotas: true } ? bucket.Log : UseLog.Of(CountsUse(from) ? bucket.Used(now) : 0, now);
         var change = new Change(limit, onChange, isStay, log, now);
         bucket = Convert(bucket, change, ref resting);
         if (resumable is not null)
         {
             bucket.ContinueFrom(Resume(resumable, change, ref resting));
+        }
+        else if (countsResting)
+        {
+            Recount.FromResting(bucket, resting!, log, now);
         }
 
         // The ids of a short limit end with its buckets.
@@ -147,7 +152,7 @@ internal static class LimitChange
 
         if (onChange == OnChange.Proportional)
         {
-            use = use.ConvertAll(entry => entry with { Permits = FixedWindow.Scale(entry.Permits, to.Quota.Permits, from.Quota.Permits) });
+            use = Recount.InProportion(use, bucket, to, now);
         }
 
         return Recount.Under(to, use, now);
@@ -163,7 +168,9 @@ internal static class LimitChange
         }
 
         var endsSooner = onChange == OnChange.CarryOver && converted.Peek(0, now).ResetAfterTicks < old.FreshAfter(now);
-        var hasOtherCount = isStay ? isCountedAnew || Recount.IsWindow(old.Spec) : isCountedAnew && converted.Used(now) < old.Used(now);
+        var hasOtherCount = isStay
+            ? Recount.IsWindow(old.Spec) || Recount.IsWindow(to)
+            : isCountedAnew && converted.Used(now) < old.Used(now);
         return IsDetour(to) || to.RefillTicks < old.Spec.RefillTicks || endsSooner || hasOtherCount || CountsOnlyUse(old.Spec, to, isStay);
     }
 
@@ -215,7 +222,7 @@ internal static class LimitChange
         }
 
         var same = resting.All.FirstOrDefault(other => other.Bucket.Spec == limit || Recount.HaveSameWindows(other.Bucket.Spec, limit));
-        if (same is not null || Recount.HaveSameWindows(from, limit))
+        if (same is not null || limit is FixedWindowSpec { Calendar: not null } || Recount.HaveSameWindows(from, limit))
         {
             return same;
         }

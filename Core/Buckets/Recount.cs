@@ -18,7 +18,7 @@ internal static class Recount
     };
 
     /// <summary>Returns the permits that a bucket still counts, with their instants, the oldest first.</summary>
-    /// <remarks>A level can lack permits that nobody has used, because its capacity was raised. They are left out.</remarks>
+    /// <remarks>A bucket can lack permits that nobody has used, because its limit was raised. They are left out.</remarks>
     public static List<LogEntry> UseOf(Bucket bucket, in UseLog log, long now)
     {
         var left = bucket.Used(now);
@@ -32,11 +32,6 @@ internal static class Recount
         {
             use.Insert(0, new(Math.Min(now, entry.At), Math.Min(left, entry.Permits)));
             left -= use[0].Permits;
-        }
-
-        if (IsWindow(bucket.Spec))
-        {
-            use[0] = use[0] with { Permits = use[0].Permits + left };
         }
 
         return use;
@@ -68,6 +63,28 @@ internal static class Recount
         return counted.Used(now) > 0 ? counted : Bucket.Create(limit, now);
     }
 
+    /// <summary>Scales use so that a bucket keeps its proportion under another limit.</summary>
+    public static List<LogEntry> InProportion(List<LogEntry> use, Bucket bucket, LimiterSpec to, long now)
+    {
+        var scaled = FixedWindow.Scale(bucket.Used(now), to.Quota.Permits, bucket.Spec.Quota.Permits);
+        var logged = Math.Max(1, use.Sum(entry => entry.Permits));
+        return use.ConvertAll(entry => entry with { Permits = FixedWindow.Scale(entry.Permits, scaled, logged) });
+    }
+
+    /// <summary>Lets a new window count the use in its period that only resting quotas still know.</summary>
+    public static void FromResting(Bucket bucket, RestingLimits resting, in UseLog log, long now)
+    {
+        foreach (var limit in resting.All.Where(limit => !limit.Bucket.IsBalance))
+        {
+            limit.Charge(0, now);
+            var counted = Under(bucket.Spec, UseOf(limit.Bucket, log, now), now);
+            if (counted.Used(now) > bucket.Used(now))
+            {
+                bucket.ContinueFrom(counted);
+            }
+        }
+    }
+
     /// <summary>Drops the use from before its billing day that a bucket took over while it did not know that day.</summary>
     public static void ByBillingDay(Bucket bucket, long now)
     {
@@ -78,9 +95,16 @@ internal static class Recount
     }
 
     /// <summary>Whether some use lies before the present period of a new limit. Between two levels, there are no periods.</summary>
-    public static bool HasOldUse(List<LogEntry> use, LimiterSpec from, LimiterSpec to, long now) => IsWindow(to)
-        ? Under(to, use, now).Used(now) < use.Sum(entry => entry.Permits)
-        : IsWindow(from) && use.Exists(entry => entry.Permits > 0 && !IsRecent(entry, to, now));
+    public static bool HasOldUse(List<LogEntry> use, LimiterSpec from, LimiterSpec to, long now)
+    {
+        // Without any use, the bucket lacks only permits that it has inherited.
+        var used = use.Sum(entry => entry.Permits);
+        return (IsWindow(from) || IsWindow(to)) && (used == 0 || CountIn(to, use, now) < used);
+    }
+
+    private static long CountIn(LimiterSpec limit, List<LogEntry> use, long now) => IsWindow(limit)
+        ? Under(limit, use, now).Used(now)
+        : use.Where(entry => IsRecent(entry, limit, now)).Sum(entry => entry.Permits);
 
     private static bool IsRecent(LogEntry entry, LimiterSpec limit, long now) => now - entry.At < limit.RefillTicks;
 }

@@ -31,7 +31,8 @@ internal struct UseLog
     /// <summary>The second of the latest use, in ticks.</summary>
     public long Last { get; private set; }
 
-    public readonly bool IsEmpty => _entries[0] == 0;
+    /// <summary>Whether the log has never noted anything, unlike one whose permits have all come back.</summary>
+    public readonly bool IsEmpty => Last == 0;
 
     /// <summary>Returns the log of a quota that knows only its count and its latest instant.</summary>
     public static UseLog Of(long permits, long last)
@@ -62,7 +63,7 @@ internal struct UseLog
     {
         ReadOnlySpan<long> all = _entries;
         var entries = all.TrimEnd(0L);
-        if (entries.IsEmpty)
+        if (IsEmpty)
         {
             return null;
         }
@@ -99,7 +100,7 @@ internal struct UseLog
             return;
         }
 
-        if (IsEmpty)
+        if (_entries[0] == 0)
         {
             this = Of(permits, at);
         }
@@ -117,7 +118,7 @@ internal struct UseLog
     /// <summary>Takes returned permits from the entry that is nearest to their instant.</summary>
     public void Remove(in Grant grant, UseCalendar calendar)
     {
-        if (IsEmpty || grant.ValidAt < _first)
+        if (_entries[0] == 0 || grant.ValidAt < _first)
         {
             return;
         }
