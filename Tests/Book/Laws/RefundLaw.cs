@@ -33,7 +33,10 @@ internal static class RefundLaw
         var gain = after.Quota.Remaining - before.Quota.Remaining;
         var most = MayCount(grant, before.Quota) || (run.MayScaleUse && IsRefilled(grant.Payer)) ? claimed : 0;
         var least = run.MayDropUse ? 0 : Math.Min(most, VisibleUse(grant, before.Quota));
-        if (IsRefilled(shown) && (gain < least || gain > most))
+
+        // The level is seen through a change of the plan, which scales under proportional, and keeps a full bucket full.
+        var isConverted = most > 0 && (run.MayScaleUse || after.Quota.Remaining == after.Quota.Limit);
+        if (IsRefilled(shown) && (gain < least || (gain > most && !isConverted)))
         {
             run.Report(Law.Refunds, $"{refund} takes [{shown}] from {before.Quota.Remaining} to {after.Quota.Remaining} left");
         }
