@@ -9,7 +9,7 @@ namespace Throttle.Core.Engine;
 internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher)
 {
     /// <summary>Returns the parts that replace the refund to the first rule of a chain. Nothing changes yet.</summary>
-    /// <exception cref="ArgumentException">No bucket knows the request, and the refund names no rule.</exception>
+    /// <exception cref="ArgumentException">No bucket knows the request, and the refund leaves the payer open.</exception>
     public async Task<List<RefundPart>> FindAsync(ThrottleRequest request, RefundPart head, CancellationToken cancellationToken)
     {
         var chain = new List<Traced>();
@@ -40,6 +40,19 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher)
                 $"Rule '{rule.Id}' overflows into '{rule.Overflow}', and no bucket knows which rule paid for this request. "
                 + "Name the payer as the rule of the refund.",
                 nameof(request));
+        }
+
+        // The request may have named the first rule, too, so that name does not tell the payer.
+        foreach (var target in chain.Skip(1).Select(one => one.Part.Call))
+        {
+            var standing = await buckets.RunAsync(target.ToBucket(), new StandingOp(), cancellationToken).ConfigureAwait(false);
+            if (standing.Value is not { IsUsed: false })
+            {
+                throw new ArgumentException(
+                    $"No bucket knows this request any more, and '{target.Rule.Id}' may have paid for it. If so, name that rule. "
+                    + $"To give the permits to '{rule.Id}', send the refund without an id.",
+                    nameof(request));
+            }
         }
 
         return [head];

@@ -226,6 +226,8 @@ public abstract partial class EngineContract
         await engine.AdvanceAsync(TimeSpan.FromHours(2));
 
         await Assert.ThrowsAnyAsync<ArgumentException>(async () => await engine.Throttle.ReturnAsync(RefundOf(11, "job"), paid.At));
+        var byFirstRule = RefundOf(11, "job") with { Rule = "api" };
+        await Assert.ThrowsAnyAsync<ArgumentException>(async () => await engine.Throttle.ReturnAsync(byFirstRule, paid.At));
         await engine.Throttle.ReturnAsync(RefundOf(11, "job") with { Rule = paid.PaidBy }, paid.At);
 
         Assert.True((await engine.Throttle.ReturnAsync(RefundOf(11, "job"), paid.At)).IsRepeated);
