@@ -170,7 +170,7 @@ internal static class LimitChange
         var endsSooner = onChange == OnChange.CarryOver && converted.Peek(0, now).ResetAfterTicks < old.FreshAfter(now);
         var hasOtherCount = isStay
             ? Recount.IsWindow(old.Spec) || Recount.IsWindow(to)
-            : isCountedAnew && converted.Used(now) < old.Used(now);
+            : isCountedAnew && (to is FixedWindowSpec { BillingDayBy: not null } || converted.Used(now) < old.Used(now));
         return IsDetour(to) || to.RefillTicks < old.Spec.RefillTicks || endsSooner || hasOtherCount || CountsOnlyUse(old.Spec, to, isStay);
     }
 

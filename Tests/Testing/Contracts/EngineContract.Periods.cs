@@ -71,6 +71,21 @@ public abstract partial class EngineContract
     }
 
     [Fact]
+    public async Task Month_AfterARollbackOfBillingDays_HasItsUseAgain()
+    {
+        var rule = PerUser with { Limit = ThousandAMonth };
+        await using var engine = await StartOnJuly20Async(rule);
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 600);
+        await engine.AdvanceAsync(TimeSpan.FromDays(5));
+        await engine.Rules.ReplaceAsync([rule with { Limit = ThousandAMonth with { BillingDayBy = "day" } }]);
+        Assert.Equal(999, (await engine.Throttle.AcquireAsync([("user", "1"), ("day", "23")])).Remaining);
+
+        await engine.Rules.ReplaceAsync([rule]);
+
+        Assert.Equal(398, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+    }
+
+    [Fact]
     public async Task FullBucket_UnderARaisedLimit_StaysFull()
     {
         await using var engine = await StartAsync(LimitBy.TokenBucket("api", 10, "10/s", "user"));
