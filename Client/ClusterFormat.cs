@@ -34,6 +34,9 @@ internal sealed partial class ClusterFormat(
     /// <summary>From this format on, an override can name a plan, or have the algorithm of any plan.</summary>
     public const int PlanOverrides = 4;
 
+    /// <summary>From this format on, a rule can overflow, and a refund can name its payer.</summary>
+    public const int Payers = 4;
+
     /// <summary>From this format on, hosts find and open shards without the shards' grains.</summary>
     public const int GrainlessShards = 4;
 

@@ -73,7 +73,7 @@ internal sealed class OpCalls(
     private async ValueTask<Answer<TResult>> SendAsync<TResult>(
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
-        if (op is RefundOp { NamesPayer: true } refund && !format.Has(ClusterFormat.DeliveryFields))
+        if (op is RefundOp { NamesPayer: true } refund && !format.Has(ClusterFormat.Payers))
         {
             op = (IBucketOp<TResult>)(object)refund.InThirdFormat(time.GetUtcNow().UtcTicks);
         }

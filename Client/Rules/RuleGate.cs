@@ -21,7 +21,7 @@ internal sealed class RuleGate(ClusterFormat format)
                     $"Rule '{rule.Id}': deliver.{field} needs version 0.4.0 or later on every silo; finish the upgrade first."));
             }
 
-            if (rule.Overflow is not null && !format.Has(ClusterFormat.DeliveryFields))
+            if (rule.Overflow is not null && !format.Has(ClusterFormat.Payers))
             {
                 faults.Add(new(
                     $"rules[{index}].overflow",
