@@ -64,7 +64,7 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner, Clus
                 StoredUntil = isMarked ? LeftRecords.After(old.StoredUntil, before?.ToOverride(), value?.ToOverride(), now) : old.StoredUntil,
 
                 // An older silo could not erase a customer from these.
-                Past = format.Has(ClusterFormat.PastOverrides) ? PastAfter(old.Past, old.Overrides.Except(kept), now) : null,
+                Past = format.Has(ClusterFormat.PastOverrides) ? PastAfter(old.Past, old.Overrides.Except(kept), now) : old.Past,
             });
         }
 
