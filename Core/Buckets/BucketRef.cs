@@ -23,7 +23,8 @@ public ref partial struct BucketRef<TState>
     private Waiting<TState>? _waiting;
     private Ledger? _ledger;
 
-    internal BucketRef(ref TState state, ref UseLog log, SharedLimiter.With<TState> shared, Waiting<TState>? waiting, Ledger? ledger, long now)
+    internal BucketRef(
+        ref TState state, ref UseLog log, SharedLimiter.With<TState> shared, Waiting<TState>? waiting, Ledger? ledger, long now)
     {
         _state = ref state;
         _log = ref log;

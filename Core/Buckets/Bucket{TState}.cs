@@ -308,8 +308,9 @@ internal sealed class Bucket<TState> : Bucket
 
     private BucketRef<TState> At(long now) => new(ref _state, ref OpenLog(), _shared, _waiting, Ledger, now);
 
-    /// <summary>Returns the bucket for a call that takes and returns nothing. Only holds and waiting callers could change the log.</summary>
-    private BucketRef<TState> ToRead(long now) => IsPlain ? new(ref _state, ref Unsafe.NullRef<UseLog>(), _shared, null, null, now) : At(now);
+    /// <summary>Returns the bucket for a call that only reads. Only holds and waiting callers could change the log.</summary>
+    private BucketRef<TState> ToRead(long now) =>
+        IsPlain ? new(ref _state, ref Unsafe.NullRef<UseLog>(), _shared, null, null, now) : At(now);
 
     /// <summary>Returns the whole log; a null reference unless the key has a quota.</summary>
     private ref UseLog OpenLog()

@@ -335,7 +335,8 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         /// <summary>The buckets that have or had an override.</summary>
         public Dictionary<string, OwnLimit> Own { get; } = new(0, StringComparer.Ordinal);
 
-        public ILimiter<TState> LimiterOf(string key) => Own.Count > 0 && Own.GetValueOrDefault(key).Shared is { } own ? own.Limiter : Limiter;
+        public ILimiter<TState> LimiterOf(string key) =>
+            Own.Count > 0 && Own.GetValueOrDefault(key).Shared is { } own ? own.Limiter : Limiter;
 
         public void SetOwn(string key, OwnLimit own)
         {

@@ -49,7 +49,7 @@ internal sealed class BucketTable<TState>
     /// <summary>Returns the latest use that belongs to a state of this table.</summary>
     public ref LatestUse LatestOf(ref TState state) => ref _entries[PlaceOf(ref state)].Latest;
 
-    /// <summary>Returns the whole log that belongs to a state of this table. It can be a null reference unless the key has a quota.</summary>
+    /// <summary>Returns the whole log of a state of this table. It can be a null reference unless the key has a quota.</summary>
     public ref UseLog OpenLog(ref TState state, UseCalendar calendar, bool hasQuota)
     {
         if (_logs is null && !hasQuota)

@@ -123,7 +123,7 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
     private bool TryExtend(string bucketsId, string key, long now)
     {
         var rules = Facts.Owned.Rules;
-        if (Facts.Home == BucketHome.Storage || rules is null)
+        if (Facts.Home == BucketHome.Storage)
         {
             return false;
         }

@@ -15,7 +15,7 @@ namespace Throttle.Grains.Ownership;
 
 /// <summary>The buckets that live on this silo. Safe for concurrent use.</summary>
 internal sealed partial class OwnedBuckets(
-    MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options, ILogger<OwnedBuckets> log, ClusterRules? rules = null)
+    MonotonicClock clock, BucketRoom room, IOptions<BucketGrainOptions> options, ILogger<OwnedBuckets> log, ClusterRules rules)
     : IOwnedBuckets
 {
     private readonly ConcurrentDictionary<string, BucketTable> _rules = new(StringComparer.Ordinal);
@@ -60,8 +60,7 @@ internal sealed partial class OwnedBuckets(
 
     public BucketRoom Room => room;
 
-    /// <summary>The rules of the silo; null without a silo.</summary>
-    public ClusterRules? Rules => rules;
+    public ClusterRules Rules => rules;
 
     public SnapshotReader Reader => field ??= new(this, log);
 
@@ -196,7 +195,7 @@ internal sealed partial class OwnedBuckets(
         }
 
         // An override may have come and gone since the last call.
-        if (rules?.Overrides is { IsEmpty: false } overrides && overrides.LastChange(table.Owner, call.Key, clock.Now) > bucket.OverridesAt)
+        if (rules.Overrides is { IsEmpty: false } overrides && overrides.LastChange(table.Owner, call.Key, clock.Now) > bucket.OverridesAt)
         {
             return null;
         }

@@ -59,7 +59,8 @@ public abstract partial class EngineContract
     [Fact]
     public async Task Month_ThatCountedMoreThanItsLimitMeanwhile_GainsNothingByReturnsOfThat()
     {
-        var rule = PerUser with { Limit = ThousandAMonth, Plans = new("plan", [new("daily", new FixedWindowSpec(5_000, 0, CalendarUnit.Day))]) };
+        var daily = new FixedWindowSpec(5_000, 0, CalendarUnit.Day);
+        var rule = PerUser with { Limit = ThousandAMonth, Plans = new("plan", [new("daily", daily)]) };
         await using var engine = await StartOnJuly20Async(rule);
         await engine.Throttle.AcquireAsync(CallerOf(null), cost: 1_000);
         var beyond = await engine.Throttle.AcquireAsync(CallerOf("daily"), cost: 100);
