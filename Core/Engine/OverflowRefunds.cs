@@ -42,7 +42,13 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher)
                 nameof(request));
         }
 
-        // The request may have named the first rule, too, so that name does not tell the payer.
+        await CheckTargetsAreUnusedAsync(request, chain, cancellationToken).ConfigureAwait(false);
+        return [head];
+    }
+
+    /// <summary>The request may have named the first rule, too, so that name does not tell the payer.</summary>
+    private async Task CheckTargetsAreUnusedAsync(ThrottleRequest request, List<Traced> chain, CancellationToken cancellationToken)
+    {
         foreach (var target in chain.Skip(1).Select(one => one.Part.Call))
         {
             var standing = await buckets.RunAsync(target.ToBucket(), new StandingOp(), cancellationToken).ConfigureAwait(false);
@@ -50,12 +56,10 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher)
             {
                 throw new ArgumentException(
                     $"No bucket knows this request any more, and '{target.Rule.Id}' may have paid for it. If so, name that rule. "
-                    + $"To give the permits to '{rule.Id}', send the refund without an id.",
+                    + $"To give the permits to '{request.Rule}', send the refund without an id.",
                     nameof(request));
             }
         }
-
-        return [head];
     }
 
     /// <summary>Frees the id in the buckets that passed a request on, if its payer has cancelled it.</summary>
