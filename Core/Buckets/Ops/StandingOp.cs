@@ -15,7 +15,7 @@ internal sealed record StandingOp : IBucketOp<Standing>
         var pausedUntil = bucket.Ledger?.Pause?.Until ?? 0;
         return new(!bucket.IsFresh, bucket.Balance, bucket.Spec, bucket.Context.PresumedAt)
         {
-            Use = new(level.Limit, level.Remaining, level.ResetAfterTicks, bucket.Used, restingUse),
+            Use = new(level.Limit, level.Remaining, level.ResetAfterTicks, bucket.IsBalance ? 0 : bucket.Used, restingUse),
             PausedUntil = pausedUntil > bucket.Now ? pausedUntil : 0,
             Plan = CallerText.PlanOf(bucket.Context.LastCaller),
         };
