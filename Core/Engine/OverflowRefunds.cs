@@ -42,7 +42,11 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher)
                 nameof(request));
         }
 
-        await CheckTargetsAreUnusedAsync(request, chain, cancellationToken).ConfigureAwait(false);
+        if (op.IsDated)
+        {
+            await CheckTargetsAreUnusedAsync(request, chain, cancellationToken).ConfigureAwait(false);
+        }
+
         return [head];
     }
 
@@ -56,7 +60,7 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher)
             {
                 throw new ArgumentException(
                     $"No bucket knows this request any more, and '{target.Rule.Id}' may have paid for it. If so, name that rule. "
-                    + $"To give the permits to '{request.Rule}', send the refund without an id.",
+                    + $"To give the permits to '{request.Rule}', send the refund without 'at'.",
                     nameof(request));
             }
         }
