@@ -72,7 +72,7 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
     [Theory]
     [InlineData(Durability.Memory)]
     [InlineData(Durability.Persisted)]
-    public async Task Acquire_FullBucketAmongFewAfterItsLimitWasRaised_CarriesOver(Durability durability)
+    public async Task Acquire_FullBucketAmongFewAfterItsLimitWasRaised_StaysFull(Durability durability)
     {
         foreach (var cluster in (ThrottleCluster[])[silos.All[0], silos.All[2]])
         {
@@ -82,7 +82,7 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
 
             await ThrottleCluster.RulesOf(cluster.Silos[0]).ReplaceAsync([rule with { Limit = LimitBy.TokenBucket("r", 60, "1/h", "user").Limit }]);
 
-            Assert.Equal(29, await cluster.TakeAsync(user));
+            Assert.Equal(59, await cluster.TakeAsync(user));
         }
     }
 

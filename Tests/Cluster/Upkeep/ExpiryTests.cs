@@ -22,6 +22,10 @@ public sealed class ExpiryTests
     {
         await using var server = new DataServer();
         await server.StartAsync();
+
+        // A live owner would delete the purged record itself.
+        await server.SendAsync("POST /v1/buckets/prepaid/purged/credit {'permits':7}");
+        await server.StartAsync();
         await server.SendAllAsync(
         [
             "POST /v1/acquire {'attributes':{'daily':'plain'}}",
@@ -29,7 +33,6 @@ public sealed class ExpiryTests
             .. Enumerable.Repeat("POST /v1/holds {'attributes':{'daily':'paged'}}", IdPages.PageSize),
             "POST /v1/acquire {'attributes':{'user':'removed','path':'a'}}",
             "DELETE /v1/rules/pairs",
-            "POST /v1/buckets/prepaid/purged/credit {'permits':7}",
             "POST /v1/rules/prepaid/purge",
             "POST /v1/buckets/prepaid/paid/credit {'permits':7}",
             "POST /v1/acquire {'attributes':{'plans':'quota'}}",
