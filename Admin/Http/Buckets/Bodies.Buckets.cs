@@ -29,7 +29,7 @@ internal static partial class Bodies
         long? Limit,
         long? Remaining,
         decimal? ResetAfter,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] decimal? Factor,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull), JsonPropertyOrder(1)] decimal? Factor,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Error)
     {
         /// <summary>The prepaid balance, which is negative for a debt; missing if the key has none, and in the answer to a return.</summary>
