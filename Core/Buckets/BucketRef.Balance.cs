@@ -45,7 +45,7 @@ public ref partial struct BucketRef<TState>
             WriteBalance(state);
             AssertBalance(before.Balance, amount);
             known = KeepReceipt(receiptId, ReceiptKind.Transfer, amount, call, before.Balance, isOfBalance: true);
-            Undo = new UndoOp.OfBalance(receiptId, amount, before.Ids);
+            Undo = new UndoOp.OfBalance(receiptId, amount, before.Ids) { Initial = InitialOf(credits, before) };
         }
 
         var receipt = outcome == CreditOutcome.OtherAmount ? null : known?.Effect;
@@ -54,13 +54,16 @@ public ref partial struct BucketRef<TState>
 
     internal void TakeBack(UndoOp.OfBalance change)
     {
-        if (ReadBalance() is var (_, state))
+        if (ReadBalance() is var (credits, state))
         {
-            WriteBalance(state with { Balance = Math.Clamp(state.Balance - change.Added, -Limits.MaxPermits, Limits.MaxPermits), Ids = change.Ids });
+            var balance = Math.Clamp(state.Balance - change.Added, -Limits.MaxPermits, Limits.MaxPermits);
+            WriteBalance(balance == change.Initial ? credits.Create(Now) : state with { Balance = balance, Ids = change.Ids });
         }
 
         ForgetReceipt(change.Id);
     }
+
+    private readonly long? InitialOf(Credits credits, in CreditsState state) => credits.IsFresh(state, Now) ? state.Balance : null;
 
     private static CreditOutcome OutcomeOfRepeat(ReceiptEntry known, long amount, long call) =>
         known.Amount != amount ? CreditOutcome.OtherAmount : known.IsOf(call) ? CreditOutcome.Added : CreditOutcome.Repeated;

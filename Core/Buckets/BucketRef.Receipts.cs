@@ -172,7 +172,10 @@ public ref partial struct BucketRef<TState>
             Credits.MarkUsed(ref raised);
             RestUnderPlan();
             WriteBalance(raised);
-            undo = new UndoOp.OfBalance(op.Id, raised.Balance - planned.State.Balance, planned.State.Ids);
+            undo = new UndoOp.OfBalance(op.Id, raised.Balance - planned.State.Balance, planned.State.Ids)
+            {
+                Initial = InitialOf(planned.Limiter, planned.State),
+            };
             return new(OnceOutcome.New, isReturned);
         }
 

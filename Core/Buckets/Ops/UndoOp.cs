@@ -26,6 +26,9 @@ internal abstract record UndoOp : IBucketOp<bool>
     /// <summary>Takes back a change of the balance, with its receipt. The ids are those that the state had before.</summary>
     public sealed record OfBalance(Guid Id, long Added, Guid[]? Ids) : UndoOp
     {
+        /// <summary>The initial permits of the plan under which the change began the balance; null if it was in use before.</summary>
+        public long? Initial { get; init; }
+
         protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.TakeBack(this);
     }
 
