@@ -2,11 +2,12 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
 
 /// <summary>Finds the buckets that have paid for a request under a rule with an <see cref="Rule.Overflow"/>.</summary>
-internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher)
+internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher, MonotonicClock clock)
 {
     /// <summary>Returns the parts that replace the refund to the first rule of a chain. Nothing changes yet.</summary>
     /// <exception cref="ArgumentException">No bucket knows the request, and the refund leaves the payer open.</exception>
@@ -42,7 +43,7 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher)
                 nameof(request));
         }
 
-        if (op.IsDated)
+        if (clock.Now - op.Grant.ValidAt >= RequestId.DefaultLifetime.Ticks)
         {
             await CheckTargetsAreUnusedAsync(request, chain, cancellationToken).ConfigureAwait(false);
         }
@@ -60,7 +61,7 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher)
             {
                 throw new ArgumentException(
                     $"No bucket knows this request any more, and '{target.Rule.Id}' may have paid for it. If so, name that rule. "
-                    + $"To give the permits to '{request.Rule}', send the refund without 'at'.",
+                    + $"To give the permits to '{request.Rule}', send the present instant as 'at'.",
                     nameof(request));
             }
         }

@@ -57,7 +57,7 @@ public sealed partial class ThrottleEngine : IThrottle
         (_shadows, Pauses) = (new(buckets, _allOrNone, _decisions), new(buckets, clock, _allOrNone));
         _overflows = new(buckets, clock, _matcher, _allOrNone, _shadows, Pauses, _decisions);
         _excess = new(buckets, rules.Overrides, clock, instruments);
-        _overflowRefunds = new(buckets, _matcher);
+        _overflowRefunds = new(buckets, _matcher, _clock);
         instruments.CountUnmatched(watch);
         instruments.MeasureVersion(rules);
     }

@@ -64,7 +64,8 @@ internal sealed record UseOverflow(OverflowAction Action, long Amount = 0) : Boo
     {
         var amount = Math.Min(Amount, Size - account.Left - account.OfAllowance);
         var id = run.NewId();
-        await run.CallAsync(_ => run.RefundAsync(account.Request(amount) with { Rule = Allowance }, id), BookRun.ErrorOf);
+        var at = run.Clock.GetUtcNow();
+        await run.CallAsync(_ => run.RefundAsync(account.Request(amount) with { Rule = Allowance }, id, at), BookRun.ErrorOf);
         account.Left += amount;
     }
 
