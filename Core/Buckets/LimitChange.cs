@@ -122,8 +122,11 @@ internal static class LimitChange
     }
 
     /// <summary>Whether a bucket holds nothing but a billing day, for which the new limit has no use.</summary>
-    private static bool IsOnlyBillingDay(Bucket bucket, LimiterSpec to, long now) =>
-        bucket is Bucket<BillingWindowState> && to is not FixedWindowSpec { BillingDayBy: not null } && bucket.Used(now) == 0;
+    private static bool IsOnlyBillingDay(Bucket bucket, LimiterSpec to, long now)
+    {
+        var isLockedOut = bucket.Spec.HasLockout && bucket.Peek(0, now).Remaining == 0;
+        return Recount.HasBillingDay(bucket.Spec) && !Recount.HasBillingDay(to) && bucket.Used(now) == 0 && !isLockedOut;
+    }
 
     /// <summary>Returns the new limit with only the use that belongs into its period; null if <c>on-change</c> alone decides.</summary>
     private static Bucket? CountAnew(Bucket bucket, Change change)
@@ -170,7 +173,7 @@ internal static class LimitChange
         var endsSooner = onChange == OnChange.CarryOver && converted.Peek(0, now).ResetAfterTicks < old.FreshAfter(now);
         var hasOtherCount = isStay
             ? Recount.IsWindow(old.Spec) || Recount.IsWindow(to)
-            : isCountedAnew && (to is FixedWindowSpec { BillingDayBy: not null } || converted.Used(now) < old.Used(now));
+            : isCountedAnew && (Recount.HasBillingDay(to) || converted.Used(now) < old.Used(now));
         return IsDetour(to) || to.RefillTicks < old.Spec.RefillTicks || endsSooner || hasOtherCount || CountsOnlyUse(old.Spec, to, isStay);
     }
 

@@ -8,6 +8,8 @@ internal static class Recount
     /// <summary>Whether a limit counts use in windows, unlike a level that refills steadily.</summary>
     public static bool IsWindow(LimiterSpec limit) => limit is FixedWindowSpec or SlidingWindowSpec or SlidingLogSpec;
 
+    public static bool HasBillingDay(LimiterSpec limit) => limit is FixedWindowSpec { BillingDayBy: not null };
+
     /// <summary>Whether two limits have the same windows, and so the same count.</summary>
     public static bool HaveSameWindows(LimiterSpec one, LimiterSpec other) => (one, other) switch
     {
@@ -55,9 +57,9 @@ internal static class Recount
             });
         }
 
-        if (counted is Bucket<BillingWindowState> { State.GuessedAt: not null } guessed)
+        if (HasBillingDay(limit) && PeriodOf(counted).GuessedAt is not null)
         {
-            guessed.State.GuessedAt = BillingWindowState.ByChange;
+            PeriodOf(counted).GuessedAt = BillingWindowState.ByChange;
         }
 
         return counted.Used(now) > 0 ? counted : Bucket.Create(limit, now);
@@ -88,7 +90,7 @@ internal static class Recount
     /// <summary>Drops the use from before its billing day that a bucket took over while it did not know that day.</summary>
     public static void ByBillingDay(Bucket bucket, long now)
     {
-        if (bucket is Bucket<BillingWindowState> { State: { GuessedAt: BillingWindowState.ByChange, Reserved: 0 } })
+        if (HasBillingDay(bucket.Spec) && PeriodOf(bucket) is { GuessedAt: BillingWindowState.ByChange, Reserved: 0 })
         {
             bucket.ContinueFrom(Under(bucket.Spec, UseOf(bucket, bucket.Log, now), now));
         }
@@ -100,6 +102,16 @@ internal static class Recount
         // Without any use, the bucket lacks only permits that it has inherited.
         var used = use.Sum(entry => entry.Permits);
         return (IsWindow(from) || IsWindow(to)) && (used == 0 || CountIn(to, use, now) < used);
+    }
+
+    private static ref BillingWindowState PeriodOf(Bucket bucket)
+    {
+        if (bucket is Bucket<LockoutState<BillingWindowState>> withLockout)
+        {
+            return ref withLockout.State.Inner;
+        }
+
+        return ref ((Bucket<BillingWindowState>)bucket).State;
     }
 
     private static long CountIn(LimiterSpec limit, List<LogEntry> use, long now) => IsWindow(limit)

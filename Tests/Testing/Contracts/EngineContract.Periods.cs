@@ -86,6 +86,22 @@ public abstract partial class EngineContract
         Assert.Equal(398, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(TimeSpan.TicksPerHour)]
+    public async Task BillingMonth_AfterACalendarMonth_CountsOnlyTheUseSinceItsDay(long lockoutTicks)
+    {
+        var month = ThousandAMonth with { Lockout = new(lockoutTicks) };
+        await using var engine = await StartOnJuly20Async(PerUser with { Limit = month });
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 600);
+        await engine.AdvanceAsync(TimeSpan.FromDays(5));
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 100);
+
+        await engine.Rules.ReplaceAsync([PerUser with { Limit = month with { BillingDayBy = "day" } }]);
+
+        Assert.Equal(899, (await engine.Throttle.AcquireAsync([("user", "1"), ("day", "23")])).Remaining);
+    }
+
     [Fact]
     public async Task FullBucket_UnderARaisedLimit_StaysFull()
     {
