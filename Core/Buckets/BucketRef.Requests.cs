@@ -341,9 +341,13 @@ public ref partial struct BucketRef<TState>
         }
 
         // A reservation is returned as a whole, so that waiting callers move up. A level may owe permits to others, which must not stop the refund.
-        return IsBalance || (unused.ValidAt > Now && unused == request.Grant)
-            ? Return(unused, isOfBalance: false)
-            : ReturnToResting(unused) | (TryCharge(-permits) || ReturnToLimiter(unused));
+        if (IsBalance || (unused.ValidAt > Now && unused == request.Grant))
+        {
+            return Return(unused, isOfBalance: false);
+        }
+
+        var isReturned = TryCharge(-permits) || ReturnToLimiter(unused) || (Now < request.CountsUntil && ReturnTakenOver(unused));
+        return ReturnBeside(unused, isReturned);
     }
 
     /// <summary>Charges what a request cost beyond its estimate. If the request's window is over, the present one pays.</summary>

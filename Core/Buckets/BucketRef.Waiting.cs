@@ -49,7 +49,7 @@ public ref partial struct BucketRef<TState>
         {
             waiter.TryCancel(cancellationToken);
             FreeTurn(waiter.Decision.Grant);
-            _ = CountsUse && ReturnToResting(waiter.Decision.Grant);
+            _ = CountsUse && ReturnBeside(waiter.Decision.Grant, isReturned: true);
             if (!waiter.IsInLine && _waiting?.Detached?.Remove(waiter) != true)
             {
                 _waiting?.Reservations?.Leave(waiter, ref _state, Limiter, Now);

@@ -98,7 +98,7 @@ public ref partial struct BucketRef<TState>
     internal bool Return(in Grant grant, bool isOfBalance) =>
         grant.LeaseId != default ? ReturnToLimiter(grant)
         : isOfBalance ? ReturnToBalance(grant, isProven: false)
-        : ReturnToResting(grant) | (!IsBalance && ReturnToLimiter(grant));
+        : ReturnBeside(grant, isReturned: !IsBalance && ReturnToLimiter(grant));
 
     /// <summary>Takes a grant back whose caller never received it; see <see cref="Bucket.Undo(in Grant, long)"/>.</summary>
     internal void TakeBack(in Grant grant, bool isOfBalance)
@@ -109,7 +109,7 @@ public ref partial struct BucketRef<TState>
         }
         else if (Limiter is ILevelLimiter<TState> level && grant.LeaseId == default && grant.ValidAt <= Now)
         {
-            ReturnToResting(grant);
+            ReturnBeside(grant, isReturned: true);
             level.ReturnUnrefilled(ref _state, grant, Now);
         }
         else
@@ -136,14 +136,17 @@ public ref partial struct BucketRef<TState>
         }
     }
 
-    private readonly bool ReturnToResting(in Grant grant, Predicate<RestingLimit>? isMeant = null)
+    /// <summary>Returns a grant to the quotas that rest. The log forgets it if they or the present limit took it back.</summary>
+    /// <returns>Whether any of them did.</returns>
+    private readonly bool ReturnBeside(in Grant grant, bool isReturned, Predicate<RestingLimit>? isMeant = null)
     {
-        if (!Unsafe.IsNullRef(ref _log))
+        isReturned |= _ledger?.Resting?.Return(grant, Now, isMeant) == true;
+        if (isReturned && !Unsafe.IsNullRef(ref _log))
         {
             _log.Remove(grant, _shared.Calendar);
         }
 
-        return _ledger?.Resting?.Return(grant, Now, isMeant) == true;
+        return isReturned;
     }
 
     /// <summary>
@@ -153,8 +156,19 @@ public ref partial struct BucketRef<TState>
     private bool ReturnOfClosedWindow(Grant grant)
     {
         bool MayCount(RestingLimit limit) => limit.Since <= grant.ValidAt || limit.Bucket.Spec.SteadyRates is [];
-        var isReturned = ReturnToResting(grant, MayCount);
-        return (CountsUse && !HasLevel && ReturnToLimiter(grant)) || isReturned;
+        var isReturned = CountsUse && !HasLevel && ReturnToLimiter(grant);
+        return ReturnBeside(grant, isReturned, MayCount);
+    }
+
+    /// <summary>
+    /// Returns a grant that a window has taken over from another limit. A window that follows its use has dated it as late as that change.
+    /// </summary>
+    private bool ReturnTakenOver(in Grant grant)
+    {
+        var followsUse = _shared.Spec is SlidingLogSpec or FixedWindowSpec { Anchor: WindowAnchor.FirstUse };
+        var isCounted = followsUse && Now - grant.ValidAt < _shared.Spec.RefillTicks;
+        var isLogged = !Unsafe.IsNullRef(ref _log) && _log.ReachesBackTo(grant.ValidAt);
+        return isCounted && isLogged && ReturnToLimiter(grant with { ValidAt = Now });
     }
 
     /// <summary>Counts a grant beside the present limit; see <see cref="KeyLimit.CountsUse"/>.</summary>

@@ -115,10 +115,13 @@ internal struct UseLog
         }
     }
 
+    /// <summary>Whether the log can hold permits of an instant.</summary>
+    public readonly bool ReachesBackTo(long instant) => _entries[0] != 0 && instant >= _first;
+
     /// <summary>Takes returned permits from the entry that is nearest to their instant.</summary>
     public void Remove(in Grant grant, UseCalendar calendar)
     {
-        if (_entries[0] == 0 || grant.ValidAt < _first)
+        if (!ReachesBackTo(grant.ValidAt))
         {
             return;
         }

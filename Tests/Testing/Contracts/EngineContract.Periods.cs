@@ -102,6 +102,41 @@ public abstract partial class EngineContract
         Assert.Equal(899, (await engine.Throttle.AcquireAsync([("user", "1"), ("day", "23")])).Remaining);
     }
 
+    [Theory]
+    [InlineData("year")]
+    [InlineData("trial")]
+    [InlineData("log")]
+    [InlineData("level")]
+    public async Task Quota_ThatTookOverARequest_TakesItsRefund(string limit)
+    {
+        var minute = new SlidingLogSpec(1_000, TimeSpan.TicksPerMinute);
+        var rule = PerUser with { Limit = minute, Plans = new("plan", [new("pro", EarlierLimits[limit])]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        var request = new ThrottleRequest(CallerOf(null)) { Cost = 400, Id = new("job") };
+        var paid = await engine.Throttle.AcquireAsync(request);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal(5_599, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
+
+        var refund = await engine.Throttle.ReturnAsync(request with { Id = new("job") { IsOfRefund = true } }, paid.At);
+
+        Assert.True(refund.IsReturned);
+        Assert.Equal(5_998, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
+    }
+
+    [Fact]
+    public async Task Refund_ThatPaidNothing_FreesNothingUnderTheNextLimit()
+    {
+        await using var engine = await StartOnJuly20Async(PerUser with { Limit = EarlierLimits["log"] });
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(5));
+        var request = new ThrottleRequest(CallerOf(null)) { Cost = 400 };
+        var paid = await engine.Throttle.AcquireAsync(request);
+        Assert.False((await engine.Throttle.ReturnAsync(request, paid.At.AddMinutes(-1))).IsReturned);
+
+        await engine.Rules.ReplaceAsync([PerUser with { Limit = ThousandAMonth }]);
+
+        Assert.Equal(599, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+    }
+
     [Fact]
     public async Task FullBucket_UnderARaisedLimit_StaysFull()
     {
