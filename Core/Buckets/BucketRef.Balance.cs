@@ -54,7 +54,7 @@ public ref partial struct BucketRef<TState>
 
     internal void TakeBack(UndoOp.OfBalance change)
     {
-        if (ReadBalance() is var (credits, state))
+        if (ReadBalance() is { Limiter: { } credits, State: { } state })
         {
             var balance = Math.Clamp(state.Balance - change.Added, -Limits.MaxPermits, Limits.MaxPermits);
             WriteBalance(balance == change.Initial ? credits.Create(Now) : state with { Balance = balance, Ids = change.Ids });

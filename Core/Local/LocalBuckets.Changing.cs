@@ -15,14 +15,6 @@ internal sealed partial class LocalBuckets
     // The maps of removed rules that still hold balances or quotas.
     private volatile IRuleBuckets[] _resting = [];
 
-    private bool WasPrepaid(Rule rule)
-    {
-        lock (_applying)
-        {
-            return _prepaid.Contains(rule.BucketsId);
-        }
-    }
-
     private void OnRulesChanged(RuleSet set) => Apply();
 
     private void OnOverrideChanged(string bucketsId, string key, KeyOverride? value)

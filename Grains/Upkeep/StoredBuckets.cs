@@ -35,7 +35,7 @@ internal sealed class StoredBuckets(IRecords records, RecordCodec codec, Unreada
         }
 
         var now = context.Clock.Now;
-        var placed = set.IndexOfBuckets(rule.BucketsId) is >= 0 and var index ? new(set, index) : PlacedRule.Removed(rule.BucketsId);
+        var placed = PlacedRule.Find(set, rule.BucketsId) ?? PlacedRule.Removed(rule.BucketsId);
         var followed = record.Followed;
         bucket = LimitHistory.Replay(bucket, ref followed, placed, key, record.Plan, context.Rules.Overrides, now);
         var chosen = KeyLimit.Choose(placed, key, (rule.Plans is null ? null : record.Plan) ?? KeyLimit.PlanOf(rule, bucket), context.Rules.Overrides, now);
