@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
 using Throttle.Core.Tables;
 
 namespace Throttle.Core.Local;
@@ -10,6 +11,20 @@ internal sealed partial class BucketMap<TState>
     /// <summary>Whether a key may have another limiter than the map, or may have had one.</summary>
     private bool HasOverrides(MapStripe stripe, string key, long now) =>
         (stripe.Own.Count > 0 && stripe.Own.ContainsKey(key)) || (!Context.Overrides.IsEmpty && _rule.LastChange(key, now) > 0);
+
+    /// <summary>Returns the limiter of a key that has followed all its overrides, if it has no ledger and nobody waits.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private SharedLimiter.With<TState>? OwnLimiterOf(MapStripe stripe, in BucketCall call, long now)
+    {
+        if (stripe.TimedOf(call.Key) is not null || !stripe.Own.TryGetValue(call.Key, out var own))
+        {
+            return null;
+        }
+
+        var shared = own.Shared ?? stripe.Shared;
+        var isCurrent = ReferenceEquals(shared.Spec, call.Rule.Limit) && _rule.LastChange(call.Key, now) == own.OverridesAt;
+        return isCurrent ? shared : null;
+    }
 
     /// <summary>Lets the bucket of a key follow its overrides, and returns the result. The lock of the stripe is held.</summary>
     private OwnLimit Follow(MapStripe stripe, string key, int hash, long now)

@@ -66,6 +66,13 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
                 return true;
             }
 
+            if (!Unsafe.IsNullRef(ref state) && OwnLimiterOf(stripe, call, now) is { } own)
+            {
+                decision = own.Limiter.Acquire(ref state, permits, now);
+                stripe.Note(ref state, decision, own);
+                return true;
+            }
+
             return Unsafe.IsNullRef(ref state) && !stripe.IsRetired && !HasOverrides(stripe, key, now)
                 ? TryAcquireFirst(stripe, key, hash, permits, now, out decision)
                 : TryAcquireAmongWaiters(stripe, key, hash, permits, now, out decision);
@@ -372,11 +379,14 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
 
         /// <summary>Notes an answer of the map's own limit.</summary>
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        public void Note(ref TState state, in LimiterDecision decision)
+        public void Note(ref TState state, in LimiterDecision decision) => Note(ref state, decision, Shared);
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public void Note(ref TState state, in LimiterDecision decision, SharedLimiter shared)
         {
-            if (Shared.IsQuota && !Table.LatestOf(ref state).TryAdd(decision))
+            if (shared.IsQuota && !Table.LatestOf(ref state).TryAdd(decision))
             {
-                Table.OpenLog(ref state, Shared.Calendar, hasQuota: true).Add(decision, Shared.Calendar);
+                Table.OpenLog(ref state, shared.Calendar, hasQuota: true).Add(decision, shared.Calendar);
             }
         }
 

@@ -39,6 +39,21 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
 
     public bool TryAcquire(in BucketCall call, long now, out LimiterDecision decision)
     {
+        var hash = BucketTable<Entry>.HashOf(call.Key);
+        var stripe = StripeOf(hash);
+        using (stripe.Lock.Hold())
+        {
+            ref var entry = ref stripe.Table.Find(call.Key, hash);
+            if (!Unsafe.IsNullRef(ref entry) && !_isRetired && call.Rule.Limit.HasBuckets)
+            {
+                var own = entry.Own;
+                Follow(own, call, now);
+                decision = own.Bucket.Acquire(call.Permits, now);
+                Keep(stripe, own, now, isUsed: decision.Grant.Permits > 0);
+                return true;
+            }
+        }
+
         var answer = Acquire(call, now, maxWaitTicks: 0);
         decision = answer.Value;
         return answer.IsAnswered;
@@ -109,11 +124,21 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
 
     protected override LimiterDecision Show(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Own.Bucket.Peek(0, now);
 
+    /// <summary>Gives a bucket the limit that its key has for a call.</summary>
+    private void Follow(OwnBucket own, in BucketCall call, long now)
+    {
+        FollowOverrides(own, now);
+        own.Caller = KeyLimit.Recall(Rule, call.Caller, own.Caller);
+        own.Bucket = KeyLimit.Follow(own.Bucket, LimitOf(call, own.Caller, now), Rule.OnChange, now, call.Caller);
+    }
+
     private void FollowOverrides(OwnBucket own, long now)
     {
         if (!Context.Overrides.IsEmpty && !_isRetired)
         {
-            (own.Bucket, own.OverridesAt) = _rule.Replay(own.Bucket, own.OverridesAt, own.Key, own.Caller, now);
+            var replayed = _rule.Replay(own.Bucket, own.OverridesAt, own.Key, own.Caller, now);
+            own.Bucket = replayed.Bucket;
+            own.OverridesAt = replayed.OverridesAt;
         }
     }
 
@@ -148,9 +173,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             }
 
             var own = entry.Own;
-            FollowOverrides(own, now);
-            own.Caller = KeyLimit.Recall(Rule, call.Caller, own.Caller);
-            own.Bucket = KeyLimit.Follow(own.Bucket, LimitOf(call, own.Caller, now), Rule.OnChange, now, call.Caller);
+            Follow(own, call, now);
             var result = use(own, call, now, maxWaitTicks);
             Keep(stripe, own, now);
             return new(result);
@@ -187,9 +210,9 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     }
 
     /// <summary>Forgets a bucket that equals a fresh one. Otherwise sets its timer.</summary>
-    private void Keep(Stripe<Entry> stripe, OwnBucket own, long now)
+    private void Keep(Stripe<Entry> stripe, OwnBucket own, long now, bool isUsed = false)
     {
-        if (!_isRetired && own.Bucket.IsFresh(now))
+        if (!isUsed && !_isRetired && own.Bucket.IsFresh(now))
         {
             Remove(stripe, own.Key, BucketTable<Entry>.HashOf(own.Key));
         }
