@@ -334,6 +334,12 @@ public ref partial struct BucketRef<TState>
             return ReturnToBalance(unused, isProven: true);
         }
 
+        // A window cannot tell its own permits from those that an earlier limit has granted in its period.
+        if (_shared.IsQuota && !HasLevel && HasLog && _log.StartsAfter(unused.ValidAt))
+        {
+            return false;
+        }
+
         // The permits came from a window that has closed, and the key has had another limit since.
         if (Now >= request.CountsUntil && (HasLevel || _ledger?.Resting is not null))
         {
@@ -373,6 +379,11 @@ public ref partial struct BucketRef<TState>
     /// <summary>Takes as many of the permits as the limit has or may owe, and counts them in the quotas that rest.</summary>
     private long ChargeQuotas(long permits)
     {
+        if (HasLog)
+        {
+            _log.ForgetStart();
+        }
+
         var resting = _ledger?.Resting;
         if (IsBalance || (!CountsUse && resting is not null))
         {

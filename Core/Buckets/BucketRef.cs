@@ -130,7 +130,7 @@ public ref partial struct BucketRef<TState>
 
     internal readonly void Log(long permits, long at)
     {
-        if (!Unsafe.IsNullRef(ref _log))
+        if (HasLog)
         {
             _log.Add(permits, at, _shared.Calendar);
         }
@@ -141,7 +141,7 @@ public ref partial struct BucketRef<TState>
     private readonly bool ReturnBeside(in Grant grant, bool isReturned, Predicate<RestingLimit>? isMeant = null)
     {
         isReturned |= _ledger?.Resting?.Return(grant, Now, isMeant) == true;
-        if (isReturned && !Unsafe.IsNullRef(ref _log))
+        if (isReturned && HasLog)
         {
             _log.Remove(grant, _shared.Calendar);
         }
@@ -167,8 +167,7 @@ public ref partial struct BucketRef<TState>
     {
         var followsUse = _shared.Spec is SlidingLogSpec or FixedWindowSpec { Anchor: WindowAnchor.FirstUse };
         var isCounted = followsUse && Now - grant.ValidAt < _shared.Spec.RefillTicks;
-        var isLogged = !Unsafe.IsNullRef(ref _log) && _log.ReachesBackTo(grant.ValidAt);
-        return isCounted && isLogged && ReturnToLimiter(grant with { ValidAt = Now });
+        return isCounted && _shared.IsQuota && ReturnToLimiter(grant with { ValidAt = Now });
     }
 
     /// <summary>Counts a grant beside the present limit; see <see cref="KeyLimit.CountsUse"/>.</summary>
@@ -178,7 +177,7 @@ public ref partial struct BucketRef<TState>
         {
             CountBeside(decision.Grant.Permits, decision.Grant.ValidAt);
         }
-        else if (_shared.IsQuota && !Unsafe.IsNullRef(ref _log))
+        else if (_shared.IsQuota && HasLog)
         {
             _log.Add(decision, _shared.Calendar);
         }
@@ -187,6 +186,8 @@ public ref partial struct BucketRef<TState>
     }
 
     private readonly bool CountsUse => Limiter is not (Credits or ConstantLimiter or LeakyQueue or ILeaseLimiter<TState>);
+
+    private readonly bool HasLog => !Unsafe.IsNullRef(ref _log);
 
     private readonly bool HasLevel => Limiter is ILevelLimiter<TState> { HasLevel: true };
 

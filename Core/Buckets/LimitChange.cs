@@ -41,7 +41,7 @@ internal static class LimitChange
         var resumable = resting is null ? null : FindResumable(resting, from, limit);
         var isNewCalendar = limit is FixedWindowSpec { Calendar: not null } && !Recount.HaveSameWindows(from, limit);
         var countsResting = isNewCalendar && resting is { HasQuotas: true };
-        var log = IsQuota(from) || resting is { HasQuotas: true } ? bucket.Log : UseLog.Of(CountsUse(from) ? bucket.Used(now) : 0, now);
+        var log = IsQuota(from) || resting is { HasQuotas: true } ? bucket.Log : LogOfShortLimit(bucket, now);
         var change = new Change(limit, onChange, isStay, log, now);
         bucket = Convert(bucket, change, ref resting);
         if (resumable is not null)
@@ -72,6 +72,18 @@ internal static class LimitChange
             bucket.Run(new ResetOp(), now);
             bucket.Ledger = Ledger.Of(resting is null ? ids?.CopyRefunds() : ids, resting, pause: null);
         }
+    }
+
+    /// <summary>A limit without a log has all its use from its latest period, or from longer ago if it has a debt.</summary>
+    private static UseLog LogOfShortLimit(Bucket bucket, long now)
+    {
+        if (!CountsUse(bucket.Spec))
+        {
+            return UseLog.Of(0, now);
+        }
+
+        var age = Math.Max(bucket.Spec.LongestUseTicks, bucket.Peek(0, now).ResetAfterTicks);
+        return UseLog.Of(bucket.Used(now), now, first: Math.Max(0, now - age));
     }
 
     /// <summary>Returns a resting state under a limit, which may have been edited meanwhile.</summary>

@@ -23,6 +23,7 @@ internal struct UseLog
     private const long MostPermits = (1L << PermitBits) - 1;
     private const long MostAge = ushort.MaxValue;
 
+    // No permit from before this instant still counts; 0 if that is not known.
     private long _first;
 
     // The newest first, and then zeros. Each has its age in slots above its permits.
@@ -35,12 +36,15 @@ internal struct UseLog
     public readonly bool IsEmpty => Last == 0;
 
     /// <summary>Returns the log of a quota that knows only its count and its latest instant.</summary>
-    public static UseLog Of(long permits, long last)
+    public static UseLog Of(long permits, long last, long first = 0)
     {
-        var log = new UseLog { _first = last - (last % SlotTicks), Last = SecondOf(last) };
+        var log = new UseLog { _first = first, Last = SecondOf(last) };
         log._entries[0] = Math.Clamp(permits, 0, MostPermits);
         return log;
     }
+
+    /// <summary>Returns the empty log of a bucket that was full at an instant.</summary>
+    public static UseLog StartingAt(long instant) => new() { _first = instant };
 
     /// <summary>Reads the bytes of <see cref="Save"/>, and leaves those that follow.</summary>
     /// <exception cref="FormatException">The bytes are no log.</exception>
@@ -87,7 +91,7 @@ internal struct UseLog
     {
         if (StartsAnew(decision))
         {
-            this = default;
+            this = StartingAt(decision.Grant.ValidAt);
         }
 
         Add(decision.Grant.Permits, decision.Grant.ValidAt, calendar);
@@ -102,7 +106,7 @@ internal struct UseLog
 
         if (_entries[0] == 0)
         {
-            this = Of(permits, at);
+            this = Of(permits, at, Math.Min(_first, at));
         }
         else if (at / SlotTicks <= Last / SlotTicks)
         {
@@ -115,13 +119,16 @@ internal struct UseLog
         }
     }
 
-    /// <summary>Whether the log can hold permits of an instant.</summary>
-    public readonly bool ReachesBackTo(long instant) => _entries[0] != 0 && instant >= _first;
+    /// <summary>Whether all permits of an instant have stopped counting.</summary>
+    public readonly bool StartsAfter(long instant) => instant < _first;
+
+    /// <summary>Notes that permits of any earlier request may count again.</summary>
+    public void ForgetStart() => _first = 0;
 
     /// <summary>Takes returned permits from the entry that is nearest to their instant.</summary>
     public void Remove(in Grant grant, UseCalendar calendar)
     {
-        if (!ReachesBackTo(grant.ValidAt))
+        if (_entries[0] == 0)
         {
             return;
         }

@@ -123,6 +123,28 @@ public abstract partial class EngineContract
         Assert.Equal(5_998, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
     }
 
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(false, 10)]
+    [InlineData(true, 0)]
+    [InlineData(true, 10)]
+    public async Task Month_ThatNeverCountedARequest_GainsNothingByItsRefund(bool isWindow, long takenOver)
+    {
+        var minute = isWindow ? LimitBy.SlidingLog("any", 500, "1m") : LimitBy.TokenBucket("any", 500, "500/m");
+        var rule = PerUser with { Limit = minute.Limit, Plans = new("plan", [new("pro", ThousandAMonth)]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        var request = new ThrottleRequest(CallerOf(null)) { Cost = 400, Id = new("job") };
+        var paid = await engine.Throttle.AcquireAsync(request);
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(2));
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: takenOver);
+        await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 900);
+
+        var refund = await engine.Throttle.ReturnAsync(request with { Id = new("job") { IsOfRefund = true } }, paid.At);
+
+        Assert.Equal(99 - takenOver, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
+        Assert.False(refund.IsReturned);
+    }
+
     [Fact]
     public async Task Refund_ThatPaidNothing_FreesNothingUnderTheNextLimit()
     {
