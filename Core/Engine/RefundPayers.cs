@@ -75,6 +75,6 @@ internal sealed class RefundPayers(ThrottleRequest request, BucketCall call, Key
         return payers.Length == 1 ? payers[0] : RefundPayer.LastPlan;
     }
 
-    private bool HasWindowClosed(long at) => LimitsAt(at).All(limit => limit is FixedWindowSpec or SlidingWindowSpec or SlidingLogSpec
+    private bool HasWindowClosed(long at) => LimitsAt(at).All(limit => Recount.IsWindow(limit)
         && now - at >= KeyLimit.WithCycle(Bucket.Create(limit, at), call.Caller, at).Acquire(1, at).ResetAfterTicks);
 }
