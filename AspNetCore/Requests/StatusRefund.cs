@@ -45,8 +45,27 @@ internal sealed partial class StatusRefund(
         }
     }
 
-    private bool IsRefunded(RuleDecision rule) => rule is { Limiter.Grant.Permits: > 0, Lease: null }
-        && (IsUncounted(rule) || decision.Rules.Any(other => other.PaidBy == rule.Rule.Id && IsUncounted(other)));
+    private bool IsRefunded(RuleDecision rule)
+    {
+        // A rule that has overflowed goes with its payer, so that the decision stays whole and keeps its id.
+        if (rule.PaidBy is { } payer)
+        {
+            return decision.Rules.Any(other => other.Rule.Id == payer && IsRefunded(other));
+        }
+
+        return rule is { Limiter.Grant.Permits: > 0, Lease: null } && (IsUncounted(rule) || HasPaidOnlyForUncounted(rule));
+    }
+
+    private bool HasPaidOnlyForUncounted(RuleDecision payer)
+    {
+        var sources = decision.Rules.Where(other => other.PaidBy == payer.Rule.Id).ToList();
+        return sources.Exists(IsUncounted) && sources.Where(HasOwnSay).All(IsUncounted);
+
+        // A rule in the middle of a chain follows the first one. The rules of a remote throttle do not tell their place in a chain.
+        bool HasOwnSay(RuleDecision source) => source.Rule.Overflow is null
+            ? counted.ContainsKey(source.Rule.Id)
+            : !sources.Exists(other => other.Rule.Overflow == source.Rule.Id);
+    }
 
     private bool IsUncounted(RuleDecision rule) => counted.TryGetValue(rule.Rule.Id, out var statuses)
         && !statuses.Contains(context.Response.StatusCode) && !statuses.Contains(_endpointStatus);

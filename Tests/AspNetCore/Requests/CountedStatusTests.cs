@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Options;
 using Throttle.AspNetCore.Requests;
+using Throttle.Core;
 using Throttle.Core.Rules;
 
 namespace Throttle.Tests.AspNetCore.Requests;
@@ -82,6 +83,55 @@ public sealed class CountedStatusTests
     public Task Statuses_OutOfRangeOrNone_StopTheStart(int? status) =>
         Assert.ThrowsAsync<OptionsValidationException>(() => StartAsync(statuses: status is { } one ? [one] : []));
 
+    [Theory]
+    [InlineData(200, false, 9)]
+    [InlineData(500, false, 10)]
+    [InlineData(200, true, 9)]
+    [InlineData(500, true, 9)]
+    public async Task Overflow_ThatHasPaid_IsChargedAndShownIfAnyOfItsRulesCounts(int status, bool isShared, long left)
+    {
+        var month = LimitBy.FixedWindow("month", 1, "30d") with { Overflow = "bonus" };
+        var bonus = LimitBy.Credits("bonus", 10, 0) with { Overflow = "wallet" };
+        var day = LimitBy.FixedWindow("day", 1, "1d") with { Overflow = "wallet", OnlyByName = !isShared };
+        await using var app = await TestApp.StartAsync(
+            [month, day, bonus, LimitBy.Credits("wallet", 10, 10)],
+            services => services.AddThrottleMiddleware(options => options.CountedStatuses["month"] = [200]),
+            app =>
+            {
+                app.UseThrottle();
+                app.MapGet("/{code}", (int code) => Results.StatusCode(code));
+            });
+        using var first = await app.SendAsync("/200");
+
+        using var second = await app.SendAsync($"/{status}");
+
+        Assert.DoesNotContain("wallet", TestApp.Header(first, "RateLimit"), StringComparison.Ordinal);
+        Assert.Equal((status, 0, left), ((int)second.StatusCode, await LeftAsync(app, "month"), await LeftAsync(app, "wallet")));
+        Assert.Equal(left == 9 ? "\"wallet\";r=9" : null, TestApp.Header(second, "RateLimit"));
+        Assert.Equal(left == 9 ? "\"wallet\";q=10" : null, TestApp.Header(second, "RateLimit-Policy"));
+        Assert.Null(TestApp.Header(second, "Retry-After"));
+    }
+
+    [Fact]
+    public async Task Overflow_OnAnotherMachine_ComesBackByItsHold()
+    {
+        List<Decision> returned = [];
+        await using var app = await TestApp.StartAsync(
+            [LimitBy.Credits("bonus", 10, 0) with { Overflow = "wallet" }, LimitBy.Credits("wallet", 10, 10)],
+            services => services.AddThrottleMiddleware(options => options.CountedStatuses["bonus"] = [200]),
+            app =>
+            {
+                app.UseThrottle();
+                app.MapGet("/", () => Results.NotFound()).RequireThrottle("bonus");
+            },
+            inner => new ReturnRecorder(new WrappedThrottle(inner), returned));
+
+        await app.GetAsync("/");
+
+        Assert.NotNull(Assert.Single(returned).Hold);
+        Assert.Equal(10, await LeftAsync(app, "wallet"));
+    }
+
     private static async Task<long> LeftAsync(TestApp app, string rule) => (await app.Throttle.InspectAsync(rule, ""))!.Value.Limiter.Remaining;
 
     private Task<TestApp> StartAsync(bool isElsewhere = false, int[]? statuses = null) => TestApp.StartAsync(
@@ -111,4 +161,15 @@ public sealed class CountedStatusTests
             });
         },
         isElsewhere ? inner => new WrappedThrottle(inner) : null);
+
+    private sealed class ReturnRecorder(IThrottle inner, List<Decision> returned) : DelegatingThrottle
+    {
+        protected override IThrottle Inner => inner;
+
+        public override ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
+        {
+            returned.Add(decision);
+            return base.ReturnAsync(decision, cancellationToken);
+        }
+    }
 }
