@@ -282,10 +282,12 @@ public ref partial struct BucketRef<TState>
         else
         {
             Debug.Assert(RequestEntry.StateOf(settlement) == state || settlement.IsLate || request.Grant.LeaseId != default, "The request has its new state.");
+            var hasExtra = settlement.Charged > before && request.IsOfWindow && Now > request.Grant.ValidAt;
             request = request with
             {
                 State = RequestEntry.StateOf(settlement),
                 Settlement = settlement,
+                ExtraAt = hasExtra ? Now : request.ExtraAt,
                 Calls = request.Calls.EndedBy(call ?? request.Calls.Latest),
                 GraceTicks = request.State == RequestState.Open ? 0 : request.GraceTicks,
             };
@@ -317,12 +319,21 @@ public ref partial struct BucketRef<TState>
             return ChargeMore(request, cost - before);
         }
 
-        if (cost < before && !GiveBack(request, before - cost))
+        var left = before - GiveBackExtra(request, before - cost);
+        if (cost < left && !GiveBack(request, left - cost))
         {
-            return new(before, 0, IsLate: true);
+            return new(left, 0, IsLate: true);
         }
 
         return state == RequestState.Cancelled ? default : new(cost, 0, IsLate: request.State == RequestState.Expired && happened != RequestEvent.Refund);
+    }
+
+    /// <summary>A window counts the extra charge of a settlement from that instant. It was taken last, so it comes back first.</summary>
+    /// <returns>The permits that came back.</returns>
+    private long GiveBackExtra(RequestEntry request, long most)
+    {
+        var permits = Math.Min(most, request.Extra);
+        return permits > 0 && GiveBack(request with { Grant = new(permits, request.ExtraAt) }, permits) ? permits : 0;
     }
 
     /// <returns>Whether the limit has taken the permits back.</returns>

@@ -112,13 +112,16 @@ internal static class EntryFormat
     private readonly record struct Columns(
         Guid Id, long Call, long Content, long Units, bool ReturnsAtEnd, Grant Grant, long EndsAt, long CountsUntil, Settlement? Ended)
     {
+        // The grant of a window never expires, so that column has room for this instant. To earlier releases, it still means never.
+        private long ExtraAt => Grant.ExpiresAt >= Ticks.Never - Ticks.MaxInstant ? Ticks.Never - Grant.ExpiresAt : 0;
+
         public static Columns Of(RequestEntry request) => new(
             request.Id,
             request.Calls.Latest,
             request.Content,
             request.Units,
             request.ReturnsAtEnd,
-            request.Grant,
+            request.Grant with { ExpiresAt = request.Grant.ExpiresAt - request.ExtraAt },
             request.EndsAt,
             request.CountsUntil,
             request.HasEnded ? request.Settlement : null);
@@ -165,7 +168,8 @@ internal static class EntryFormat
             Units = Units,
             Secret = secret,
             Calls = new(Call, marks.HasFlag(Marks.Repeated) ? [] : null),
-            Grant = Grant,
+            Grant = Grant with { ExpiresAt = Grant.ExpiresAt + ExtraAt },
+            ExtraAt = ExtraAt,
             CountsUntil = CountsUntil,
             GraceTicks = graceTicks,
             ReturnsAtEnd = ReturnsAtEnd,

@@ -35,6 +35,9 @@ internal sealed record RequestEntry(Guid Id, long EndsAt) : LedgerEntry(Id, Ends
     /// <summary>The real cost, once the request has ended.</summary>
     public Settlement Settlement { get; init; }
 
+    /// <summary>The instant at which a settlement charged a window more, in ticks; 0 if none did so after the grant.</summary>
+    public long ExtraAt { get; init; }
+
     /// <inheritdoc cref="RequestNote.ReturnsAtEnd"/>
     public bool ReturnsAtEnd { get; init; }
 
@@ -59,13 +62,28 @@ internal sealed record RequestEntry(Guid Id, long EndsAt) : LedgerEntry(Id, Ends
     public long Cost => State switch
     {
         RequestState.Open => Grant.Permits,
-        RequestState.Expired => ReturnsAtEnd && (IsOfBalance || EndsAt < CountsUntil) ? 0 : Grant.Permits,
+        RequestState.Expired => CostAfterExpiry,
         _ => Settlement.Charged,
     };
+
+    /// <summary>Whether the permits count by the instant at which they were taken.</summary>
+    public bool IsOfWindow => !IsOfBalance && CountsUntil != Ticks.Never && Grant.ExpiresAt == Ticks.Never;
+
+    /// <summary>The part of <see cref="Cost"/> that was charged at <see cref="ExtraAt"/>.</summary>
+    public long Extra
+    {
+        get
+        {
+            var unsettled = ExtraAt < EndsAt ? Grant.Permits : CostAfterExpiry;
+            return ExtraAt == 0 ? 0 : Math.Max(0, Cost - unsettled);
+        }
+    }
 
     public override long ForgottenAt => Ticks.Add(EndsAt, GraceTicks);
 
     public override long DueAt => State == RequestState.Open ? EndsAt : ForgottenAt;
+
+    private long CostAfterExpiry => ReturnsAtEnd && (IsOfBalance || EndsAt < CountsUntil) ? 0 : Grant.Permits;
 
     /// <summary>Returns the state of a request that has ended at this cost.</summary>
     public static RequestState StateOf(in Settlement settlement) => settlement == default ? RequestState.Cancelled : RequestState.Settled;

@@ -234,6 +234,55 @@ public abstract partial class EngineContract
         Assert.Equal((10, 100), await LevelsAsync(engine));
     }
 
+    [Theory]
+    [InlineData(14, 10, 100)]
+    [InlineData(20, 10, 100)]
+    [InlineData(7, 3, 100)]
+    [InlineData(3, 0, 98)]
+    public async Task Overflow_RefundAfterASettlementInTheNextWindow_ReachesThatWindow(long refunded, long quota, long balance)
+    {
+        await using var engine = await StartAsync(LimitBy.FixedWindow("api", 10, "2m", "user") with { Overflow = "wallet" }, TopUp);
+        var held = await engine.Throttle.AcquireAsync(Spend(6, "job"));
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(2));
+        await engine.Throttle.SettleAsync(held.Hold!, 20);
+        Assert.Equal((0, 92), await LevelsAsync(engine));
+
+        await engine.Throttle.ReturnAsync(RefundOf(refunded, "job"), held.At);
+        await engine.Throttle.ReturnAsync(RefundOf(refunded, "job"), held.At);
+
+        Assert.Equal((quota, balance), await LevelsAsync(engine));
+    }
+
+    [Theory]
+    [InlineData("log", 1)]
+    [InlineData("log", 2)]
+    [InlineData("sliding", 2)]
+    [InlineData("sliding", 4)]
+    [InlineData("fixed", 2)]
+    public async Task Refund_OfAHoldThatWasSettledHigherLater_ReturnsBothCharges(string kind, int minutes)
+    {
+        await using var engine = await StartAsync(kind switch
+        {
+            "log" => LimitBy.SlidingLog("api", 100, "2m", "user"),
+            "sliding" => LimitBy.SlidingWindow("api", 100, "2m", "user"),
+            _ => LimitBy.FixedWindow("api", 100, "2m", "user"),
+        });
+        var held = await engine.Throttle.AcquireAsync(Spend(6, "job"));
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(minutes));
+        await engine.Throttle.AcquireAsync(Spend(30));
+        await engine.Throttle.SettleAsync(held.Hold!, 20);
+
+        Assert.True((await engine.Throttle.ReturnAsync(RefundOf(20, "job"), held.At)).IsReturned);
+
+        Assert.Equal("70", await LevelsOfAsync(engine, "api"));
+    }
+
+    private static async Task<string> LevelsOfAsync(EngineHarness engine, params string[] rules)
+    {
+        var states = await Task.WhenAll(rules.Select(rule => engine.Throttle.InspectAsync(rule, "ann").AsTask()));
+        return string.Join(' ', states.Select(state => state!.Value.Limiter.Remaining));
+    }
+
     private static ThrottleRequest Spend(long cost, string? id = null) => new([("user", "ann")], cost) { Id = id is null ? null : new(id) };
 
     private static ThrottleRequest RefundOf(long cost, string id) => Spend(cost) with { Id = new(id) { IsOfRefund = true } };
