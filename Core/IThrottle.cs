@@ -76,14 +76,17 @@ public interface IThrottle
     ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default);
 
     /// <summary>Returns permits for callers that did not keep the decision.</summary>
-    /// <param name="request">The request with the same attributes and cost. If it has an id, its permits come back only while it is open.</param>
+    /// <param name="request">
+    /// The request with the same attributes and cost. If it has an id without <see cref="RequestId.PaidBy"/>, its permits come back only
+    /// while it is open.
+    /// </param>
     /// <param name="at">The decision's <see cref="Decision.At"/>. Null means now, which for window rules is the current window.</param>
     /// <param name="cancellationToken">Stops before anything is returned.</param>
     /// <returns>
     /// The state of each matching rule afterwards. Rules of the algorithm <c>concurrency</c> are left out: end their lease instead.
     /// <see cref="Decision.IsReturned"/> tells whether the permits came back.
     /// </returns>
-    /// <exception cref="ArgumentException">A rule has an overflow, no bucket knows the request, and it names no rule.</exception>
+    /// <exception cref="ArgumentException">An overflow may have paid, and neither a bucket nor the id tells the payer.</exception>
     ValueTask<Decision> ReturnAsync(
         ThrottleRequest request, DateTimeOffset? at = null, CancellationToken cancellationToken = default);
 

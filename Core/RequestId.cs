@@ -40,11 +40,20 @@ public sealed record RequestId(string Text)
     /// </summary>
     public bool IsHold { get; init; }
 
+    /// <summary>
+    /// For a refund: the <see cref="Decision.PaidBy"/> of the request, or the id of its <see cref="Decision.Rule"/> if nothing overflowed.
+    /// The refund then counts once, also after the request has ended. A bucket that still knows the request overrules this name.
+    /// </summary>
+    public string? PaidBy { get; init; }
+
     /// <summary>Whether the caller computes the hold from the id, as the gRPC client of version 0.1.0 does.</summary>
     internal bool HasDerivedHold { get; init; }
 
     /// <summary>Whether the id identifies a refund, which leaves a receipt. If a request has the same id, the refund ends it.</summary>
-    internal bool IsOfRefund { get; init; }
+    internal bool IsOfRefund { get => field || PaidBy is not null; init; }
+
+    /// <summary>Whether Throttle has chosen the id of a refund, only to make it repeatable. It then names no request.</summary>
+    internal bool IsGenerated { get; init; }
 
     /// <summary>Throws unless the text and the time are in range.</summary>
     internal void Check()

@@ -50,6 +50,11 @@ public sealed partial class RemoteThrottle
             message.Request.ClearId();
         }
 
+        if (request.Id?.PaidBy is { } payer)
+        {
+            message.PaidBy = payer;
+        }
+
         var (answer, failure) = await TryCallAsync((server, call) => server.ReturnAsync(message, call), isRepeatable: false, cancellationToken).ConfigureAwait(false);
         if (answer is null)
         {

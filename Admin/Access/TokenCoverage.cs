@@ -95,8 +95,8 @@ internal static class TokenCoverage
             : null;
     }
 
-    /// <summary>Whether a covered rule lets this one pay, so that the holds of the token can name it.</summary>
+    /// <summary>Whether a covered rule lets or has let this one pay, so that the holds of the token can name it.</summary>
     private static bool OverflowsInto(this AccessToken token, RuleSet rules, string target) =>
-        rules.HasOverflow
-        && rules.Rules.Index().Any(own => token.Covers(own.Item.Id) && rules.ChainOf(own.Index).Contains(rules.IndexOf(target)));
+        rules.Rules.Where(own => rules.HasEverOverflowed(own) && token.Covers(own.Id))
+            .Any(own => rules.TargetsSince(own, 0).Contains(rules.BucketsIdOf(target)));
 }

@@ -25,15 +25,23 @@ internal sealed partial class AdminBuckets
     /// <param name="request">The request that took the permits. If it has an id, that id makes the refund count once.</param>
     /// <param name="at">The instant of the grant; null for now.</param>
     /// <param name="id">The id of the refund, or null. A refund to a balance always gets one, so that it can be repeated after a failure.</param>
+    /// <param name="paidBy">See <see cref="RequestId.PaidBy"/>. A refund that names its payer always gets an id, too.</param>
     /// <returns>The state of each bucket or its error, and the id with which to repeat the call.</returns>
-    public async ValueTask<(Decision State, string? Id)> ReturnAsync(EditNote note, ThrottleRequest request, DateTimeOffset? at, string? id)
+    public async ValueTask<(Decision State, string? Id)> ReturnAsync(
+        EditNote note, ThrottleRequest request, DateTimeOffset? at, string? id, string? paidBy = null)
     {
         var isToBalance = MayReachBalance(request);
         var isSampled = note.Comment is null && !isToBalance;
         var isRecorded = !isSampled || _recorded.For(Returns).Acquire("").IsAllowed;
         var before = isRecorded ? await throttle.PeekAsync(request with { Cost = 0, Id = null }).ConfigureAwait(false) : null;
-        id ??= isToBalance ? $"{Guid.NewGuid()}" : null;
-        var refund = request.Id is null && id is not null ? request with { Id = new(id) { IsOfRefund = true } } : request;
+        var refundId = request.Id ?? (id is null ? null : new RequestId(id) { IsOfRefund = true });
+        if (isToBalance || paidBy is not null)
+        {
+            refundId ??= new($"{Guid.NewGuid()}") { IsOfRefund = true, IsGenerated = true };
+            refundId = refundId with { PaidBy = paidBy };
+        }
+
+        var refund = request with { Id = refundId };
         var after = await throttle.ReturnAsync(refund, at).ConfigureAwait(false);
         if (before is null)
         {
@@ -101,7 +109,9 @@ internal sealed partial class AdminBuckets
     private bool MayReachBalance(in ThrottleRequest request)
     {
         var set = rules.Current;
-        bool MayReach(int index) => set.ChainOf(index).Any(payer => HasBalances(set.Rules[payer]));
+        bool MayReach(int index) => index >= 0 && (HasBalances(set.Rules[index]) || MayOverflowToBalance(set.Rules[index]));
+        bool MayOverflowToBalance(Rule rule) =>
+            set.HasEverOverflowed(rule) && set.TargetsSince(rule, 0).Exists(id => HasBalances(RuleOf(set.RuleIdOf(id))));
         if (request.Rule is { } named)
         {
             return MayReach(set.IndexOf(named));

@@ -114,11 +114,16 @@ public ref partial struct BucketRef<TState>
     internal readonly RequestTrace Trace(FindRequestOp op)
     {
         var excess = FindRequest(ChargeExcessOp.IdOf(op.Id)) is { } charge ? charge.Grant.Permits : 0;
-        var trace = new RequestTrace(null, default, excess, FindReceipt(op.Receipt) is not null);
+        var hasReceipt = FindReceipt(op.Receipt) is { } receipt && !(receipt.Precedes(op.GrantedAt) && op.GrantedAt <= Now);
+        var trace = new RequestTrace(null, default, excess, hasReceipt);
         return FindRequest(op.Id) switch
         {
             null or { State: RequestState.Cancelled, Grant.Permits: 0 } => trace,
-            { IsPassedOn: true } passed => trace with { PassedOn = passed.Secret == default ? passed.Id : passed.Secret },
+            { IsPassedOn: true } passed => trace with
+            {
+                PassedOn = passed.Secret == default ? passed.Id : passed.Secret,
+                PassedOnAt = passed.Grant.ValidAt,
+            },
             { State: RequestState.Settled } late when late.EndsAt <= Now => trace with { State = RequestState.Expired },
             { } request => trace with { State = request.State },
         };

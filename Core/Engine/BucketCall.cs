@@ -44,6 +44,13 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
     /// <summary>Returns a call to the key's real bucket, past <c>block</c> and <c>unlimited</c>. It names no plan.</summary>
     internal BucketCall ToBucket() => new BucketCall(Set, Index, Key, Permits).By(null);
 
+    /// <summary>Returns a call without permits to the same key's real bucket under another rule, which may be removed.</summary>
+    internal BucketCall ToBucketOf(string bucketsId)
+    {
+        var index = Set.IndexOfBuckets(bucketsId);
+        return index < 0 ? ToResting(Set, LimitBy.Unlimited(bucketsId), Key) : new BucketCall(Set, index, Key, 0).By(null);
+    }
+
     /// <summary>Returns a call that can only give back or settle earlier permits; see <see cref="IsToResting"/>.</summary>
     internal static BucketCall ToResting(RuleSet set, Rule rule, string key) => new(set, -1, key, 0) { Rule = rule with { Limit = KeyLimit.None, Plans = null } };
 

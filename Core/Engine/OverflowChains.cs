@@ -17,15 +17,31 @@ internal sealed class OverflowChains
     private readonly MonotonicClock _clock;
     private readonly BucketRequests _request;
     private readonly Dictionary<int, OverflowLink> _links = [];
-    private readonly OverflowLink[] _heads;
+    private readonly List<OverflowLink> _heads = [];
     private bool _isLooking;
 
-    public OverflowChains(IBuckets buckets, MonotonicClock clock, BucketRequests request, Func<BucketCall, BucketCall?> overflowOf)
+    public OverflowChains(
+        IBuckets buckets,
+        MonotonicClock clock,
+        BucketRequests request,
+        Func<BucketCall, BucketCall?> overflowOf,
+        Dictionary<int, OverflowLink?>? formerPayers = null)
     {
         _buckets = buckets;
         _clock = clock;
         _request = request;
-        _heads = [.. request.Calls.Where(call => call.MayOverflow).Select(Link)];
+        foreach (var call in request.Calls)
+        {
+            if (formerPayers?.GetValueOrDefault(call.Index) is { } payer)
+            {
+                _links.TryAdd(payer.Call.Index, payer);
+                _links.TryAdd(call.Index, new(call, _links[payer.Call.Index]));
+                _heads.Add(_links[call.Index]);
+            }
+        }
+
+        // If its former payer is out of reach, a rule is asked without an overflow. Its bucket then answers that the request is paid.
+        _heads.AddRange(request.Calls.Where(call => call.MayOverflow && formerPayers?.ContainsKey(call.Index) != true).Select(Link));
 
         OverflowLink Link(BucketCall call)
         {
@@ -41,6 +57,9 @@ internal sealed class OverflowChains
 
     /// <summary>The first link of each chain.</summary>
     public IReadOnlyList<OverflowLink> Heads => _heads;
+
+    /// <summary>Whether the rule of a call is part of a chain.</summary>
+    public bool Contains(in BucketCall call) => _links.ContainsKey(call.Index);
 
     /// <summary>Gives each chain the answer that it would get, unless it has one. Nothing is taken.</summary>
     public async Task PeekAsync(CancellationToken cancellationToken)
@@ -59,7 +78,7 @@ internal sealed class OverflowChains
         if (_request.Once is { } once)
         {
             var find = new FindRequestOp(once.Request.Id);
-            await Task.WhenAll(_links.Values.Except(_heads).Select(async target =>
+            await Task.WhenAll(_links.Values.Except(_heads).Where(target => !target.IsChosen).Select(async target =>
             {
                 var trace = await _buckets.RunAsync(target.Call.ToBucket(), find, cancellationToken).ConfigureAwait(false);
                 target.IsChosen = trace.Value.IsGranted;

@@ -6,65 +6,55 @@ using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
 
-/// <summary>Finds the buckets that have paid for a request under a rule with an <see cref="Rule.Overflow"/>.</summary>
-internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher, MonotonicClock clock)
+/// <summary>Finds the buckets that have paid for a request under rules that have or had an <see cref="Rule.Overflow"/>.</summary>
+/// <remarks>
+/// A bucket that knows the request decides, and otherwise <see cref="RequestId.PaidBy"/>. Without either, the first rule gets the refund
+/// only if no target can have paid.
+/// </remarks>
+internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher, KeyOverrides overrides, MonotonicClock clock)
 {
-    /// <summary>Returns the parts that replace the refund to the first rule of a chain. Nothing changes yet.</summary>
-    /// <exception cref="ArgumentException">No bucket knows the request, and the refund leaves the payer open.</exception>
-    public async Task<List<RefundPart>> FindAsync(ThrottleRequest request, RefundPart head, CancellationToken cancellationToken)
+    private const string OneRefundEach = "Send one refund to each rule that paid, with that rule as 'rule' and 'paidBy', and a new id.";
+
+    /// <summary>Returns the parts that replace the refunds to the matching rules. Nothing changes yet.</summary>
+    /// <exception cref="ArgumentException">The payer is in doubt, or cannot be reached.</exception>
+    public async ValueTask<List<RefundPart>> FindAsync(ThrottleRequest request, List<RefundPart> heads, CancellationToken cancellationToken)
     {
-        var chain = new List<Traced>();
-        var op = head.Op;
-        var find = new FindRequestOp(op.Request, op.Id);
-        for (BucketCall? next = head.Call; request.Id is not null && next is { } call; next = matcher.OverflowOf(call, request))
+        CheckPaidBy(request, heads);
+        if (!heads.Exists(HasEverOverflowed))
         {
-            var part = new RefundPart(call, op with { Grant = op.Grant with { Permits = call.Permits } });
-            var trace = await buckets.RunAsync(call.ToBucket(), find, cancellationToken).ConfigureAwait(false);
-            if (!trace.IsAnswered)
+            return heads;
+        }
+
+        var chains = new List<RefundChain>();
+        foreach (var head in heads.Where(HasEverOverflowed))
+        {
+            chains.Add(await TraceAsync(request, head, heads, cancellationToken).ConfigureAwait(false));
+        }
+
+        var matched = heads.FindAll(head => HasMatched(head, chains));
+        var parts = new List<RefundPart>();
+        foreach (var head in matched)
+        {
+            var chain = chains.Find(one => one.Head == head);
+            if (chain is not { Error: null })
             {
-                return [head with { Error = ErrorOf(trace) }];
+                parts.Add(head with { Error = chain?.Error });
             }
-
-            chain.Add(new(part, trace.Value));
-        }
-
-        var parts = Choose(chain);
-        if (parts.Count > 0)
-        {
-            return parts;
-        }
-
-        var rule = head.Call.Rule;
-        if (request.Rule is null && head.Call.MayOverflow)
-        {
-            throw new ArgumentException(
-                $"Rule '{rule.Id}' overflows into '{rule.Overflow}', and no bucket knows which rule paid for this request. "
-                + "Name the payer as the rule of the refund.",
-                nameof(request));
-        }
-
-        if (clock.Now - op.Grant.ValidAt >= RequestId.DefaultLifetime.Ticks)
-        {
-            await CheckTargetsAreUnusedAsync(request, chain, cancellationToken).ConfigureAwait(false);
-        }
-
-        return [head];
-    }
-
-    /// <summary>The request may have named the first rule, too, so that name does not tell the payer.</summary>
-    private async Task CheckTargetsAreUnusedAsync(ThrottleRequest request, List<Traced> chain, CancellationToken cancellationToken)
-    {
-        foreach (var target in chain.Skip(1).Select(one => one.Part.Call))
-        {
-            var standing = await buckets.RunAsync(target.ToBucket(), new StandingOp(), cancellationToken).ConfigureAwait(false);
-            if (standing.Value is not { IsUsed: false })
+            else if (chain.KnownParts() is [_, ..] known)
             {
-                throw new ArgumentException(
-                    $"No bucket knows this request any more, and '{target.Rule.Id}' may have paid for it. If so, name that rule. "
-                    + $"To give the permits to '{request.Rule}', send the present instant as 'at'.",
-                    nameof(request));
+                parts.AddRange(known);
+            }
+            else if (FindStated(request.Id?.PaidBy, chain, chains, matched) is { HasPassedOn: false } stated)
+            {
+                parts.Add(chain.PartOf(stated));
+            }
+            else
+            {
+                parts.Add(await InferAsync(request, chain, cancellationToken).ConfigureAwait(false));
             }
         }
+
+        return parts;
     }
 
     /// <summary>Frees the id in the buckets that passed a request on, if its payer has cancelled it.</summary>
@@ -88,56 +78,167 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher, 
         return error;
     }
 
-    private static Failure ErrorOf(in Answer<RequestTrace> trace) => trace.Error ?? Failure.Of(FailureReason.RulesDiffer);
+    private static bool HasEverOverflowed(RefundPart head) => head.Call.Set.HasEverOverflowed(head.Call.Rule);
 
-    /// <summary>An id can be used again, so a bucket that still counts the request goes before one that has ended it.</summary>
-    private static List<RefundPart> Choose(List<Traced> chain)
+    private static bool NamesRequest(in ThrottleRequest refund) => refund.Id is { IsGenerated: false };
+
+    private static Failure ErrorOf<T>(in Answer<T> answer) => answer.Error ?? Failure.Of(FailureReason.RulesDiffer);
+
+    private static void CheckPaidBy(ThrottleRequest request, List<RefundPart> heads)
     {
-        var payer = chain.Find(one => one.Trace.IsGranted) ?? chain.Find(one => one.Trace.State == RequestState.Expired);
-
-        // A refund may have reached the payer, and failed at the rule that has the excess.
-        payer ??= chain.Exists(one => one.Trace.Excess > 0) ? chain.Find(one => one.Trace.State is not null) : null;
-        if (payer is not null)
+        if (request.Id?.PaidBy is not { } named || named == request.Rule)
         {
-            return Split(chain, payer);
+            return;
         }
 
-        var refunded = chain.FindAll(one => one.Trace.HasReceipt);
-        var ended = refunded.Count > 0 ? refunded : chain.FindAll(one => one.Trace.State is not null);
-        return ended.ConvertAll(one => PartOf(chain, one));
-    }
-
-    private static RefundPart PartOf(List<Traced> chain, Traced payer)
-    {
-        var passing = chain.TakeWhile(one => one != payer).Where(one => one.Trace.PassedOn != default);
-        return payer.Part with { PassedOnBy = [.. passing.Select(one => (one.Part.Call, one.Trace.PassedOn))] };
-    }
-
-    /// <summary>The excess of a settlement was charged last, so it comes back first.</summary>
-    private static List<RefundPart> Split(List<Traced> chain, Traced payer)
-    {
-        var parts = new List<RefundPart>();
-
-        // The refund has this fraction left. Each rule has its own price.
-        var left = 1L;
-        var whole = 1L;
-        foreach (var (part, trace) in chain.Skip(chain.IndexOf(payer) + 1).Reverse())
+        if (!PayersSince(0).Contains(named))
         {
-            if (trace.Excess > 0 && part.Call.Permits > 0 && payer.Trace.State != RequestState.Open)
+            var names = string.Join(" or ", PayersSince(Ticks.Never).Distinct().Select(id => $"'{id}'"));
+            var advice = heads.Count == 0 ? "no rule matches it" : $"use {names}";
+            throw new ArgumentException($"paidBy names no rule that can have paid for this request; {advice}.", nameof(request));
+        }
+
+        IEnumerable<string> PayersSince(long instant) => heads.Select(head => head.Call)
+            .SelectMany(call => call.Set.TargetsSince(call.Rule, instant).Select(call.Set.RuleIdOf).Prepend(call.Rule.Id));
+    }
+
+    /// <summary>Whether a rule matched the request, too. A former target matches only since the edit that removed the overflow.</summary>
+    private static bool HasMatched(RefundPart head, List<RefundChain> chains)
+    {
+        var id = head.Call.Rule.Id;
+        var chain = chains.Find(one => one.FindTarget(id) is not null);
+        if (chain is null)
+        {
+            return true;
+        }
+
+        var target = chain.FindTarget(id)!;
+        var isKnown = chain.First.IsPayer || chain.First.HasPassedOn || target.Trace.HasReceipt;
+        if (!isKnown && !head.Op.IsDated && chain.Error is null)
+        {
+            throw new ArgumentException(
+                $"Rule '{chain.First.RuleId}' overflowed into '{id}' before. Send the 'at' of the request's answer.");
+        }
+
+        return chain.First.IsPayer && target is { IsPayer: true, Trace.Excess: 0 };
+    }
+
+    /// <summary>Returns the link that the caller names as the payer; null if it names none of this chain.</summary>
+    private static RefundLink? FindStated(string? paidBy, RefundChain chain, List<RefundChain> chains, List<RefundPart> matched)
+    {
+        // An answer names a target if any rule overflowed, so the name of a matching rule speaks for all chains.
+        if (matched.Exists(head => head.Call.Rule.Id == paidBy))
+        {
+            return chain.First;
+        }
+
+        var sharing = chains.Count(one => one.FindTarget(paidBy) is not null);
+        if (sharing > 1 && chain.FindTarget(paidBy) is not null)
+        {
+            throw new ArgumentException($"Several rules overflow into '{paidBy}', and some may have paid themselves. {OneRefundEach}");
+        }
+
+        return chain.FindTarget(paidBy);
+    }
+
+    /// <summary>Reads what the first rule and each present or former target know of the request.</summary>
+    private async Task<RefundChain> TraceAsync(
+        ThrottleRequest request, RefundPart head, List<RefundPart> heads, CancellationToken cancellationToken)
+    {
+        var (call, op) = head;
+        var find = new FindRequestOp(op.Request, op.Id, op.IsDated ? op.Grant.ValidAt : 0);
+        var links = new List<RefundLink>();
+        Failure? error = null;
+        foreach (var id in call.Set.TargetsSince(call.Rule, 0).Prepend(call.Rule.BucketsId))
+        {
+            var bucket = call.ToBucketOf(id);
+            RequestTrace trace = default;
+            if (NamesRequest(request) && error is null && !bucket.IsToResting)
             {
-                var share = ShareOf(part);
-                parts.Add(part with { Op = part.Op with { Request = ChargeExcessOp.IdOf(part.Op.Request), AtMost = share } });
-                left = Math.Max(0, share - trace.Excess);
-                whole = part.Call.Permits;
+                var answer = await buckets.RunAsync(bucket, find, cancellationToken).ConfigureAwait(false);
+                error = answer.IsAnswered ? null : ErrorOf(answer);
+                trace = answer.Value;
+            }
+
+            var priced = links.Count == 0 ? call : matcher.TargetOf(call, id, request);
+            var link = new RefundLink(priced ?? bucket, priced is not null, trace);
+            if (links.Count == 0 || MayHavePaid(request, links[0], link, heads))
+            {
+                links.Add(link);
             }
         }
 
-        var own = PartOf(chain, payer);
-        parts.Add(own with { Op = own.Op with { AtMost = ShareOf(own) } });
-        return parts;
-
-        long ShareOf(RefundPart part) => (long)((Int128)part.Call.Permits * left / whole);
+        return new(head, links) { Error = error };
     }
 
-    private sealed record Traced(RefundPart Part, RequestTrace Trace);
+    /// <summary>Whether a present or former target was one at the time of the request.</summary>
+    private bool MayHavePaid(ThrottleRequest request, RefundLink first, RefundLink target, List<RefundPart> heads)
+    {
+        var since = first.HasPassedOn ? first.Trace.PassedOnAt : EarliestOf(request, heads[0].Op);
+
+        // An edit is dated a few ticks after its instant. Only a refund that names a request may concern the time before.
+        since += NamesRequest(request) ? 0 : TimeSpan.TicksPerMillisecond;
+        if (first.Call.Set.TargetsSince(first.Call.Rule, since).Contains(target.Call.Rule.BucketsId))
+        {
+            return true;
+        }
+
+        // An edit takes a moment to reach every process, so a target can also pay shortly after it.
+        var mayPayForItself = heads.Exists(head => head.Call.Index == target.Call.Index);
+        return mayPayForItself
+            ? first is { HasPassedOn: true, Call.MayOverflow: false }
+            : target.IsPayer || target.RuleId == request.Id?.PaidBy;
+    }
+
+    /// <summary>Returns the earliest instant at which the request can have been paid.</summary>
+    private long EarliestOf(in ThrottleRequest request, RefundOp op)
+    {
+        if (op.IsDated)
+        {
+            return Math.Min(op.Grant.ValidAt, clock.Now);
+        }
+
+        return NamesRequest(request) ? 0 : clock.Now;
+    }
+
+    /// <summary>Returns the refund to the first rule, if no target can have paid.</summary>
+    private async Task<RefundPart> InferAsync(ThrottleRequest request, RefundChain chain, CancellationToken cancellationToken)
+    {
+        var isGift = request.Rule is not null && !NamesRequest(request);
+        if (isGift || chain.Head.Call.Rule.Mode != RuleMode.Enforce)
+        {
+            return chain.Head;
+        }
+
+        var since = EarliestOf(request, chain.Head.Op);
+        foreach (var target in chain.Targets.Select(link => link.Call))
+        {
+            if (chain.First.HasPassedOn || target.IsToResting || !new RefundPayers(request, target, overrides, clock.Now).ShowsUseOf(since))
+            {
+                throw InDoubt(request, chain, target);
+            }
+
+            var standing = await buckets.RunAsync(target.ToBucket(), new StandingOp(), cancellationToken).ConfigureAwait(false);
+            if (!standing.IsAnswered)
+            {
+                return chain.Head with { Error = ErrorOf(standing) };
+            }
+
+            if (standing.Value is not { IsUsed: false })
+            {
+                throw InDoubt(request, chain, target);
+            }
+        }
+
+        return chain.Head;
+    }
+
+    private static ArgumentException InDoubt(ThrottleRequest request, RefundChain chain, BucketCall target)
+    {
+        var first = chain.First.RuleId;
+        var advice = request.Id?.PaidBy is null
+            ? $"Send the 'paidBy' of its answer, or '{first}' as 'paidBy' if it had none."
+            : OneRefundEach;
+        return new($"No bucket knows whether '{first}' or '{target.Rule.Id}' paid for this request. {advice}", nameof(request));
+    }
 }

@@ -20,6 +20,8 @@ internal sealed class Overflows(
     Pauses pauses,
     DecisionMaker decisions)
 {
+    private readonly FormerPayers _former = new(buckets, matcher, clock);
+
     /// <summary>Whether a request with these calls needs this class.</summary>
     public static bool AreNeeded(ReadOnlySpan<BucketCall> calls)
     {
@@ -43,10 +45,14 @@ internal sealed class Overflows(
     public static bool SharePayer(in BucketCall one, in BucketCall other) =>
         one.Index == other.Index || (one.Set.HasOverflow && one.Set.ChainOf(one.Index).Last() == other.Set.ChainOf(other.Index).Last());
 
+    /// <summary>Whether a request needs this class because it may repeat one that an earlier overflow has paid.</summary>
+    public bool MayHaveFormerPayer(BucketRequests all) => all.Once is not null && _former.MayExist(all.Calls);
+
     /// <returns>Null if the request must be asked again. No permits were taken then.</returns>
     public async ValueTask<Decision?> AcquireAsync(ThrottleRequest request, BucketRequests all, CancellationToken cancellationToken)
     {
-        var chains = new OverflowChains(buckets, clock, all, call => matcher.OverflowOf(call, request));
+        var former = MayHaveFormerPayer(all) ? await _former.FindAsync(request, all, cancellationToken).ConfigureAwait(false) : null;
+        var chains = new OverflowChains(buckets, clock, all, call => matcher.OverflowOf(call, request), former);
         BucketRequests shown = null!;
         var answering = Array.Exists(all.Calls, ShadowRules.IsShadow) ? shadows.AnswerAsync(all, AnswerAsync).AsTask() : AnswerAsync(all);
         await answering.ConfigureAwait(false);
@@ -73,7 +79,7 @@ internal sealed class Overflows(
     public async Task<Decision?> PeekAsync(ThrottleRequest request, BucketRequests all, CancellationToken cancellationToken)
     {
         var chains = new OverflowChains(buckets, clock, all with { AskedAt = clock.Now }, call => matcher.OverflowOf(call, request));
-        var others = OthersOf(all);
+        var others = OthersOf(all, chains);
         await allOrNone.PeekAsync(others, others.PlacesOf(Range.All), isWithPermits: true, cancellationToken).ConfigureAwait(false);
         await chains.PeekAsync(cancellationToken).ConfigureAwait(false);
         var isRefused = chains.Heads.Any(head => head.IsRefused)
@@ -81,8 +87,8 @@ internal sealed class Overflows(
         return Combine(request, isRefused ? ShowRefused(others, chains) : ShowPaid(others, chains), chains);
     }
 
-    private static BucketRequests OthersOf(BucketRequests all) =>
-        all.Only(all.Where(i => !all.Calls[i].MayOverflow)) with { WaitUntilDue = false };
+    private static BucketRequests OthersOf(BucketRequests all, OverflowChains chains) =>
+        all.Only(all.Where(i => !chains.Contains(all.Calls[i]))) with { WaitUntilDue = false };
 
     private static IEnumerable<Entry> EntriesOf(BucketRequests all) =>
         all.Calls.Zip(all.Answers, (call, answer) => new Entry(call, answer));
@@ -122,7 +128,7 @@ internal sealed class Overflows(
     /// <returns>The answers of the enforced rules, and of the targets that were asked.</returns>
     private async Task<BucketRequests> EnforceAsync(BucketRequests all, OverflowChains chains, CancellationToken cancellationToken)
     {
-        var others = OthersOf(all);
+        var others = OthersOf(all, chains);
         if (others.Calls.Length > 0)
         {
             await allOrNone.AcquireAsync(others, cancellationToken).ConfigureAwait(false);

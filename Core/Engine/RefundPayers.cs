@@ -36,6 +36,21 @@ internal sealed class RefundPayers(ThrottleRequest request, BucketCall call, Key
         return payer == RefundPayer.Quota && HasWindowClosed(at) ? RefundPayer.ClosedWindow : payer;
     }
 
+    /// <summary>Whether the key's bucket would still show any permit that it has granted since an instant; 0 for all time.</summary>
+    public bool ShowsUseOf(long since)
+    {
+        var instants = LimitHistory.ChangesOf(_rule, call.Key, overrides, now).Where(change => change > since).Prepend(since);
+        LimiterSpec[] limits = [.. instants.SelectMany(LimitsAt).Distinct()];
+        if (Array.TrueForAll(limits, limit => limit is CreditsSpec))
+        {
+            return true;
+        }
+
+        // A window from the first use may have closed right after the request.
+        return since > 0 && limits is [not FixedWindowSpec { Anchor: WindowAnchor.FirstUse }]
+            && Recount.IsWindow(limits[0]) && !HasWindowClosed(since);
+    }
+
     /// <summary>Whether a limit is a balance or a quota. Any other is whole again within a minute.</summary>
     public static bool IsLasting(LimiterSpec limit) => limit is CreditsSpec || KeyLimit.IsQuota(limit);
 

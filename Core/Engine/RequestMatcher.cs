@@ -38,9 +38,18 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
     }
 
     /// <summary>Returns the call to the overflow of a rule; null if there is none, or if that rule cannot price the request.</summary>
-    public BucketCall? OverflowOf(in BucketCall call, in ThrottleRequest request)
+    public BucketCall? OverflowOf(in BucketCall call, in ThrottleRequest request) =>
+        TargetAt(call.Set, call.Set.OverflowOf(call.Index), request);
+
+    /// <summary>Returns the call to a present or former target; null if it is removed, has another key, or lacks a price.</summary>
+    public BucketCall? TargetOf(in BucketCall head, string bucketsId, in ThrottleRequest request)
     {
-        var index = call.Set.OverflowOf(call.Index);
+        var index = head.Set.IndexOfBuckets(bucketsId);
+        return index >= 0 && head.Set.Rules[index].Key == head.Rule.Key ? TargetAt(head.Set, index, request) : null;
+    }
+
+    private BucketCall? TargetAt(RuleSet set, int index, in ThrottleRequest request)
+    {
         if (index < 0)
         {
             return null;
@@ -48,7 +57,7 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
 
         try
         {
-            CreateCall(call.Set, index, request, isFree: false, out var target);
+            CreateCall(set, index, request, isFree: false, out var target);
             return target;
         }
         catch (ArgumentException)

@@ -116,15 +116,14 @@ public sealed partial class ThrottleEngine
         var validAt = at?.UtcTicks ?? _clock.Now;
         var receipt = id is { IsOfRefund: true } ? RequestNote.ReceiptId("refund", id.Text) : default;
         var requestId = id is null ? default : RequestNote.IdOf(id.Text);
-        var parts = new List<RefundPart>();
+        var heads = new List<RefundPart>();
         foreach (var call in _matcher.Match(_rules.Current, request))
         {
             var op = new RefundOp(new(call.Permits, validAt), receipt, RequestNote.NextCall()) { Request = requestId };
-            var part = new RefundPart(call, op with { IsDated = at is not null });
-            parts.AddRange(call.Rule.Overflow is null
-                ? [part]
-                : await _overflowRefunds.FindAsync(request, part, cancellationToken).ConfigureAwait(false));
+            heads.Add(new(call, op with { IsDated = at is not null }));
         }
+
+        var parts = await _overflowRefunds.FindAsync(request, heads, cancellationToken).ConfigureAwait(false);
 
         // Rules can share a target.
         return

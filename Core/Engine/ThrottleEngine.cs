@@ -57,7 +57,7 @@ public sealed partial class ThrottleEngine : IThrottle
         (_shadows, Pauses) = (new(buckets, _allOrNone, _decisions), new(buckets, clock, _allOrNone));
         _overflows = new(buckets, clock, _matcher, _allOrNone, _shadows, Pauses, _decisions);
         _excess = new(buckets, rules.Overrides, clock, instruments);
-        _overflowRefunds = new(buckets, _matcher, _clock);
+        _overflowRefunds = new(buckets, _matcher, rules.Overrides, _clock);
         instruments.CountUnmatched(watch);
         instruments.MeasureVersion(rules);
     }
@@ -192,7 +192,7 @@ public sealed partial class ThrottleEngine : IThrottle
             Once = request.Id is null ? null : new(_buckets, RequestNote.Of(request)),
         };
         Decision? decision;
-        if (Overflows.AreNeeded(calls))
+        if (Overflows.AreNeeded(calls) || _overflows.MayHaveFormerPayer(all))
         {
             decision = await _overflows.AcquireAsync(request, all, cancellationToken).ConfigureAwait(false);
         }

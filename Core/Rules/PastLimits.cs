@@ -4,7 +4,7 @@ using Throttle.Core.Limiters;
 namespace Throttle.Core.Rules;
 
 /// <summary>The limits that a rule had until an edit. An idle key follows each edit later, as of its instant.</summary>
-/// <param name="Rule">The fields that decide about limits, under the id of the rule's buckets.</param>
+/// <param name="Rule">The fields that decide about limits. The rule and its overflow go by the ids of their buckets.</param>
 /// <param name="EndedBy">The version of the edit.</param>
 /// <param name="EndedAt">The instant of the edit, from a <see cref="ChangeClock"/>.</param>
 internal sealed record PastLimits(Rule Rule, long EndedBy, long EndedAt)
@@ -20,20 +20,22 @@ internal sealed record PastLimits(Rule Rule, long EndedBy, long EndedAt)
 
     public PlacedRule Placed => new(Set, 0);
 
-    private RuleSet Set => field ??= new([Rule]);
+    private RuleSet Set => field ??= new([Rule with { Overflow = null }]);
 
     /// <summary>Returns the history after an edit, the oldest first.</summary>
-    public static ImmutableArray<PastLimits> After(IEnumerable<PastLimits> past, IEnumerable<Rule> before, RuleSet next, long at)
+    public static ImmutableArray<PastLimits> After(IEnumerable<PastLimits> past, IReadOnlyList<Rule> before, RuleSet next, long at)
     {
         var all = past.Where(one => one.EndedAt > at - KeptTicks).ToList();
         var absent = all.Select(one => one.Rule.Id).ToHashSet(StringComparer.Ordinal);
+        var renamed = before.Where(rule => rule.Buckets is not null).ToDictionary(rule => rule.Id, rule => rule.BucketsId);
         foreach (var old in before)
         {
             absent.Remove(old.BucketsId);
             var index = next.IndexOfBuckets(old.BucketsId);
-            if (index < 0 || !HasSameLimits(old, next.Rules[index]))
+            var target = old.Overflow is { } id ? renamed.GetValueOrDefault(id, id) : null;
+            if (index < 0 || !HasSameLimits(old, next.Rules[index]) || (target is not null && target != next.TargetOf(index)))
             {
-                all.Add(new(LimitsOf(old), next.Version, at));
+                all.Add(new(LimitsOf(old) with { Overflow = target }, next.Version, at));
             }
         }
 

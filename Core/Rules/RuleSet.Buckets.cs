@@ -23,6 +23,41 @@ public sealed partial class RuleSet
     /// <summary>The same by <see cref="Rule.BucketsId"/>.</summary>
     internal ILookup<string, PastLimits> PastById => field ??= Past.ToLookup(one => one.Rule.Id, StringComparer.Ordinal);
 
+    /// <summary>The earlier limits that had an <see cref="Rule.Overflow"/>, by <see cref="Rule.BucketsId"/>.</summary>
+    internal ILookup<string, PastLimits> PastOverflows =>
+        field ??= Past.Where(one => one.Rule.Overflow is not null).ToLookup(one => one.Rule.Id, StringComparer.Ordinal);
+
+    /// <summary>Returns the <see cref="Rule.BucketsId"/> of the rule into which a rule overflows; null for none, and for -1.</summary>
+    internal string? TargetOf(int index) => index >= 0 && Rules[index].Overflow is { } target ? BucketsIdOf(target) : null;
+
+    /// <summary>Whether a rule has an <see cref="Rule.Overflow"/>, or is known to have had one.</summary>
+    internal bool HasEverOverflowed(Rule rule) => rule.Overflow is not null || PastOverflows.Contains(rule.BucketsId);
+
+    /// <summary>
+    /// Returns the <see cref="Rule.BucketsId"/> of each rule that may have paid for a rule since an instant, also of removed ones. A rule
+    /// comes before its own targets.
+    /// </summary>
+    internal List<string> TargetsSince(Rule rule, long instant)
+    {
+        HashSet<string> seen = [rule.BucketsId];
+        List<string> targets = [];
+        Visit(rule.BucketsId);
+        return targets;
+
+        void Visit(string id)
+        {
+            var former = PastOverflows[id].Where(past => past.EndedAt > instant).Select(past => past.Rule.Overflow);
+            foreach (var target in former.Append(TargetOf(IndexOfBuckets(id))))
+            {
+                if (target is not null && seen.Add(target))
+                {
+                    Visit(target);
+                    targets.Insert(0, target);
+                }
+            }
+        }
+    }
+
     /// <summary>Returns the versions that have ended state of these buckets.</summary>
     internal RuleMarks MarksOf(string bucketsId) => Resets.GetValueOrDefault(bucketsId) with { PurgedAt = PurgedAt(bucketsId) };
 

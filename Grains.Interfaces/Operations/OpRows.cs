@@ -186,16 +186,18 @@ internal static class OpRows
             {
                 pack.Add(op.Id);
                 pack.Add(op.Receipt);
+                pack.Add(op.GrantedAt);
             },
-            static pack => new(pack.Guid(), pack.Guid()),
+            static pack => new(pack.Guid(), pack.Guid(), pack.Number()),
             static (trace, pack) =>
             {
                 pack.AddOptional((long?)trace.State);
                 pack.Add(trace.PassedOn);
                 pack.Add(trace.Excess);
                 pack.Add(trace.HasReceipt);
+                pack.Add(trace.PassedOnAt);
             },
-            static pack => new((RequestState?)pack.Optional(), pack.Guid(), pack.Number(), pack.Flag())),
+            static pack => new((RequestState?)pack.Optional(), pack.Guid(), pack.Number(), pack.Flag()) { PassedOnAt = pack.Number() }),
         new OpRow<ChargeExcessOp, SettleAnswer>(
             "excess",
             static (op, pack) =>

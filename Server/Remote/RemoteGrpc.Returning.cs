@@ -19,6 +19,7 @@ internal sealed partial class RemoteGrpc
         Permits.None => throw RemoteRequests.Missing("permits"),
         Permits.Request => RefundAsync(context.GetHttpContext(), request),
         _ when request.HasId => throw Invalid("id", $"'{request.Id}'", "it only with a request, or use the metadata idempotency-key"),
+        _ when request.HasPaidBy => throw Invalid("paid_by", $"'{ApiProblem.Shorten(request.PaidBy)}'", "it only with a request"),
         Permits.Lease => EndLeaseAsync(request, context),
         _ => ReturnGrantsAsync(context.GetHttpContext(), request),
     };
@@ -56,8 +57,15 @@ internal sealed partial class RemoteGrpc
         var note = await AuthorizeAsync(http, TokenPolicies.Refund).ConfigureAwait(false);
         var (given, at, withGrants) = (http.ReadId(request.HasId ? request.Id : null), RemoteRequests.InstantOf(request.At), request.Request.WithGrants);
         request.Request.Hold &= request.Request.HasId;
+        var refund = requests.Read(http, request.Request);
+        var paidBy = request.HasPaidBy ? request.PaidBy : null;
+        if (paidBy is not null)
+        {
+            http.CheckRules(rules.Current, refund with { Rule = paidBy });
+        }
+
         var (state, id) = await Misuse.CatchAsync(
-            (asked, _) => admin.ReturnAsync(note, asked, at, given), requests.Read(http, request.Request), "", CancellationToken.None).ConfigureAwait(false);
+            (asked, _) => admin.ReturnAsync(note, asked, at, given, paidBy), refund, "", CancellationToken.None).ConfigureAwait(false);
         http.NoteId(id);
 
         // A caller that wants grants reads the error of each rule.

@@ -152,8 +152,8 @@ internal sealed class BookRun(IBookHost host, AccountBook book) : IDisposable
     }
 
     /// <summary>Gives permits back by attributes, as <c>/v1/return</c> does.</summary>
-    public async ValueTask<Decision> RefundAsync(ThrottleRequest request, string? id, DateTimeOffset? at = null) =>
-        (await Admin.ReturnAsync(EditNote.Program, request with { Id = null }, at, id)).State;
+    public async ValueTask<Decision> RefundAsync(ThrottleRequest request, string? id, DateTimeOffset? at = null, string? paidBy = null) =>
+        (await Admin.ReturnAsync(EditNote.Program, request with { Id = null }, at, id, paidBy)).State;
 
     public Task<Decision> AcquireAsync(ThrottleRequest request, bool givesUp) => CallAsync(throttle => throttle.AcquireAsync(request), ErrorOf, _ => givesUp);
 

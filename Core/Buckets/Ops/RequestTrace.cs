@@ -7,6 +7,9 @@ namespace Throttle.Core.Buckets.Ops;
 /// <param name="HasReceipt">Whether the bucket knows the refund.</param>
 internal readonly record struct RequestTrace(RequestState? State, Guid PassedOn, long Excess, bool HasReceipt)
 {
+    /// <summary>The instant at which the bucket left the request to its overflow, in ticks; 0 if it did not.</summary>
+    public long PassedOnAt { get; init; }
+
     /// <summary>Whether a repeat would get the same permits.</summary>
     public bool IsGranted => State is RequestState.Open or RequestState.Settled;
 }

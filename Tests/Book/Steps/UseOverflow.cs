@@ -65,7 +65,7 @@ internal sealed record UseOverflow(OverflowAction Action, long Amount = 0) : Boo
         var amount = Math.Min(Amount, Size - account.Left - account.OfAllowance);
         var id = run.NewId();
         var at = run.Clock.GetUtcNow();
-        await run.CallAsync(_ => run.RefundAsync(account.Request(amount) with { Rule = Allowance }, id, at), BookRun.ErrorOf);
+        await run.CallAsync(_ => run.RefundAsync(account.Request(amount) with { Rule = Allowance }, id, at, Allowance), BookRun.ErrorOf);
         account.Left += amount;
     }
 

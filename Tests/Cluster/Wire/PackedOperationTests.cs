@@ -122,9 +122,9 @@ public sealed class PackedOperationTests
             $"refund {PackedGrant} -1 -1 6 1 0 0 -1 1 2 6 1",
             (new(OnceOutcome.Repeated, false) { WasReturned = true }, "1 0 0 1")),
         Of(
-            new FindRequestOp(Id, Guid.AllBitsSet),
-            $"request {PackedId} -1 -1",
-            (new(RequestState.Open, Id, 7, true), $"1 0 {PackedId} 7 1")),
+            new FindRequestOp(Id, Guid.AllBitsSet, 9),
+            $"request {PackedId} -1 -1 9",
+            (new(RequestState.Open, Id, 7, true) { PassedOnAt = 8 }, $"1 0 {PackedId} 7 1 8")),
         Of(
             new ChargeExcessOp(Id, -5, 7, 90),
             $"excess {PackedId} -5 7 90",

@@ -9,6 +9,7 @@ namespace Throttle.Testing;
 public abstract partial class EngineContract
 {
     private static readonly Rule Allowance = LimitBy.SlidingLog("api", 10, "2m", "user") with { Overflow = "wallet" };
+    private static readonly Rule LongAllowance = LimitBy.SlidingLog("api", 10, "1d", "user") with { Overflow = "wallet" };
     private static readonly Rule TopUp = LimitBy.Credits("wallet", 1000, 100, "user") with { Cost = new(2) };
 
     [Theory]
@@ -218,22 +219,6 @@ public abstract partial class EngineContract
         Assert.Equal((quota, balance), await LevelsAsync(engine));
     }
 
-    [Fact]
-    public async Task Overflow_RefundOfAForgottenRequest_MustNameThePayer()
-    {
-        await using var engine = await StartEarlierAsync(Allowance, TopUp);
-        var paid = await engine.Throttle.AcquireAsync(Spend(11, "job"));
-        await engine.AdvanceAsync(TimeSpan.FromHours(2));
-
-        await Assert.ThrowsAnyAsync<ArgumentException>(async () => await engine.Throttle.ReturnAsync(RefundOf(11, "job"), paid.At));
-        var byFirstRule = RefundOf(11, "job") with { Rule = "api" };
-        await Assert.ThrowsAnyAsync<ArgumentException>(async () => await engine.Throttle.ReturnAsync(byFirstRule, paid.At));
-        await engine.Throttle.ReturnAsync(RefundOf(11, "job") with { Rule = paid.PaidBy }, paid.At);
-
-        Assert.True((await engine.Throttle.ReturnAsync(RefundOf(11, "job"), paid.At)).IsRepeated);
-        Assert.Equal((10, 100), await LevelsAsync(engine));
-    }
-
     [Theory]
     [InlineData(14, 10, 100)]
     [InlineData(20, 10, 100)]
@@ -251,6 +236,237 @@ public abstract partial class EngineContract
         await engine.Throttle.ReturnAsync(RefundOf(refunded, "job"), held.At);
 
         Assert.Equal((quota, balance), await LevelsAsync(engine));
+    }
+
+    [Theory]
+    [InlineData("removed")]
+    [InlineData("redirected")]
+    [InlineData("target matches")]
+    [InlineData("target renamed")]
+    public async Task Overflow_RepeatedAfterAnEdit_FindsTheFormerPayer(string edit)
+    {
+        await using var engine = await StartEarlierAsync(Allowance, TopUp);
+        await engine.Throttle.AcquireAsync(Spend(11, "job"));
+        var payer = await EditOverflowAsync(engine, edit);
+
+        var again = await engine.Throttle.AcquireAsync(Spend(11, "job"));
+
+        Assert.Equal((true, true, payer), (again.IsAllowed, again.IsRepeated, again.PaidBy));
+        Assert.Equal("10 78 100", await LevelsOfAsync(engine, "api", payer, "spare"));
+        await engine.Throttle.SettleAsync(again.Hold!, 0);
+        Assert.Equal("10 100 100", await LevelsOfAsync(engine, "api", payer, "spare"));
+        Assert.Equal(edit == "redirected" ? "spare" : null, (await engine.Throttle.AcquireAsync(Spend(11, "job"))).PaidBy);
+    }
+
+    [Fact]
+    public async Task Overflow_RepeatedAfterThePayerWasRemoved_StaysPaid()
+    {
+        await using var engine = await StartEarlierAsync(Allowance, TopUp);
+        await engine.Throttle.AcquireAsync(Spend(11, "job"));
+        await EditOverflowAsync(engine, "target removed");
+
+        Assert.True((await engine.Throttle.AcquireAsync(Spend(11, "job"))).IsAllowed);
+
+        Assert.Equal("10 100", await LevelsOfAsync(engine, "api", "spare"));
+    }
+
+    [Theory]
+    [InlineData("removed", 11)]
+    [InlineData("redirected", 11)]
+    [InlineData("target renamed", 11)]
+    [InlineData("target matches", 11)]
+    [InlineData("target matches", 5)]
+    public async Task Overflow_RefundAfterAnEdit_FindsTheFormerPayer(string edit, long cost)
+    {
+        await using var engine = await StartEarlierAsync(Allowance, TopUp);
+        var paid = await engine.Throttle.AcquireAsync(Spend(cost, "job"));
+        var payer = await EditOverflowAsync(engine, edit);
+
+        Assert.True((await engine.Throttle.ReturnAsync(RefundOf(cost, "job"), paid.At)).IsReturned);
+        Assert.True((await engine.Throttle.ReturnAsync(RefundOf(cost, "job"))).IsRepeated);
+
+        Assert.Equal("10 100 100", await LevelsOfAsync(engine, "api", payer, "spare"));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(120)]
+    public async Task Overflow_RefundAfterThePayerWasRemoved_IsRefused(int minutes)
+    {
+        await using var engine = await StartEarlierAsync(Allowance, TopUp);
+        var paid = await engine.Throttle.AcquireAsync(Spend(11, "job"));
+        await EditOverflowAsync(engine, "target removed");
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(minutes));
+
+        await RefusalOfAsync(engine, RefundOf(11, "job"), paid.At);
+        var refusal = await RefusalOfAsync(engine, RefundOf(11, "job", "wallet"), paid.At);
+        ApprovedMessages.Expect("payer removed", refusal);
+    }
+
+    [Fact]
+    public async Task Overflow_RefundAfterAnUnusedTargetWasRemoved_ReachesTheNewOne()
+    {
+        await using var engine = await StartEarlierAsync(Allowance, TopUp);
+        await EditOverflowAsync(engine, "target removed");
+        await engine.Throttle.AcquireAsync(Spend(11, "job"));
+
+        Assert.True((await engine.Throttle.ReturnAsync(RefundOf(11, "job"))).IsReturned);
+
+        Assert.Equal("10 100", await LevelsOfAsync(engine, "api", "spare"));
+    }
+
+    [Fact]
+    public async Task Overflow_RedirectedFromATargetThatNowMatches_ChargesAndRefundsBoth()
+    {
+        await using var engine = await StartEarlierAsync(Allowance, TopUp);
+        await engine.Rules.ReplaceAsync([Allowance with { Overflow = "spare" }, TopUp, TopUp with { Id = "spare" }]);
+        await engine.AdvanceAsync(Moment);
+        await engine.Throttle.AcquireAsync(Spend(11, "job"));
+
+        Assert.Equal("spare", (await engine.Throttle.AcquireAsync(Spend(11, "job"))).PaidBy);
+        Assert.Equal("78 78", await LevelsOfAsync(engine, "wallet", "spare"));
+        await engine.Throttle.ReturnAsync(RefundOf(11, "job"));
+        Assert.Equal("100 100", await LevelsOfAsync(engine, "wallet", "spare"));
+    }
+
+    [Fact]
+    public async Task Overflow_LateRefundsAroundItsRemoval_FollowTheirInstants()
+    {
+        await using var engine = await StartEarlierAsync(LongAllowance, TopUp);
+        var before = await engine.Throttle.AcquireAsync(Spend(11, "before"));
+        await engine.AdvanceAsync(Moment);
+        await engine.Rules.ReplaceAsync([LongAllowance with { Overflow = null }, TopUp]);
+        await engine.AdvanceAsync(Moment);
+        var after = await engine.Throttle.AcquireAsync(Spend(5, "after"));
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(10));
+
+        var refusal = await RefusalOfAsync(engine, RefundOf(5, "after"), at: null);
+        ApprovedMessages.Expect("former payer matches", refusal);
+        await engine.Throttle.ReturnAsync(RefundOf(11, "before"), before.At);
+        Assert.Equal((5, 90), await LevelsAsync(engine));
+        await engine.Throttle.ReturnAsync(RefundOf(5, "after"), after.At);
+        Assert.Equal((10, 100), await LevelsAsync(engine));
+    }
+
+    [Theory]
+    [InlineData(5, null)]
+    [InlineData(5, "api")]
+    [InlineData(11, null)]
+    [InlineData(11, "api")]
+    public async Task Overflow_RefundOfAForgottenRequest_MustNameThePayer(long cost, string? rule)
+    {
+        await using var engine = await StartEarlierAsync(LongAllowance, TopUp);
+        await engine.Throttle.AcquireAsync(Spend(20));
+        var paid = await engine.Throttle.AcquireAsync(Spend(cost, "job"));
+        await engine.AdvanceAsync(TimeSpan.FromHours(2));
+        var refund = RefundOf(cost, "job") with { Rule = rule };
+
+        ApprovedMessages.Expect("payer in doubt", await RefusalOfAsync(engine, refund, paid.At));
+        Assert.Contains("paidBy", await RefusalOfAsync(engine, refund, at: null), StringComparison.Ordinal);
+        var refusal = await RefusalOfAsync(engine, RefundOf(cost, "job", "other") with { Rule = rule }, paid.At);
+        ApprovedMessages.Expect("payer outside the chain", refusal);
+        var stated = refund with { Id = new("job") { PaidBy = paid.PaidBy ?? paid.Rule!.Id } };
+        Assert.True((await engine.Throttle.ReturnAsync(stated, paid.At)).IsReturned);
+
+        foreach (var payer in new[] { null, "api", "wallet" })
+        {
+            Assert.True((await engine.Throttle.ReturnAsync(RefundOf(cost, "job", payer), paid.At)).IsRepeated);
+        }
+
+        Assert.Equal((10, 60), await LevelsAsync(engine));
+    }
+
+    [Theory]
+    [InlineData("balance", true)]
+    [InlineData("open window", true)]
+    [InlineData("closed window", false)]
+    [InlineData("rate", false)]
+    [InlineData("unlimited", false)]
+    public async Task Overflow_LateRefundWithAFreshTarget_PaysOnlyIfUseWouldShow(string kind, bool isCertain)
+    {
+        var target = kind switch
+        {
+            "balance" => TopUp,
+            "open window" => LimitBy.SlidingLog("wallet", 100, "11m", "user"),
+            "closed window" => LimitBy.SlidingLog("wallet", 100, "10m", "user"),
+            "rate" => LimitBy.TokenBucket("wallet", 100, "1/s", "user"),
+            _ => TopUp with { Limit = new UnlimitedSpec() },
+        };
+        await using var engine = await StartEarlierAsync(LongAllowance, target);
+        var paid = await engine.Throttle.AcquireAsync(Spend(5, "job"));
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(10));
+
+        var error = await Record.ExceptionAsync(async () => await engine.Throttle.ReturnAsync(RefundOf(5, "job"), paid.At));
+
+        Assert.Equal(!isCertain, error is ArgumentException);
+        Assert.Equal(isCertain ? "10" : "5", await LevelsOfAsync(engine, "api"));
+    }
+
+    [Theory]
+    [InlineData(5, "wallet")]
+    [InlineData(11, "api")]
+    public async Task Overflow_RefundOfAKnownRequest_OverrulesTheNamedPayer(long cost, string named)
+    {
+        await using var engine = await StartEarlierAsync(Allowance, TopUp);
+        var paid = await engine.Throttle.AcquireAsync(Spend(cost, "job"));
+
+        await engine.Throttle.ReturnAsync(RefundOf(cost, "job", named), paid.At);
+
+        Assert.Equal((10, 100), await LevelsAsync(engine));
+    }
+
+    [Fact]
+    public async Task Overflow_LateRefundOfAReusedId_IgnoresTheEarlierPayer()
+    {
+        await using var engine = await StartEarlierAsync(LongAllowance, TopUp);
+        foreach (var cost in new[] { 11, 5 })
+        {
+            var paid = await engine.Throttle.AcquireAsync(Spend(cost, "job"));
+            await engine.AdvanceAsync(TimeSpan.FromHours(2));
+            await engine.Throttle.ReturnAsync(RefundOf(cost, "job", paid.PaidBy ?? "api"), paid.At);
+            await engine.AdvanceAsync(Moment);
+
+            Assert.Equal((10, 100), await LevelsAsync(engine));
+        }
+    }
+
+    [Fact]
+    public async Task Overflow_LateRefundToASharedTarget_IsRefused()
+    {
+        var day = LimitBy.SlidingLog("day", 5, "1d", "user") with { Overflow = "wallet" };
+        await using var engine = await StartEarlierAsync(LongAllowance, day, TopUp);
+        var paid = await engine.Throttle.AcquireAsync(Spend(7, "job"));
+        await engine.Throttle.AcquireAsync(Spend(2, "small"));
+        await engine.AdvanceAsync(TimeSpan.FromHours(2));
+
+        var refusal = await RefusalOfAsync(engine, RefundOf(7, "job", "wallet"), paid.At);
+        ApprovedMessages.Expect("shared payer", refusal);
+        await engine.Throttle.ReturnAsync(RefundOf(2, "small", "day"), paid.At);
+
+        Assert.Equal("3 5 86", await LevelsOfAsync(engine, "api", "day", "wallet"));
+    }
+
+    [Fact]
+    public async Task Overflow_RefundWithoutThePriceOfThePayer_IsRefused()
+    {
+        await using var engine = await StartEarlierAsync(Allowance, TopUp with { Cost = Cost.Of("tokens") });
+        var paid = await engine.Throttle.AcquireAsync(Spend(11, "job") with { Attributes = [("user", "ann"), ("tokens", "3")] });
+
+        var refusal = await RefusalOfAsync(engine, RefundOf(11, "job") with { Rule = "api", Key = "ann" }, paid.At);
+
+        ApprovedMessages.Expect("payer without a price", refusal);
+    }
+
+    [Fact]
+    public async Task Overflow_RefundByRuleWithoutAnId_GoesToThatRule()
+    {
+        await using var engine = await StartEarlierAsync(Allowance, TopUp);
+        await engine.Throttle.AcquireAsync(Spend(10));
+        var paid = await engine.Throttle.AcquireAsync(Spend(10));
+
+        await engine.Throttle.ReturnAsync(new(default, 3) { Rule = "api", Key = "ann" }, paid.At);
+
+        Assert.Equal((3, 80), await LevelsAsync(engine));
     }
 
     [Theory]
@@ -277,6 +493,25 @@ public abstract partial class EngineContract
         Assert.Equal("70", await LevelsOfAsync(engine, "api"));
     }
 
+    private static async Task<string> RefusalOfAsync(EngineHarness engine, ThrottleRequest refund, DateTimeOffset? at)
+    {
+        var refusal = await Assert.ThrowsAnyAsync<ArgumentException>(async () => await engine.Throttle.ReturnAsync(refund, at));
+        return refusal.Message.Split(" (Parameter")[0];
+    }
+
+    /// <returns>The id that the former target has afterwards.</returns>
+    private static async Task<string> EditOverflowAsync(EngineHarness engine, string edit)
+    {
+        var former = TopUp with { OnlyByName = edit != "target matches" };
+        former = edit == "target renamed" ? former with { Id = "purse", Buckets = "wallet" } : former;
+        var first = Allowance with { Overflow = edit is "redirected" or "target removed" ? "spare" : null };
+        var spare = TopUp with { Id = "spare", OnlyByName = true };
+        await engine.AdvanceAsync(Moment);
+        await engine.Rules.ReplaceAsync(edit == "target removed" ? [first, spare] : [former, first, spare]);
+        await engine.AdvanceAsync(Moment);
+        return former.Id;
+    }
+
     private static async Task<string> LevelsOfAsync(EngineHarness engine, params string[] rules)
     {
         var states = await Task.WhenAll(rules.Select(rule => engine.Throttle.InspectAsync(rule, "ann").AsTask()));
@@ -285,7 +520,8 @@ public abstract partial class EngineContract
 
     private static ThrottleRequest Spend(long cost, string? id = null) => new([("user", "ann")], cost) { Id = id is null ? null : new(id) };
 
-    private static ThrottleRequest RefundOf(long cost, string id) => Spend(cost) with { Id = new(id) { IsOfRefund = true } };
+    private static ThrottleRequest RefundOf(long cost, string id, string? paidBy = null) =>
+        Spend(cost) with { Id = new(id) { IsOfRefund = true, PaidBy = paidBy } };
 
     private static async Task<(long Quota, long Balance)> LevelsAsync(EngineHarness engine) =>
         ((await engine.Throttle.InspectAsync("api", "ann"))!.Value.Limiter.Remaining, await WalletAsync(engine.Throttle));
