@@ -12,13 +12,16 @@ namespace Throttle.Server.Redis;
 /// </summary>
 internal readonly record struct AttributeArguments(ThrottleRequest Request, DateTimeOffset? At)
 {
+    /// <summary>The value of <c>PAID-BY</c> in a refund, or null.</summary>
+    public string? PaidBy { get; init; }
+
     /// <summary>Whether the command has attributes instead of a rule and a key.</summary>
     public static bool AreNamed(RespParser arguments) => Ascii.EqualsIgnoreCase(arguments[1], "ATTR"u8);
 
     /// <summary>Reads the attributes, and checks the same limits as the HTTP API.</summary>
     /// <param name="arguments">A command whose second argument is <c>ATTR</c>.</param>
     /// <param name="mayWait">Whether the command supports <c>WAIT</c>.</param>
-    /// <param name="mayBePast">Whether the command supports <c>AT</c>.</param>
+    /// <param name="mayBePast">Whether the command supports <c>AT</c> and <c>PAID-BY</c>.</param>
     /// <param name="trailing">The number of arguments at the end that the command reads itself.</param>
     /// <exception cref="RedisException">The syntax is wrong, or a value is out of range.</exception>
     public static AttributeArguments Read(RespParser arguments, bool mayWait, bool mayBePast, int trailing = 0)
@@ -72,6 +75,10 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
         else if (mayBePast && Ascii.EqualsIgnoreCase(word, "AT"u8))
         {
             read = this with { At = ReadInstant(value) };
+        }
+        else if (mayBePast && Ascii.EqualsIgnoreCase(word, "PAID-BY"u8))
+        {
+            read = this with { PaidBy = RedisText.Of(value, "PAID-BY") };
         }
         else
         {

@@ -67,6 +67,7 @@ internal static class RuleCommands
     }
 
     /// <summary><c>THROTTLE.RETURN rule key [cost] [ID id]</c>, <c>ATTR … [COST n] [AT seconds] [ID id]</c>, or <c>LEASE lease</c>.</summary>
+    /// <remarks>The first two forms can end with <c>PAID-BY rule</c>.</remarks>
     public static async ValueTask ReturnAsync(RedisSession session)
     {
         if (NamesLease(session.Arguments))
@@ -76,13 +77,20 @@ internal static class RuleCommands
             return;
         }
 
-        var (request, at) = Read(session, isReturn: true);
+        var read = Read(session, isReturn: true);
+        var (request, at) = read;
+        if (read.PaidBy is not null)
+        {
+            session.CheckRules(request with { Rule = read.PaidBy });
+        }
+
         if (request.Rule is { } rule)
         {
             RefuseLeases(session, rule);
         }
 
-        var (state, id) = await session.Front.Admin.ReturnAsync(NoteOf(session), request with { Id = null }, at, request.Id?.Text).ConfigureAwait(false);
+        var (state, id) = await session.Front.Admin
+            .ReturnAsync(NoteOf(session), request with { Id = null }, at, request.Id?.Text, read.PaidBy).ConfigureAwait(false);
         if (CallOutcomes.FailureOf(state) is { } failure)
         {
             throw Failed(failure, id);
@@ -206,8 +214,9 @@ internal static class RuleCommands
     {
         if (!AttributeArguments.AreNamed(session.Arguments))
         {
-            var (id, count) = ReadId(session.Arguments);
-            return new(ReadByKey(session, count) with { Id = id }, null);
+            var paidBy = isReturn ? ReadLast(session.Arguments, session.Arguments.Count, "PAID-BY") : null;
+            var (id, count) = ReadId(session.Arguments, trailing: paidBy is null ? 0 : 2);
+            return new(ReadByKey(session, count) with { Id = id }, null) { PaidBy = paidBy };
         }
 
         return Checked(session, AttributeArguments.Read(session.Arguments, mayWait: !isReturn, mayBePast: isReturn));
@@ -245,10 +254,15 @@ internal static class RuleCommands
 
     /// <summary>Reads <c>[ID id]</c> at the end of a command.</summary>
     /// <returns>The id, or null; and the number of the other arguments.</returns>
-    private static (RequestId? Id, int Count) ReadId(RespParser arguments) =>
-        arguments.Count > MaxByKey && Ascii.EqualsIgnoreCase(arguments[arguments.Count - 2], "ID"u8)
-            ? (new(RedisText.Of(arguments[arguments.Count - 1], "ID")), arguments.Count - 2)
-            : (null, arguments.Count);
+    private static (RequestId? Id, int Count) ReadId(RespParser arguments, int trailing = 0)
+    {
+        var count = arguments.Count - trailing;
+        return ReadLast(arguments, count, "ID") is { } id ? (new(id), count - 2) : (null, count);
+    }
+
+    /// <summary>Returns the value of an option that ends the first <paramref name="count"/> arguments, or null.</summary>
+    private static string? ReadLast(RespParser arguments, int count, string option) =>
+        count > MaxByKey && Ascii.EqualsIgnoreCase(arguments[count - 2], option) ? RedisText.Of(arguments[count - 1], option) : null;
 
     /// <summary>Reads <c>rule key [cost]</c>.</summary>
     private static ThrottleRequest ReadByKey(RedisSession session, int count)

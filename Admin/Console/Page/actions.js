@@ -95,7 +95,7 @@ function giveBack({ rule, key }) {
   return ask(`Give permits back to ${keyName(key)}`, 'Give back', [
     field('cost', (rule.cost ?? 1) === 1 ? 'Permits' : `Requests, of ${rule.cost} permits each`, { type: 'number', min: '1', value: '1' }), field('reason', 'Reason'),
   ], async (/** @type {Values} */ { cost, reason }) => {
-    const refund = { rule: rule.id, key, cost: Number(cost), reason, id };
+    const refund = { rule: rule.id, key, cost: Number(cost), reason, id, paidBy: rule.id };
     // The operator means the present limit. The server needs an instant for that only if the key had another kind of limit.
     const answer = await send('POST', 'v1/return', null, refund)
       .catch(error => error.status === 400 ? send('POST', 'v1/return', null, { ...refund, at }) : Promise.reject(error));

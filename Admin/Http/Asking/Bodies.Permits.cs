@@ -125,6 +125,8 @@ internal static partial class Bodies
     /// <param name="Key">The key of the rule's bucket, at most 1 KiB. It replaces the attributes. Allowed only with rule.</param>
     /// <param name="Reason">The reason, for the audit log. The log lists every call that has one.</param>
     /// <param name="Id">An id for the refund, 1 to 200 characters. A refund with the same id counts only once.</param>
+    /// <param name="PaidBy">The field paidBy of the original answer, or its field rule if it had none. It tells the payer of a request
+    /// that may have overflowed, when no bucket knows the request.</param>
     public sealed record ReturnRequest(
         GivenAttributes? Attributes = null,
         [property: Range(0L, Limits.MaxPermits)][property: JsonConverter(typeof(WholeNumberConverter))] long? Cost = null,
@@ -133,7 +135,8 @@ internal static partial class Bodies
         string? Rule = null,
         string? Key = null,
         string? Reason = null,
-        string? Id = null);
+        string? Id = null,
+        string? PaidBy = null);
 
     /// <summary>The result of giving permits back.</summary>
     /// <param name="Returned">Whether the lease was still held, or whether a rule took the permits back.</param>

@@ -44,7 +44,7 @@ internal sealed class ReturnEndpoint(IThrottle throttle, AdminBuckets admin, IRu
         var asked = body.Value;
         if (asked.Lease is { } lease)
         {
-            return asked is { Attributes: null, Cost: null, At: null, Rule: null, Key: null, Reason: null, Id: null }
+            return asked is { Attributes: null, Cost: null, At: null, Rule: null, Key: null, Reason: null, Id: null, PaidBy: null }
                 ? TypedResults.Ok(new Bodies.ReturnAnswer(await EndLeaseAsync(context, lease).ConfigureAwait(false)))
                 : throw Missing("lease", "lease cannot be combined with other fields; send only the lease.");
         }
@@ -64,16 +64,7 @@ internal sealed class ReturnEndpoint(IThrottle throttle, AdminBuckets admin, IRu
             return TypedResults.Challenge(null, [TokenPolicies.Refund]);
         }
 
-        var attributes = asked.Attributes?.Value ?? default;
-        KeyLength.Check(rules.Current, attributes, "");
-        KeyLength.Check(asked.Key ?? "", "key");
-        var granted = new ThrottleRequest(attributes, asked.Cost ?? 1) { Rule = asked.Rule, Key = asked.Key };
-        context.CheckRules(rules.Current, granted);
-        var (note, given) = (context.NoteOf(asked.Reason, "reason"), context.ReadId(asked.Id));
-        var (decision, id) = await Misuse.CatchAsync((request, _) => admin.ReturnAsync(note, request, asked.At, given), granted, "", CancellationToken.None).ConfigureAwait(false);
-        context.NoteId(id);
-        context.MarkRepeated(decision.OrThrow().IsRepeated);
-        return TypedResults.Ok(new Bodies.ReturnAnswer(decision.IsReturnedWith(id), decision.Rules.Select(Bodies.Bucket.Of)));
+        return TypedResults.Ok(await RefundAsync(context, asked).ConfigureAwait(false));
     }
 
     /// <summary>Renews a lease, which then lasts one lease time from now</summary>
@@ -87,6 +78,27 @@ internal sealed class ReturnEndpoint(IThrottle throttle, AdminBuckets admin, IRu
                 Field = "lease",
             });
         return TypedResults.Ok(new Bodies.RenewAnswer(true, Seconds.Of(expiresAt)));
+    }
+
+    private async Task<Bodies.ReturnAnswer> RefundAsync(HttpContext context, Bodies.ReturnRequest asked)
+    {
+        var attributes = asked.Attributes?.Value ?? default;
+        KeyLength.Check(rules.Current, attributes, "");
+        KeyLength.Check(asked.Key ?? "", "key");
+        var granted = new ThrottleRequest(attributes, asked.Cost ?? 1) { Rule = asked.Rule, Key = asked.Key };
+        context.CheckRules(rules.Current, granted);
+        if (asked.PaidBy is not null)
+        {
+            context.CheckRules(rules.Current, granted with { Rule = asked.PaidBy });
+        }
+
+        var (note, given) = (context.NoteOf(asked.Reason, "reason"), context.ReadId(asked.Id));
+        var (decision, id) = await Misuse.CatchAsync(
+            (request, _) => admin.ReturnAsync(note, request, asked.At, given, asked.PaidBy), granted, "", CancellationToken.None)
+            .ConfigureAwait(false);
+        context.NoteId(id);
+        context.MarkRepeated(decision.OrThrow().IsRepeated);
+        return new(decision.IsReturnedWith(id), decision.Rules.Select(Bodies.Bucket.Of));
     }
 
     private async Task<bool> EndLeaseAsync(HttpContext context, string lease)

@@ -53,4 +53,61 @@ public sealed class RequestRefundTests
         Assert.Equal(200, (await node.SendAsync(Refund, id: "job")).Status);
         Assert.Equal(70, await node.RemainingAsync("x", "wallet"));
     }
+
+    [Theory]
+    [InlineData("POST /v1/return {'attributes':{'member':'x'},'cost':3,'id':'ID','paidBy':'PAYER'}")]
+    [InlineData("POST /v1/return {'rule':'month','key':'x','cost':3,'paidBy':'PAYER'}")]
+    [InlineData("RESP THROTTLE.RETURN month x 3 id ID paid-by PAYER")]
+    [InlineData("RESP THROTTLE.RETURN month x 3 paid-by PAYER")]
+    [InlineData("RESP THROTTLE.RETURN ATTR member x paid-by PAYER COST 3")]
+    [InlineData("gRPC Return {'request':{'attributes':{'member':'x'},'cost':3},'id':'ID','paidBy':'PAYER'}")]
+    public async Task Refund_OfAnUnknownRequest_ReachesTheNamedPayer(string refund)
+    {
+        await using var node = await StartOverflowedAsync();
+        string By(string payer) => refund.Replace("PAYER", payer, StringComparison.Ordinal).Replace("ID", payer, StringComparison.Ordinal);
+
+        Assert.Contains("paidBy names no rule", (await node.SendAsync(By("a-paid"))).Text, StringComparison.Ordinal);
+        await node.SendAsync(By("wallet"));
+        Assert.Equal((0, 93), (await node.RemainingAsync("x", "month"), await node.RemainingAsync("x", "wallet")));
+        await node.SendAsync(By("month"));
+        Assert.Equal((3, 93), (await node.RemainingAsync("x", "month"), await node.RemainingAsync("x", "wallet")));
+    }
+
+    [Fact]
+    public async Task Refund_ByRuleAndKey_NeedsThePayerOnlyUnderTheCallersId()
+    {
+        const string Refund = "POST /v1/return {'rule':'month','key':'x','cost':3}";
+        await using var node = await StartOverflowedAsync();
+
+        Assert.Equal(400, (await node.SendAsync(Refund, id: "job")).Status);
+        Assert.Equal(200, (await node.SendAsync(Refund)).Status);
+
+        Assert.Equal(3, await node.RemainingAsync("x", "month"));
+    }
+
+    [Theory]
+    [InlineData("POST /v1/return {'rule':'a-month','key':'x','cost':3,'paidBy':'wallet'}")]
+    [InlineData("RESP THROTTLE.RETURN a-month x 3 PAID-BY wallet")]
+    [InlineData("gRPC Return {'request':{'rule':'a-month','key':'x','cost':3},'paidBy':'wallet'}")]
+    public async Task Refund_ToANamedPayer_NeedsATokenThatCoversIt(string refund)
+    {
+        await using var node = await StartOverflowedAsync();
+        await node.SendAsync("PUT /v1/rules/a-month {'key':['member'],'overflow':'wallet','limit':{'algorithm':'credits','max':10}}");
+
+        await node.SendAsync(refund, token: "refund:a");
+        Assert.Equal(90, await node.RemainingAsync("x", "wallet"));
+        await node.SendAsync(refund, token: "refund");
+        Assert.Equal(93, await node.RemainingAsync("x", "wallet"));
+    }
+
+    private static async Task<ProtocolNode> StartOverflowedAsync()
+    {
+        var node = await ProtocolNode.StartAsync();
+        await node.SendAsync("PUT /v1/rules/wallet {'key':['member'],'limit':{'algorithm':'credits','initial':100,'max':100}}");
+        await node.SendAsync(
+            "PUT /v1/rules/month {'key':['member'],'overflow':'wallet','limit':{'algorithm':'credits','initial':10,'max':10}}");
+        await node.SendAsync("RESP THROTTLE.ACQUIRE month x 10");
+        await node.SendAsync("RESP THROTTLE.ACQUIRE month x 10");
+        return node;
+    }
 }
