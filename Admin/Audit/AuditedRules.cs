@@ -45,7 +45,9 @@ internal sealed class AuditedRules(IRules store, AuditTrail trail, IRuleHistory?
     public async ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default)
     {
         var before = await store.SetOverrideAsync(value, Uninterrupted(cancellationToken)).ConfigureAwait(false);
-        await trail.RecordAsync(value.Note, AuditActions.SetOverride, value.Rule, value.Key, before?.ToString() ?? NoOverride, value.ToString()).ConfigureAwait(false);
+        var after = value.Over(before).ToString();
+        await trail.RecordAsync(value.Note, AuditActions.SetOverride, value.Rule, value.Key, before?.ToString() ?? NoOverride, after)
+            .ConfigureAwait(false);
         return before;
     }
 
@@ -54,7 +56,9 @@ internal sealed class AuditedRules(IRules store, AuditTrail trail, IRuleHistory?
         var before = await store.RemoveOverrideAsync(rule, key, note, Uninterrupted(cancellationToken)).ConfigureAwait(false);
         if (before is not null)
         {
-            await trail.RecordAsync(note ?? EditNote.Program, AuditActions.RemoveOverride, rule, before.Key, before.ToString(), NoOverride).ConfigureAwait(false);
+            var after = before.Beneath()?.ToString() ?? NoOverride;
+            await trail.RecordAsync(note ?? EditNote.Program, AuditActions.RemoveOverride, rule, before.Key, before.ToString(), after)
+                .ConfigureAwait(false);
         }
 
         return before;

@@ -11,11 +11,14 @@ internal sealed record NodeOverride(
     [property: JsonPropertyName("limit")] JsonElement Fields = default,
     DateTimeOffset? Until = null,
     string? Reason = null,
-    string? Plan = null)
+    string? Plan = null,
+    IReadOnlyList<NodeKeptPlan>? Then = null)
 {
-    /// <summary><c>token-bucket: capacity 20, refill 10/s</c></summary>
+    /// <summary><c>token-bucket: capacity 20, refill 10/s, then plan pro</c></summary>
     [JsonIgnore]
-    public string Limit
+    public string Limit => OwnLimit + string.Concat((Then ?? []).Select(plan => $", then {plan}"));
+
+    private string OwnLimit
     {
         get
         {

@@ -89,7 +89,10 @@ internal static class OverridesCommand
     {
         var (rule, key) = (Rule(), new Argument<string>(Key) { Description = "The key or the pattern, as it was set or as 'overrides list' shows it." });
         var (reason, server) = (Reason(), Server(terminal));
-        var command = new Command("remove", "Remove an override, so that the key has the limit of its rule again.") { rule, key, reason };
+        var command = new Command("remove", "Remove an override. The stored plan beneath it applies, or else the rule.")
+        {
+            rule, key, reason,
+        };
         server.AddTo(command);
         command.SetAction(async (result, cancellationToken) =>
         {

@@ -11,6 +11,9 @@ internal sealed class ChangeClock(MonotonicClock clock)
     private readonly Lock _gate = new();
     private long _last;
 
+    /// <summary>The current instant of the buckets, in ticks.</summary>
+    public long Now => clock.Now;
+
     /// <summary>Returns the instant at which a change counts, without the ticks that only keep the order.</summary>
     public static long InstantOf(long date) => date - (date % TimeSpan.TicksPerMillisecond);
 

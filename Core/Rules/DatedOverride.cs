@@ -14,6 +14,13 @@ internal readonly record struct DatedOverride(KeyOverride Value, long SetAt, lon
     /// <summary>Whether the history needs it. A block neither changes a bucket nor grants permits.</summary>
     public bool LeavesTrace => Value.Limit is not BlockSpec;
 
+    /// <summary>Returns the layers that the history keeps when the override is removed or replaced, the top one first.</summary>
+    public IEnumerable<DatedOverride> TracesAfter(long removedAt)
+    {
+        var setAt = SetAt;
+        return Value.Layers().Select(layer => new DatedOverride(layer, setAt, removedAt)).Where(layer => layer.LeavesTrace);
+    }
+
     public bool Covers(long instant) => SetAt <= instant && instant < EndsAt;
 
     /// <summary>Returns its end if it is over, or else its start. Another machine may have dated either ahead of this clock.</summary>

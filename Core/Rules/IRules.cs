@@ -43,13 +43,14 @@ public interface IRules
     KeyOverrides Overrides { get; }
 
     /// <summary>Sets the override of a key or a pattern. When this returns, it is in force in this process.</summary>
+    /// <remarks>An override with an end keeps the other stored plans that outlast it. They apply again afterwards.</remarks>
     /// <returns>The override that it replaced, or null.</returns>
     /// <exception cref="UnknownRuleException">There is no such rule.</exception>
     /// <exception cref="InvalidRulesException">The override is invalid; the exception lists every fault.</exception>
     /// <exception cref="Failures.FailureException">The override could not be stored, or the cluster did not answer.</exception>
     ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes the override of a key or a pattern.</summary>
+    /// <summary>Removes the override of a key or a pattern. A stored plan beneath it applies again.</summary>
     /// <param name="rule">The id of the rule, which need not exist.</param>
     /// <param name="key">The key or the pattern, in any spelling. An override that is stored with exactly this spelling comes first.</param>
     /// <param name="note">Who removes it, and why; null for <see cref="EditNote.Program"/>.</param>

@@ -24,6 +24,9 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
     /// </remarks>
     public string? Plan { get; init; }
 
+    /// <summary>The stored plans that apply after this override, in order. The store fills them in.</summary>
+    internal ValueList<KeptPlan> Then { get; init; } = [];
+
     /// <summary>Creates an override that puts a key on a plan of its rule, which may be <c>default</c>; see <see cref="Plan"/>.</summary>
     public static KeyOverride OfPlan(string rule, string key, string plan, EditNote note, DateTimeOffset? until = null)
     {
@@ -65,7 +68,7 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
         // This is not one of the faults, because a stored override must stay readable when the key of its rule changes.
         return KeyPattern.Of(key)?.ObstacleIn(rule) is { } obstacle
             ? throw new InvalidRulesException([new("key", $"Override of '{ShownText.Of(Key)}': {obstacle}.")])
-            : this with { Key = key };
+            : this with { Key = key, Then = [] };
     }
 
     /// <summary>Returns every fault of the override.</summary>
@@ -83,11 +86,12 @@ public sealed record KeyOverride(string Rule, string Key, LimiterSpec Limit, Edi
         return faults;
     }
 
-    /// <summary><c>token-bucket: capacity 20, refill 10/s until 2026-01-01 00:00:00Z</c></summary>
+    /// <summary><c>token-bucket: capacity 20, refill 10/s until 2026-01-01 00:00:00Z, then plan pro</c></summary>
     public override string ToString()
     {
         var limit = Plan is null ? $"{Limit}" : $"plan {Plan}";
-        return Until is { } until ? string.Create(CultureInfo.InvariantCulture, $"{limit} until {until.UtcDateTime:u}") : limit;
+        var text = Until is { } until ? string.Create(CultureInfo.InvariantCulture, $"{limit} until {until.UtcDateTime:u}") : limit;
+        return this.Beneath() is { } next ? $"{text}, then {next}" : text;
     }
 
     /// <summary>The same as <see cref="CheckedFor"/>, under the id that the rule keeps through renames.</summary>

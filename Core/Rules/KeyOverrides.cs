@@ -50,7 +50,7 @@ public sealed class KeyOverrides
 
     /// <summary>Returns the override with this name; null if there is none, or if it has ended.</summary>
     public KeyOverride? Get(string rule, string key, long now) =>
-        _rules.TryGetValue(rule, out var overrides) && overrides.Get(key)?.Value is { } value && value.IsInForce(now) ? value : null;
+        LatestOf(rule, key, now) is { } value && value.IsInForce(now) ? value : null;
 
     /// <summary>Lists overrides by rule and key.</summary>
     /// <param name="rule">Only those of this rule; null for all.</param>
@@ -59,8 +59,8 @@ public sealed class KeyOverrides
     /// <param name="now">The current instant in ticks. Those that have ended are left out.</param>
     public IReadOnlyList<KeyOverride> List(string? rule, (string Rule, string Key)? after, int limit, long now) =>
     [
-        .. All()
-            .Where(value => (rule is null || value.Rule == rule) && value.IsInForce(now) && (after is not { } last || Compare((value.Rule, value.Key), last) > 0))
+        .. InForce(now)
+            .Where(value => (rule is null || value.Rule == rule) && (after is not { } last || Compare((value.Rule, value.Key), last) > 0))
             .Order(Comparer<KeyOverride>.Create((a, b) => Compare((a.Rule, a.Key), (b.Rule, b.Key))))
             .Take(limit),
     ];
@@ -99,7 +99,7 @@ public sealed class KeyOverrides
             return;
         }
 
-        foreach (var ended in All().Where(one => !one.IsInForce(now)).ToArray())
+        foreach (var ended in All().Where(one => !one.At(now).IsInForce(now)).ToArray())
         {
             Remove(ended.Rule, ended.Key);
         }
@@ -107,6 +107,31 @@ public sealed class KeyOverrides
         if (_count >= MaxCount)
         {
             throw new InvalidRulesException([new("", $"There are {_count} overrides, and no more are allowed; remove some, or use a pattern.")]);
+        }
+    }
+
+    /// <summary>Returns the overrides that have not ended, in no order. A stored plan stands in for an ended override above it.</summary>
+    internal IEnumerable<KeyOverride> InForce(long now) => All().Select(value => value.At(now)).Where(value => value.IsInForce(now));
+
+    /// <summary>The same as <see cref="Set"/>, but a temporary override keeps the stored plans that outlast it.</summary>
+    internal KeyOverride? SetOnTop(KeyOverride value, long now)
+    {
+        lock (_changing)
+        {
+            var before = LatestOf(value.Rule, value.Key, now);
+            Change(value.Rule, value.Key, value.Over(before));
+            return before;
+        }
+    }
+
+    /// <summary>The same as <see cref="Remove"/>, but the stored plans beneath the override stay.</summary>
+    internal KeyOverride? RemoveTop(string rule, string key, long now)
+    {
+        lock (_changing)
+        {
+            var before = LatestOf(rule, key, now);
+            Change(rule, key, before?.Beneath());
+            return before;
         }
     }
 
@@ -204,6 +229,8 @@ public sealed class KeyOverrides
         }
     }
 
+    private KeyOverride? LatestOf(string rule, string key, long now) => _rules.GetValueOrDefault(rule)?.Get(key)?.Value.At(now);
+
     private KeyOverride? Change(string rule, string key, KeyOverride? value)
     {
         var overrides = _rules.GetValueOrDefault(rule);
@@ -221,9 +248,9 @@ public sealed class KeyOverrides
 
         var at = Clock?.Next() ?? ChangeClock.Unknown;
         var past = overrides?.GetPast(key) ?? [];
-        if (Clock is not null && before is { LeavesTrace: true } ended)
+        if (Clock is not null && before is { } ended)
         {
-            past = [.. past.TakeLast(PastLimits.MostKept - 1), ended with { RemovedAt = at }];
+            past = [.. past.Concat(ended.TracesAfter(at)).TakeLast(PastLimits.MostKept)];
         }
 
         return Put(rule, key, value is null ? null : new(value, at), past);

@@ -96,6 +96,9 @@ public sealed class LocalRules : IRules
     /// <inheritdoc/>
     public KeyOverrides Overrides { get; } = new();
 
+    /// <summary>Overrides end by the clock of the buckets, which may be a virtual one.</summary>
+    private long Now => Overrides.Clock?.Now ?? _time.GetUtcNow().UtcTicks;
+
     /// <inheritdoc/>
     public ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default)
     {
@@ -104,8 +107,8 @@ public sealed class LocalRules : IRules
         value = value.StoredFor(Current);
         lock (_gate)
         {
-            Overrides.MakeRoomFor(value, _time.GetUtcNow().UtcTicks);
-            return new(Overrides.Set(value));
+            Overrides.MakeRoomFor(value, Now);
+            return new(Overrides.SetOnTop(value, Now));
         }
     }
 
@@ -114,7 +117,8 @@ public sealed class LocalRules : IRules
     {
         cancellationToken.ThrowIfCancellationRequested();
         var set = Current;
-        return new(Overrides.Remove(set.BucketsIdOf(rule), key) ?? Overrides.Remove(set.BucketsIdOf(rule), KeyPattern.Normalize(set, rule, key)));
+        var id = set.BucketsIdOf(rule);
+        return new(Overrides.RemoveTop(id, key, Now) ?? Overrides.RemoveTop(id, KeyPattern.Normalize(set, rule, key), Now));
     }
 
     private void Announce()

@@ -40,6 +40,16 @@ public static class OverrideFields
             "The plan of the rule that the key has, whichever plan its requests name; give this or limit.")
         {
             IsExtension = true,
+        },
+        new Field<KeyOverride, ValueList<KeptPlan>>(
+            "then",
+            KeptPlan.ListKind,
+            o => o.Then,
+            (o, v) => o with { Then = v },
+            "The stored plans that apply again after this override, in order. Ignored in requests.")
+        {
+            IsExtension = true,
+            AppliesTo = o => o.Then.Count > 0,
         });
 
     /// <summary>Reads an override. Faults are recorded, and faulty fields get valid substitutes.</summary>

@@ -43,7 +43,7 @@ internal sealed class OverrideTable
     }
 
     /// <summary>Returns a rule with the limit of an override, whether that is in force or not; null if the rule cannot have it.</summary>
-    public static Rule? Apply(KeyOverride value, Rule rule) => new Entry(value, 0).RuleFor(rule, long.MinValue, isForBucket: false);
+    public static Rule? Apply(KeyOverride value, Rule rule) => new Entry(value, 0).OwnRuleFor(rule, long.MinValue, isForBucket: false);
 
     /// <summary>Visits the present and earlier overrides that match a key, and returns the latest of their changes; 0 for none.</summary>
     /// <param name="key">The key.</param>
@@ -94,7 +94,7 @@ internal sealed class OverrideTable
     public KeyOverride? Set(string text, KeyOverride value, long setAt)
     {
         var before = Get(text)?.Value;
-        _entries[text] = new(value, setAt);
+        _entries[text] = Entry.WithLayers(value, setAt);
         if (before is null)
         {
             Count(text.Length, 1);
@@ -121,10 +121,14 @@ internal sealed class OverrideTable
     private long Trace(ReadOnlySpan<char> text, int rank, long now, List<(int Rank, DatedOverride Override)>? found)
     {
         var last = 0L;
-        if (_byPart.TryGetValue(text, out var entry) && entry.Dated.LeavesTrace)
+        _byPart.TryGetValue(text, out var top);
+        for (var entry = top; entry is not null; entry = entry.Beneath)
         {
-            last = entry.Dated.LastChange(now);
-            found?.Add((rank, entry.Dated));
+            if (entry.Dated.LeavesTrace)
+            {
+                last = Math.Max(last, entry.Dated.LastChange(now));
+                found?.Add((rank, entry.Dated));
+            }
         }
 
         if (_past is { } all && all.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(text, out var past))
@@ -159,7 +163,7 @@ internal sealed class OverrideTable
     }
 
     /// <summary>An override, with the rule that it has changed last.</summary>
-    private sealed class Entry(KeyOverride value, long setAt)
+    private sealed class Entry(KeyOverride value, long setAt, Entry? beneath = null)
     {
         private volatile Changed? _changed;
 
@@ -167,8 +171,17 @@ internal sealed class OverrideTable
 
         public DatedOverride Dated => new(value, setAt);
 
+        /// <summary>The stored plan beneath a temporary override. It has the same date; its earlier time is in the history.</summary>
+        public Entry? Beneath => beneath;
+
+        public static Entry WithLayers(KeyOverride top, long at) => new(top, at, top.Beneath() is { } next ? WithLayers(next, at) : null);
+
+        /// <summary>Returns the rule of the first layer that applies; null if none does.</summary>
+        public Rule? RuleFor(Rule rule, long now, bool isForBucket) =>
+            OwnRuleFor(rule, now, isForBucket) ?? beneath?.RuleFor(rule, now, isForBucket);
+
         /// <summary>Returns the rule with the limit of the override; null if it has ended, or if the rule cannot have this limit.</summary>
-        public Rule? RuleFor(Rule rule, long now, bool isForBucket)
+        public Rule? OwnRuleFor(Rule rule, long now, bool isForBucket)
         {
             if (!value.IsInForce(now))
             {

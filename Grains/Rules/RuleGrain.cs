@@ -169,8 +169,7 @@ internal sealed partial class RuleGrain(
         var isStored = context.Rules.Current is var set && set.Version == _current.Version && set.IndexOfBuckets(rule) is >= 0 and var index
             && set.Rules[index].IsPersisted();
         var at = _changes.Next();
-        var dated = value is null ? null : value with { SetAt = at };
-        var before = await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, dated, isMarked: !isStored, at));
+        var before = await ChangeOverridesAsync(() => _overrides.SetAsync(rule, key, value, isMarked: !isStored, at));
         await rollout.AwaitOverridesAsync(await _overrides.GetVersionAsync());
         return before;
     }

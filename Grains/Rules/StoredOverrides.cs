@@ -48,27 +48,30 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner, Clus
         return new(pages.Max(page => page.Version), [.. newer]);
     }
 
-    /// <summary>Stores an override, or removes it if the value is null.</summary>
+    /// <summary>Stores an override, or removes it if the value is null. Stored plans beneath it stay.</summary>
     /// <remarks>A rule that is not stored itself needs a mark that the override may leave a record; see <see cref="LeftRecords"/>.</remarks>
     /// <returns>The override before, or null.</returns>
     public Task<OverrideWire?> SetAsync(string rule, string key, OverrideWire? value, bool isMarked, long now) => InTurnAsync(async () =>
     {
         var pages = await OpenAsync();
         var old = pages[StableHash.ComputeHash($"{rule}/{key}") % PageCount];
-        var before = Array.Find(old.Overrides, one => one.Rule == rule && one.Key == key);
+        var stored = Array.Find(old.Overrides, one => one.Rule == rule && one.Key == key);
+        var before = stored?.ToOverride().At(now);
         if (before is not null || value is not null)
         {
-            var kept = old.Overrides.Where(one => !ReferenceEquals(one, before) && one.ToOverride().IsInForce(now)).ToArray();
-            await WriteAsync(pages, new(old.Number, pages.Max(page => page.Version) + 1, value is null ? [.. kept] : [.. kept, value])
+            var next = value is null ? before?.Beneath() : value.ToOverride().Over(before);
+            var kept = old.Overrides.Where(one => !ReferenceEquals(one, stored) && one.ToOverride().At(now).IsInForce(now)).ToArray();
+            var all = next is null ? kept : [.. kept, OverrideWire.From(next) with { SetAt = now }];
+            await WriteAsync(pages, new(old.Number, pages.Max(page => page.Version) + 1, all)
             {
-                StoredUntil = isMarked ? LeftRecords.After(old.StoredUntil, before?.ToOverride(), value?.ToOverride(), now) : old.StoredUntil,
+                StoredUntil = isMarked ? LeftRecords.After(old.StoredUntil, before, next, now) : old.StoredUntil,
 
                 // An older silo could not erase a customer from these.
                 Past = format.Has(ClusterFormat.PastOverrides) ? PastAfter(old.Past, old.Overrides.Except(kept), now) : old.Past,
             });
         }
 
-        return before;
+        return before is null ? null : OverrideWire.From(before);
     });
 
     /// <summary>Removes the earlier overrides of a customer.</summary>
@@ -128,7 +131,7 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner, Clus
     private static OverrideWire[]? PastAfter(OverrideWire[]? past, IEnumerable<OverrideWire> gone, long now)
     {
         var all = past?.Where(one => one.RemovedAt > now - PastLimits.KeptTicks).ToList() ?? [];
-        foreach (var ended in gone.Select(one => one.ToDated()).Where(one => one.LeavesTrace))
+        foreach (var ended in gone.SelectMany(one => one.ToDated().TracesAfter(now)))
         {
             var bare = OverrideWire.From(ended.Value with { Note = EditNote.Program });
             all.Add(bare with { SetAt = ended.SetAt, RemovedAt = now });

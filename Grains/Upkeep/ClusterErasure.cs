@@ -92,12 +92,22 @@ internal sealed class ClusterErasure(
         where T : class, new() =>
         await new RecordStore<T>(context.Storage, name.State, name.GrainId, static (_, _) => false).ReadAsync().ConfigureAwait(false) is not null;
 
+    private async Task RemoveAllLayersAsync(KeyOverride stored)
+    {
+        KeyOverride? removed;
+        do
+        {
+            removed = await context.Rules.RemoveOverrideAsync(stored.Rule, stored.Key, null, CancellationToken.None).ConfigureAwait(false);
+        }
+        while (removed is { Then.Count: > 0 });
+    }
+
     /// <returns>A warning, or null.</returns>
     private async Task<string?> EraseAsync(CustomerKeys customer, IReadOnlyList<KeyOverride> overrides, IEnumerable<string> keys, List<RawRecord> pages)
     {
         foreach (var stored in overrides)
         {
-            await context.Rules.RemoveOverrideAsync(stored.Rule, stored.Key, cancellationToken: CancellationToken.None).ConfigureAwait(false);
+            await RemoveAllLayersAsync(stored).ConfigureAwait(false);
         }
 
         // The counts for regions go first, from the silos and then from the grain to which these report. A late charge would bring a bucket back.

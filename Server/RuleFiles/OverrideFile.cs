@@ -41,7 +41,8 @@ internal static class OverrideFile
         overrides.Erased += () => lines.Replace([WriteAll()]);
         return overrides;
 
-        string WriteAll() => new JsonArray([.. overrides.All().Where(one => one.IsInForce(clock.GetUtcNow().UtcTicks)).Select(OverrideFields.ToJson)]).ToJsonString(Plain);
+        string WriteAll() =>
+            new JsonArray([.. overrides.InForce(clock.GetUtcNow().UtcTicks).Select(OverrideFields.ToJson)]).ToJsonString(Plain);
     }
 
     private static void Read(string line, bool isFirst, KeyOverrides overrides)

@@ -7,7 +7,7 @@ import { send } from './api.js';
 import { choice } from './charts.js';
 import { ask, field, foresee } from './dialog.js';
 import { exact, fill, h, instant, keyName } from './dom.js';
-import { overrideText, patternOf, removeOverride } from './overrides.js';
+import { overrideText, patternOf, removeOverride, thenText } from './overrides.js';
 
 /**
  * The actions that make sense for a key.
@@ -164,7 +164,9 @@ function valueOf(text, before) {
 /** @param {Explained} found */
 const replaced = ({ key, override }) => override?.key === patternOf(key) &&
   warning(`This replaces its override (${overrideText(override)}`,
-    override.until && [', until ', instant(override.until)], '), which does not come back afterwards.');
+    override.until && [', until ', instant(override.until)], thenText(override),
+    override.plan || override.then ? '). A stored plan comes back if this is another limit or plan, and ends sooner.'
+      : '), which does not come back afterwards.');
 
 /**
  * @param {Explained} found

@@ -4,6 +4,7 @@ import { actionsFor, planNames } from './actions.js';
 import { get, listen, repeat } from './api.js';
 import { actionButton } from './dialog.js';
 import { count, coverage, exact, facts, fill, h, instant, keyName, limitText, link, refresh, row, table, time } from './dom.js';
+import { thenText } from './overrides.js';
 import { howMany } from './overview.js';
 import { queue } from './queue.js';
 
@@ -133,6 +134,7 @@ function factsOf(found) {
     found.leases?.length > 0 && ['Leases', h('ul', { class: 'plain' }, found.leases.map(lease => h('li', null, count(lease.permits), ' until ', instant(lease.endsAt))))],
     rule.limit.default && ['Plan', plan ? `${plan} (${planSources[found.planSource]})` : 'overridden'],
     ['Limit', limitText(limit)],
-    override && ['Set by', h('span', null, override.author, override.until ? [', until ', instant(override.until)] : ', without end', override.reason && `: ${override.reason}`)],
+    override && ['Set by', h('span', null, override.author, override.until ? [', until ', instant(override.until)] : ', without end',
+      thenText(override), override.reason && `: ${override.reason}`)],
   ]);
 }

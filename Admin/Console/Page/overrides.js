@@ -28,9 +28,16 @@ export const overrideLink = ({ rule, key }) => isForMany(key)
 export const overrideText = ({ limit, plan }) => plan === undefined ? limitText(limit) : `plan ${plan}`;
 
 /** @param {Override} override */
-export const removeOverride = ({ rule, key, limit, plan }) => ask(
+export const thenText = ({ then = [] }) => then.map(({ plan }) => `, then plan ${plan}`).join('');
+
+/** @param {Override} override */
+export const listedText = override => overrideText(override) + thenText(override);
+
+/** @param {Override} override */
+export const removeOverride = ({ rule, key, limit, plan, then }) => ask(
   `Remove the override of ${isForMany(key) ? `all keys that match ${key}` : keyName(keyOf(key))}?`, 'Remove',
-  [h('p', null, `Its limit (${overrideText({ limit, plan })}) ends. The next matching override applies, or else the rule ${rule}.`),
+  [h('p', null, `Its limit (${overrideText({ limit, plan })}) ends. `,
+    then ? `Its stored plan ${then[0].plan} applies again.` : `The next matching override applies, or else the rule ${rule}.`),
     field('reason', 'Reason')],
   (/** @type {Values} */ { reason }) => send('DELETE', `v1/overrides/${encodeURIComponent(rule)}`, { key, reason }));
 
@@ -39,7 +46,7 @@ export const removeOverride = ({ rule, key, limit, plan }) => ask(
  * @param {Context} context
  */
 export const overrideTable = (list, { may }) => table('Overrides', [['Key'], ['Rule'], ['Limit', 'long'], ['Until'], ['Set by'], ['Reason', 'long'], ['Action']],
-  list.map(own => row(overrideLink(own), link(own.rule, 'rule', own.rule), [overrideText(own), 'long'],
+  list.map(own => row(overrideLink(own), link(own.rule, 'rule', own.rule), [listedText(own), 'long'],
     [own.until ? instant(own.until) : 'no end', 'whole'],
     own.author, [own.reason ?? '', 'long'], actionButton(['Remove…', 'edit', () => removeOverride(own)], may, reload))), 'No key has a limit of its own.');
 

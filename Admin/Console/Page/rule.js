@@ -6,7 +6,7 @@ import { ask, field, foresee } from './dialog.js';
 import { count, counted, coverage, fill, h, instant, keyName, limitText, link, row, share, table, time } from './dom.js';
 import { differenceOf } from './history.js';
 import { last } from './live.js';
-import { overrideLink } from './overrides.js';
+import { listedText, overrideLink } from './overrides.js';
 import { howMany } from './overview.js';
 import { mode } from './rules.js';
 
@@ -93,7 +93,7 @@ async function overrides(parent, id, signal) {
   parent.append(h('section', null, h('h2', null, 'Other limits for single keys'), list));
   const { overrides: found, next } = await get('v1/overrides', { rule: id, limit: 50 }, signal);
   fill(list, table('Overrides', [['Key'], ['Limit'], ['Until']],
-    found.map(own => row(overrideLink(own), h('span', { title: own.reason }, limitText(own.limit)), own.until ? instant(own.until) : 'no end')),
+    found.map(own => row(overrideLink(own), h('span', { title: own.reason }, listedText(own)), own.until ? instant(own.until) : 'no end')),
     'No key has a limit of its own.'), next && h('p', { class: 'hint' }, link('All overrides of this rule', 'overrides', id)));
 }
 

@@ -41,7 +41,7 @@ internal static class Explanation
 
         if (answer.Rule.Override is { } own)
         {
-            sentences.Add($"The limit comes from the override for '{own.Key}'{(own.Until is { } until ? $", which ends at {until.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC" : "")}.");
+            sentences.Add(OfOverride(own));
         }
 
         if (rule.Mode == RuleMode.Shadow && !answer.IsAllowed)
@@ -86,6 +86,13 @@ internal static class Explanation
         }
 
         return sentences;
+    }
+
+    private static string OfOverride(KeyOverride own)
+    {
+        var end = own.Until is { } until ? Text($", which ends at {until.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC") : "";
+        var then = own.Beneath() is { } next ? $", then {next}" : "";
+        return $"The limit comes from the override for '{own.Key}'{end}{then}.";
     }
 
     private static string OfOverflow(RuleDecision target) =>

@@ -28,7 +28,7 @@ internal sealed class SearchEndpoint(
         var (set, now) = (rules.Current, options.Clock.GetUtcNow().UtcTicks);
         var customer = new CustomerKeys(set, key, null);
         var tops = recent is null ? [] : await Task.WhenAll(Counted.Select(outcome => recent.GetTopAsync(null, outcome, KeysOfNode, cancellationToken).AsTask())).ConfigureAwait(false);
-        var named = rules.Overrides.All().Where(own => own.IsInForce(now) && customer.HasPattern(own.Rule, own.Key)).ToList();
+        var named = rules.Overrides.InForce(now).Where(own => customer.HasPattern(own.Rule, own.Key)).ToList();
         var (keys, incomplete) = await new KeySearch(throttle, list, queues, customer, options.Clock).RunAsync(RecentOf(tops, customer), named, cancellationToken).ConfigureAwait(false);
         var overrides = named.Concat(keys.Select(found => found.Override?.Value).OfType<KeyOverride>())
             .Select(own => own with { Rule = set.RuleIdOf(own.Rule) })

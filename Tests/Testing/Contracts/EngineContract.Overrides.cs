@@ -208,6 +208,53 @@ public abstract partial class EngineContract
         Assert.Equal(end.Date, (last.At + last.ResetAfter).UtcDateTime);
     }
 
+    [Theory]
+    [InlineData("block", false, 10)]
+    [InlineData("block", true, 10)]
+    [InlineData("unlimited", false, 10)]
+    [InlineData("unlimited", true, 10)]
+    [InlineData("numbers", false, 15)]
+    [InlineData("numbers", true, 15)]
+    public async Task Override_ForAWhileOverAStoredPlan_LeavesAnIdleKeyOnThePlan(string kind, bool isRemoved, long refilled)
+    {
+        await using var engine = await StartAsync(ByPlan);
+        await StorePlanAsync(engine, "pro");
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 20);
+        LimiterSpec limit = kind switch
+        {
+            "block" => new BlockSpec(),
+            "unlimited" => new UnlimitedSpec(),
+            _ => Hourly(40),
+        };
+
+        await OverrideAsync(engine, "1", limit, engine.Now.AddMinutes(isRemoved ? 60 : 15));
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(15));
+        if (isRemoved)
+        {
+            await EndOverrideAsync(engine, "1");
+        }
+
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(15));
+        var decision = await engine.Throttle.AcquireAsync(CallerOf(null));
+        Assert.Equal((20, refilled - 1), (decision.Limit, decision.Remaining));
+    }
+
+    [Fact]
+    public async Task Override_ThatBlocksOverAStoredPlan_KeepsTheBucketUnderThePlan()
+    {
+        await using var engine = await StartAsync(ByPlan with { OnChange = OnChange.Reset });
+        await StorePlanAsync(engine, "pro");
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 20);
+        await OverrideAsync(engine, "1", new BlockSpec(), engine.Now.AddMinutes(15));
+
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(15) - TimeSpan.FromTicks(1));
+        Assert.False((await engine.Throttle.AcquireAsync(CallerOf(null))).IsAllowed);
+
+        await engine.AdvanceAsync(TimeSpan.FromTicks(1));
+        var decision = await engine.Throttle.AcquireAsync(CallerOf(null));
+        Assert.Equal((20, 4), (decision.Limit, decision.Remaining));
+    }
+
     private static async Task StorePlanAsync(EngineHarness engine, string plan)
     {
         await engine.Rules.SetOverrideAsync(KeyOverride.OfPlan("api", "1", plan, EditNote.Program));

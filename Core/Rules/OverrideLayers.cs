@@ -1,0 +1,43 @@
+namespace Throttle.Core.Rules;
+
+/// <summary>A temporary override and the stored plans beneath it. Each layer ends later than the one above it.</summary>
+internal static class OverrideLayers
+{
+    /// <summary>Returns an override as it is stored in place of another one: with the stored plans that outlast it.</summary>
+    /// <remarks>Its own plan is not kept, so that setting a plan again can bring its end forward.</remarks>
+    public static KeyOverride Over(this KeyOverride value, KeyOverride? before)
+    {
+        if (before is null || value.Until is not { } end)
+        {
+            return value with { Then = [] };
+        }
+
+        var kept = before.Layers()
+            .Where(layer => layer.Plan is not null && layer.Plan != value.Plan && layer.IsInForce(end.UtcTicks))
+            .Select(layer => new KeptPlan(layer.Plan!, layer.Note, layer.Until));
+        return value with { Then = [.. kept.TakeLast(KeptPlan.MaxCount)] };
+    }
+
+    /// <summary>Returns the override that is left without the top layer; null if there is none.</summary>
+    public static KeyOverride? Beneath(this KeyOverride value)
+    {
+        if (value.Then is not [var next, ..])
+        {
+            return null;
+        }
+
+        return KeyOverride.OfPlan(value.Rule, value.Key, next.Plan, next.Note, next.Until) with { Then = [.. value.Then.Skip(1)] };
+    }
+
+    /// <summary>Returns the override without the layers that have ended. If all have, it returns the last one.</summary>
+    public static KeyOverride At(this KeyOverride value, long now) => value.IsInForce(now) ? value : value.Beneath()?.At(now) ?? value;
+
+    /// <summary>Returns each layer as an override of its own, the top one first.</summary>
+    public static IEnumerable<KeyOverride> Layers(this KeyOverride value)
+    {
+        for (var layer = value; layer is not null; layer = layer.Beneath())
+        {
+            yield return layer with { Then = [] };
+        }
+    }
+}
