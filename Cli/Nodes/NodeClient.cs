@@ -118,6 +118,10 @@ internal sealed class NodeClient : IDisposable
     public Task<string> GetAuditAsync(long limit, CancellationToken cancellationToken) =>
         GetAsync("v1/audit", "entries", cancellationToken, ("limit", $"{limit}"));
 
+    /// <summary>Asks what replacing all rules would change.</summary>
+    public Task<JsonElement> PreviewRulesAsync(string yaml, CancellationToken cancellationToken) =>
+        AskAsync(HttpMethod.Post, "v1/diff", new StringContent(yaml, Encoding.UTF8, Yaml), "changed", cancellationToken);
+
     /// <summary>Gets the limits of single keys.</summary>
     /// <returns>The answer as the node wrote it.</returns>
     public Task<string> GetOverridesAsync(string? rule, long limit, CancellationToken cancellationToken) =>

@@ -12,7 +12,8 @@ internal sealed record NodeOverride(
     DateTimeOffset? Until = null,
     string? Reason = null,
     string? Plan = null,
-    IReadOnlyList<NodeKeptPlan>? Then = null)
+    IReadOnlyList<NodeKeptPlan>? Then = null,
+    string? Resting = null)
 {
     /// <summary><c>token-bucket: capacity 20, refill 10/s, then plan pro</c></summary>
     [JsonIgnore]

@@ -172,7 +172,7 @@ internal static class OverridesCommand
             table.AddRow(
                 Tables.Text(one.Rule),
                 Tables.Text(one.Key),
-                Tables.Text(one.Limit),
+                Tables.Text(one.Resting is null ? one.Limit : $"(resting) {one.Limit}"),
                 Tables.Text(one.Until?.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture) ?? ""),
                 Tables.Text(one.Author),
                 Tables.Text(one.Reason ?? ""));

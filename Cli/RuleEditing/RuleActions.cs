@@ -50,18 +50,22 @@ internal static class RuleActions
     public static async Task<int> ApplyAsync(Terminal terminal, string file, NodeClient node, RuleEdit edit, CancellationToken cancellationToken)
     {
         var rules = RuleLoading.Load(terminal, file);
+        var warnings = await OverrideWarnings.OfEditAsync(node, rules.Rules, cancellationToken).ConfigureAwait(false);
         var version = await node.PutRulesAsync(
             RuleFileWriter.Write(rules.Rules), edit.IfVersion, edit.Comment, cancellationToken).ConfigureAwait(false);
         terminal.Output.WriteLine(string.Create(
             CultureInfo.InvariantCulture, $"{Tables.Count(rules.Rules.Length, "rule")} in force, version {version}."));
+        warnings.ForEach(terminal.Error.WriteLine);
         return ExitCodes.Success;
     }
 
     /// <summary>Puts an earlier version of a node's rules in force again.</summary>
     public static async Task<int> RollBackAsync(Terminal terminal, long version, NodeClient node, RuleEdit edit, CancellationToken cancellationToken)
     {
+        var warnings = await OverrideWarnings.OfRollbackAsync(node, version, cancellationToken).ConfigureAwait(false);
         var next = await node.RollBackAsync(version, edit.IfVersion, edit.Comment, cancellationToken).ConfigureAwait(false);
         terminal.Output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"The rules of version {version} are in force again, as version {next}."));
+        warnings.ForEach(terminal.Error.WriteLine);
         return ExitCodes.Success;
     }
 
@@ -104,6 +108,13 @@ internal static class RuleActions
         foreach (var effect in StateEffects.Between(older, newer))
         {
             terminal.Output.WriteLine($"{(effect.Warning ? "warning" : "note")}: {effect.Rule}: {effect.Message}");
+        }
+
+        if (newerFile is null)
+        {
+            using var server = connect();
+            var warnings = await OverrideWarnings.OfEditAsync(server, newer, cancellationToken).ConfigureAwait(false);
+            warnings.ForEach(terminal.Output.WriteLine);
         }
 
         return ExitCodes.No;

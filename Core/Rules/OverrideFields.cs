@@ -13,6 +13,9 @@ public static class OverrideFields
     /// <summary>The longest key or pattern, in characters.</summary>
     public const int MaxKeyLength = 1_024;
 
+    /// <summary>The field in which the API tells why an override does not apply. It is not stored.</summary>
+    internal const string Resting = "resting";
+
     private static readonly string[] Names = ["rule", "key", "author"];
 
     private static readonly FieldTable<KeyOverride> Table = new(
@@ -82,6 +85,11 @@ public static class OverrideFields
             schema["properties"]!.AsObject().Insert(0, name, new JsonObject { ["type"] = "string", ["description"] = "Ignored in requests." });
         }
 
+        schema["properties"]![Resting] = new JsonObject
+        {
+            ["type"] = "string",
+            ["description"] = "Why the rule cannot follow the override now; missing if it can. Ignored in requests.",
+        };
         return schema;
     }
 
@@ -150,6 +158,7 @@ public static class OverrideFields
         // Callers may change the JSON of an override and send it back. Its name is known already.
         var fields = new MapReader(map, "", faults);
         Array.ForEach(Names, name => fields.Find(name));
+        fields.Find(Resting);
         var value = Table.Read(fields);
         return fields.Find("limit") is FieldMap limit
             ? value with { Limit = OverrideCalendar.KeepExplicit(value.Limit, new(limit, "limit", new FieldFaults()), rule) }

@@ -2,9 +2,12 @@ using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Rules;
 
-/// <summary>Tells what changes do to balances, quotas and queued work. It looks only at the rules, not at any bucket.</summary>
+/// <summary>Tells what changes do to balances, quotas and queued work. It does not look at any bucket.</summary>
 internal static class StateEffects
 {
+    /// <summary>The code of the effects of <see cref="OnOverrides"/>.</summary>
+    public const string OverridesRest = "overrides-rest";
+
     /// <summary>Returns the effects of an edit or a rollback. Buckets that refill within a minute and are not stored are left out.</summary>
     public static List<StateEffect> Between(IReadOnlyList<Rule> oldRules, IReadOnlyList<Rule> newRules)
     {
@@ -20,6 +23,29 @@ internal static class StateEffects
                where lockout is not null
                select new StateEffect(rule.Id, "crash-refuses", true, $"The rule fails closed: {lockout}"),
         ];
+    }
+
+    /// <summary>Returns a warning for each changed rule that can no longer follow some of its overrides.</summary>
+    public static IEnumerable<StateEffect> OnOverrides(RuleSet current, IReadOnlyList<Rule> newRules, KeyOverrides overrides, long now)
+    {
+        foreach (var rule in newRules)
+        {
+            var index = current.IndexOfBuckets(rule.BucketsId);
+            if (index < 0 || current.Rules[index] == rule)
+            {
+                continue;
+            }
+
+            var old = current.Rules[index];
+            bool BeginsToRest(KeyOverride one) => one.IsInForce(now) && one.ObstacleIn(old) is null && one.ObstacleIn(rule) is not null;
+            var count = overrides.Of(rule.BucketsId).Count(value => value.Layers().Any(BeginsToRest));
+            if (count > 0)
+            {
+                var subject = count == 1 ? "The override of 1 key or pattern rests" : $"The overrides of {count} keys or patterns rest";
+                var message = $"{subject} until the plan or the limit fits the rule again. Such keys fall back to the rule.";
+                yield return new(rule.Id, OverridesRest, true, message);
+            }
+        }
     }
 
     /// <summary>Returns the effects of removing a rule.</summary>

@@ -37,7 +37,7 @@ internal sealed class SearchEndpoint(
         return TypedResults.Ok(new Bodies.SearchResult(
             named.Count > 0 || keys.Exists(found => found.Used || found.Recent is not null || found.Override?.Value.Key == KeyPattern.Write(found.Key)),
             keys.Take(KeySearch.MaxKeys),
-            overrides.Take(KeySearch.MaxKeys).Select(own => new Bodies.Override(own)),
+            overrides.Take(KeySearch.MaxKeys).Select(own => Bodies.Override.Under(set, own)),
             incomplete.Concat(keys.Skip(KeySearch.MaxKeys).Select(found => found.Rule))
                 .Union(overrides.Skip(KeySearch.MaxKeys).Select(own => own.Rule), StringComparer.Ordinal).Order(StringComparer.Ordinal),
             tops.MaxBy(top => top.Silent.Count) is { } worst ? Bodies.AskedNodes.Of(worst) : null));

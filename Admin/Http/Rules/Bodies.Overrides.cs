@@ -14,8 +14,17 @@ internal static partial class Bodies
 
     /// <summary>A limit that replaces that of a rule for a key or a pattern of keys. Its schema is derived from <see cref="OverrideFields"/>.</summary>
     /// <param name="Value">The override.</param>
+    /// <param name="Resting">Why the rule cannot follow the override; null if it can.</param>
     [JsonConverter(typeof(OverrideConverter))]
-    public sealed record Override(KeyOverride Value);
+    public sealed record Override(KeyOverride Value, string? Resting = null)
+    {
+        /// <summary>Creates the body of an override that has the present id of its rule, and may be resting.</summary>
+        public static Override Under(Core.Rules.RuleSet set, KeyOverride value)
+        {
+            var index = set.IndexOf(value.Rule);
+            return new(value, index < 0 ? null : value.ObstacleIn(set.Rules[index]));
+        }
+    }
 
     /// <summary>Tells whether there was an override.</summary>
     /// <param name="Removed">Whether there was an override, which is now removed.</param>
@@ -29,6 +38,15 @@ internal static partial class Bodies
             throw new NotSupportedException("Use RuleFileReader to read overrides; it reports all faults.");
 
         /// <inheritdoc/>
-        public override void Write(Utf8JsonWriter writer, Override value, JsonSerializerOptions options) => OverrideFields.ToJson(value.Value).WriteTo(writer);
+        public override void Write(Utf8JsonWriter writer, Override value, JsonSerializerOptions options)
+        {
+            var json = OverrideFields.ToJson(value.Value);
+            if (value.Resting is not null)
+            {
+                json[OverrideFields.Resting] = value.Resting;
+            }
+
+            json.WriteTo(writer);
+        }
     }
 }

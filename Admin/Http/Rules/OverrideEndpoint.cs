@@ -119,5 +119,6 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
     /// </summary>
     private string StoredIdOf(string rule) => rules.Current is var set && set.RuleIdOf(rule) == rule ? set.BucketsIdOf(rule) : "";
 
-    private Bodies.Override BodyOf(KeyOverride stored) => new(stored with { Rule = rules.Current.RuleIdOf(stored.Rule) });
+    private Bodies.Override BodyOf(KeyOverride stored) =>
+        Bodies.Override.Under(rules.Current, stored with { Rule = rules.Current.RuleIdOf(stored.Rule) });
 }

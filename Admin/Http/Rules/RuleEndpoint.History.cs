@@ -85,9 +85,18 @@ internal sealed partial class RuleEndpoint
         return TypedResults.Ok(new Bodies.VersionAnswer(current.Version));
     }
 
-    private static Bodies.RuleDifference DifferenceOf(long? from, IReadOnlyList<Rule> older, long to, IReadOnlyList<Rule> newer)
+    private Bodies.RuleDifference DifferenceOf(long? from, IReadOnlyList<Rule> older, long to, IReadOnlyList<Rule> newer)
     {
         var diff = RuleDiff.Between(older, newer);
+        var effects = StateEffects.Between(older, newer);
+        var current = rules.Current;
+
+        // The present overrides tell nothing about an earlier edit.
+        if (from == current.Version)
+        {
+            effects.AddRange(StateEffects.OnOverrides(current, newer, rules.Overrides, options.Clock.GetUtcNow().UtcTicks));
+        }
+
         return new(
             from,
             to,
@@ -95,7 +104,7 @@ internal sealed partial class RuleEndpoint
             diff.Removed.Select(rule => new Bodies.Rule(rule)),
             diff.Changed,
             diff.IsReordered,
-            StateEffects.Between(older, newer) is [_, ..] effects ? effects.Select(Bodies.Effect.Of) : null);
+            effects.Count > 0 ? effects.Select(Bodies.Effect.Of) : null);
     }
 
     private async ValueTask<PastRules> FindAsync(string field, string version, CancellationToken cancellationToken)
