@@ -125,6 +125,9 @@ public sealed partial class Decision
     /// <summary>Explains why waiting does not help, when it does not.</summary>
     internal string NoWaitHelps => _limiter.NoWaitHelps;
 
+    /// <summary>Whether the decisive rule refuses during a pause of its bucket.</summary>
+    internal bool IsPaused => !IsAllowed && _limiter.IsPaused;
+
     /// <summary>The reason why the decisive rule could not be asked, or null.</summary>
     public Failure? Error { get; }
 

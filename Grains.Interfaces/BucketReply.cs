@@ -13,6 +13,9 @@ namespace Throttle.Grains.Interfaces;
 [Alias("throttle.BucketReply")]
 public readonly record struct BucketReply
 {
+    // A refusal has no grant, so its grant number can mark a pause. A further field would lengthen every reply.
+    private const uint PausedMark = 1;
+
     /// <summary>Creates the reply for an allowed or refused request.</summary>
     /// <param name="decision">The decision.</param>
     /// <param name="rulesVersion">The version of the owner's rules.</param>
@@ -26,6 +29,7 @@ public readonly record struct BucketReply
         WaitTicks = decision.DelayTicks + decision.RetryAfterTicks;
         ResetAfterTicks = decision.ResetAfterTicks;
         NextPermitSeconds = decision.NextPermitSeconds;
+        GrantNumber = decision.IsPaused ? PausedMark : 0;
         (Permits, ValidAt, ExpiresAt, LeaseId) = (decision.Grant.Permits, decision.Grant.ValidAt, decision.Grant.ExpiresAt, decision.Grant.LeaseId);
         (RulesVersion, Owner) = (rulesVersion, owner);
     }
@@ -105,7 +109,7 @@ public readonly record struct BucketReply
     public int NextPermitSeconds { get; init; }
 
     /// <summary>Tells equal grants of one instant apart, so that each can be returned once; 0 if the reply does not tell.</summary>
-    /// <remarks>See <see cref="GrantNumbers"/>.</remarks>
+    /// <remarks>See <see cref="GrantNumbers"/>. In a refusal, 1 marks a pause.</remarks>
     [Id(15)]
     [EditorBrowsable(EditorBrowsableState.Never)]
     public uint GrantNumber { get; init; }
@@ -146,5 +150,5 @@ public readonly record struct BucketReply
     private LimiterDecision ToDecision() =>
         IsAllowed ? LimiterDecision.Allowed(Limit, Remaining, WaitTicks, ResetAfterTicks, Grant) with { NextPermitSeconds = NextPermitSeconds }
         : NeverFits ? LimiterDecision.TooLarge(Limit, Remaining, ResetAfterTicks)
-        : LimiterDecision.Refused(Limit, Remaining, WaitTicks, ResetAfterTicks);
+        : LimiterDecision.Refused(Limit, Remaining, WaitTicks, ResetAfterTicks) with { IsPaused = GrantNumber == PausedMark };
 }

@@ -103,13 +103,14 @@ public sealed class ApiProblem : ProblemDetails
             return new(StatusOf(decision), "blocked", decision.Reason ?? $"Rule '{rule}' blocks the request.") { ViolatedPolicies = Violated(decision) };
         }
 
+        var refusal = decision.IsPaused ? "is paused for this key" : "refuses the request for now";
         return decision is { NeverFits: true, ResetAfter: var resetAfter } && resetAfter == TimeSpan.MaxValue
             ? Quota(decision, "credits-used-up", $"Rule '{rule}' has {decision.Remaining} permits left for this key. They do not come back by time; add a credit.")
             : decision.NeverFits
             ? Quota(decision, "never-fits", $"The request costs more than rule '{rule}' can ever allow: its limit is {decision.Limit}.")
             : Quota(decision, "quota-exceeded", string.Create(
                 CultureInfo.InvariantCulture,
-                $"Rule '{rule}' refuses the request for now; try again in {RateLimitFields.Seconds(decision.RetryAfter.Ticks)} s."));
+                $"Rule '{rule}' {refusal}; try again in {RateLimitFields.Seconds(decision.RetryAfter.Ticks)} s."));
     }
 
     /// <summary>503 where something failed here. It has the failure's reason and id, and a time after which to try again.</summary>

@@ -52,7 +52,8 @@ public ref partial struct BucketRef<TState>
         }
 
         var present = Limiter.Peek(_state, 0, Now);
-        return LimiterDecision.Refused(present.Limit, present.Remaining, canWait ? paused : wait, present.ResetAfterTicks);
+        var refusal = LimiterDecision.Refused(present.Limit, present.Remaining, canWait ? paused : wait, present.ResetAfterTicks);
+        return refusal with { IsPaused = paused > 0 };
     }
 
     private LimiterDecision AcquireAtTurn(long permits, long maxWaitTicks, GrantWaiter? waiter)

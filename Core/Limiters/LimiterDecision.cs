@@ -32,6 +32,9 @@ public readonly record struct LimiterDecision
     /// </summary>
     public bool NeverFits { get; }
 
+    /// <summary>Whether this is a refusal during a pause of the bucket. The flag fits into the padding of this type.</summary>
+    internal bool IsPaused { get; init; }
+
     /// <summary>The most permits that one call can take.</summary>
     public long Limit { get; }
 

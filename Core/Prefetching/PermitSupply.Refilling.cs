@@ -89,7 +89,9 @@ public abstract partial class PermitSupply
             if (isShort)
             {
                 var retryAfter = Math.Max(ShortestPauseTicks, retryAfterTicks);
-                Refuse(1, LimiterDecision.Refused(decision.Limit, decision.Remaining, retryAfter, Math.Max(retryAfter, decision.ResetAfterTicks)), now);
+                var resetAfter = Math.Max(retryAfter, decision.ResetAfterTicks);
+                var refusal = LimiterDecision.Refused(decision.Limit, decision.Remaining, retryAfter, resetAfter);
+                Refuse(1, refusal with { IsPaused = decision.IsPaused }, now);
             }
 
             return true;

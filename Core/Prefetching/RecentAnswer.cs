@@ -29,6 +29,7 @@ internal readonly record struct RecentAnswer(LimiterDecision Decision, long Sent
     {
         var elapsed = now - SentAt;
         var retryAfter = Math.Max(until - now, Decision.RetryAfterTicks - elapsed);
-        return LimiterDecision.Refused(Decision.Limit, Decision.Remaining, retryAfter, Math.Max(retryAfter, Decision.ResetAfterTicks - elapsed));
+        var resetAfter = Math.Max(retryAfter, Decision.ResetAfterTicks - elapsed);
+        return LimiterDecision.Refused(Decision.Limit, Decision.Remaining, retryAfter, resetAfter) with { IsPaused = Decision.IsPaused };
     }
 }

@@ -11,6 +11,9 @@ internal static class PackedValues
 {
     private const int GuidBytes = 16;
 
+    // Older releases ignore the grant of a refusal, but could not read a further number.
+    private static readonly Grant PausedMark = new(0, 1, 0, default);
+
     public static PackWriter Add(this PackWriter pack, long first, long second)
     {
         pack.Add(first);
@@ -53,7 +56,7 @@ internal static class PackedValues
         pack.Add(decision.IsAllowed).Add(decision.NeverFits);
         pack.Add(decision.Limit, decision.Remaining);
         pack.Add(decision.DelayTicks + decision.RetryAfterTicks, decision.ResetAfterTicks);
-        pack.Add(decision.Grant);
+        pack.Add(decision.IsPaused ? PausedMark : decision.Grant);
     }
 
     public static bool Flag(this PackReader pack) => pack.Number() != 0;
@@ -104,7 +107,7 @@ internal static class PackedValues
         var grant = new Grant(pack.Number(), pack.Number(), pack.Number(), pack.Guid());
         return isAllowed ? LimiterDecision.Allowed(limit, remaining, wait, resetAfter, grant)
             : neverFits ? LimiterDecision.TooLarge(limit, remaining, resetAfter)
-            : LimiterDecision.Refused(limit, remaining, wait, resetAfter);
+            : LimiterDecision.Refused(limit, remaining, wait, resetAfter) with { IsPaused = grant == PausedMark };
     }
 
     public static StartAnswer Start(this PackReader pack)

@@ -36,7 +36,7 @@ internal static partial class Bodies
     /// <summary>A decision.</summary>
     /// <param name="Allowed">Whether the request may proceed.</param>
     /// <param name="Matched">False if no rule matched; otherwise missing.</param>
-    /// <param name="Reason">The reason that the rule gives for blocking the request, or <c>no rule matches</c>; otherwise missing.</param>
+    /// <param name="Reason">The reason of a block, <c>the key is paused</c> or <c>no rule matches</c>; otherwise missing.</param>
     /// <param name="Rule">The decisive rule: the one that refused, or else the one with the fewest remaining permits. Null if no enforced
     /// rule matched.</param>
     /// <param name="Key">The key of the decisive rule's bucket.</param>

@@ -69,6 +69,10 @@ public static class DecisionJson
         {
             writer.WriteString("reason"u8, reason);
         }
+        else if (decision.IsPaused)
+        {
+            writer.WriteString("reason"u8, "the key is paused"u8);
+        }
 
         WriteDecisive(writer, decision);
         WritePayer(writer, decision.PaidBy);
