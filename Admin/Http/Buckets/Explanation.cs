@@ -27,8 +27,7 @@ internal static class Explanation
         }
 
         var answer = one.Rules.First(each => each.Rule.Id == rule.Id);
-        var sentences = AnswerUnder(plan, answer, bucket.Limiter, standing?.PausedUntil ?? 0);
-        sentences.AddRange(one.Rules.Where(each => each.Rule.Id != rule.Id).Select(OfOverflow));
+        var sentences = AnswerUnder(plan, answer, VerdictOf(one, answer, bucket.Limiter), standing?.PausedUntil ?? 0);
         if (Presumption.Of(standing, now) is { } presumption && answer.Rule.Limit.HasBuckets)
         {
             sentences.Add($"{presumption}");
@@ -71,7 +70,7 @@ internal static class Explanation
     public static string OfRestingOverride(Rule rule, KeyOverride? own) =>
         own?.ObstacleIn(rule) is { } obstacle ? $" The key's override ({own}) does not apply: {obstacle}." : "";
 
-    private static List<string> AnswerUnder(AssumedPlan? plan, in RuleDecision one, in LimiterDecision bucket, long pausedUntil)
+    private static List<string> AnswerUnder(AssumedPlan? plan, in RuleDecision one, string verdict, long pausedUntil)
     {
         List<string> sentences = plan is null ? [] : [plan.Introduction];
         if (pausedUntil > 0 && one.Rule.Limit.HasBuckets)
@@ -79,7 +78,7 @@ internal static class Explanation
             sentences.Add(Text($"The key is paused until {Ticks.ToInstant(pausedUntil).UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC."));
         }
 
-        sentences.Add(AnswerOf(one, bucket));
+        sentences.Add(verdict);
         if (one.IsAllowed && plan?.Refusing is [_, ..] refusing)
         {
             sentences.Add($"A request that names the plan '{string.Join("' or '", refusing)}' would be refused.");
@@ -93,6 +92,22 @@ internal static class Explanation
         var end = own.Until is { } until ? Text($", which ends at {until.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC") : "";
         var then = own.Beneath() is { } next ? $", then {next}" : "";
         return $"The limit comes from the override for '{own.Key}'{end}{then}.";
+    }
+
+    private static string VerdictOf(Decision one, RuleDecision answer, in LimiterDecision bucket)
+    {
+        if (answer.PaidBy is not { } id)
+        {
+            var overflows = one.Rules.Where(each => each.Rule.Id != answer.Rule.Id).Select(OfOverflow);
+            return string.Join(' ', overflows.Prepend(AnswerOf(answer, bucket)));
+        }
+
+        // The payer answers as if it had paid already.
+        var payer = one.Rules.First(each => each.Rule.Id == id);
+        var hasLevel = payer.Error is null && payer.Rule.Limit.HasBuckets;
+        var level = hasLevel ? Text($": it has {payer.Limiter.Remaining + payer.Limiter.Grant.Permits} left") : "";
+        return $"A request for one permit would be allowed, and rule '{id}' would pay{level}. "
+            + Text($"This rule has {bucket.Remaining} of {bucket.Limit} left.");
     }
 
     private static string OfOverflow(RuleDecision target) =>

@@ -53,11 +53,13 @@ public sealed class ExplainedPlanTests
             "PUT /v1/rules/wallet {'key':'user','only-by-name':true,'limit':{'algorithm':'credits','max':9,'initial':1}}",
             "PUT /v1/rules/api {'key':'user','overflow':'wallet','limit':{'algorithm':'fixed-window','limit':1,'calendar':'day'}}");
 
-        foreach (var verb in new[] { "allow", "refuse" })
-        {
-            await server.AskAsync("ann", "any");
-            Assert.Contains($"into rule 'wallet', which would {verb}", await SentencesAsync(server), StringComparison.Ordinal);
-        }
+        await server.AskAsync("ann", "any");
+        Assert.Equal(
+            "A request for one permit would be allowed, and rule 'wallet' would pay: it has 1 left. This rule has 0 of 1 left.",
+            await SentencesAsync(server));
+
+        await server.AskAsync("ann", "any");
+        Assert.Contains("into rule 'wallet', which would refuse", await SentencesAsync(server), StringComparison.Ordinal);
     }
 
     [Fact]
