@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Throttle.Cli.Nodes;
 using Throttle.Core.Local;
+using Throttle.Core.Time;
 
 namespace Throttle.Cli.Data;
 
@@ -84,7 +85,7 @@ internal static class BucketsCommand
         foreach (var row in rows.Take(most))
         {
             var used = row.RestingUse is null ? Number(row.Used) : $"{Number(row.Used)} ({Number(row.RestingUse)} resting)".TrimStart();
-            var fullIn = row.ResetAfter is { } time ? Tables.Seconds(time) : "";
+            var fullIn = row.ResetAfter is { } time ? Durations.Shorten((long)(time * Ticks.PerSecond)) : "";
             string[] cells = [row.Rule, row.Key, Number(row.Limit), used, Number(row.Balance), row.Error ?? fullIn];
             table.Rows.Add(cells.Select(cell => Tables.Text(cell)));
         }

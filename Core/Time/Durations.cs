@@ -93,6 +93,20 @@ public static class Durations
         return Format(Ticks.Add(ticks, step - 1) / step * step);
     }
 
+    /// <summary>Writes a duration in a unit of which there are about ten or more, rounded up.</summary>
+    internal static string Shorten(long ticks)
+    {
+        ReadOnlySpan<long> units = [TimeSpan.TicksPerHour, TimeSpan.TicksPerMinute, TimeSpan.TicksPerSecond, TimeSpan.TicksPerMillisecond];
+        var place = 0;
+        while (place < units.Length - 1 && ticks <= 10 * units[place])
+        {
+            place++;
+        }
+
+        var unit = units[place];
+        return ticks > Ticks.Never - unit ? Format(ticks) : Format((ticks + unit - 1) / unit * unit);
+    }
+
     private static string Range(long minTicks, long maxTicks) =>
         maxTicks == Ticks.Never ? $"{Format(minTicks)} to 10675199d" : $"{Format(minTicks)} to {Format(maxTicks)}";
 

@@ -1,3 +1,5 @@
+using Throttle.Core;
+
 namespace Throttle.Tests.Cli;
 
 public sealed class StoredPlanTests : IDisposable
@@ -54,6 +56,15 @@ public sealed class StoredPlanTests : IDisposable
 
         Assert.Empty((await RunAsync(server, "rules rollback 1")).Error);
         Assert.Contains(warning, (await RunAsync(server, "rules rollback 2")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Buckets_OfAMonthlyPlan_AreFullInDays()
+    {
+        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Paid));
+        await node.Throttle.AcquireAsync([("user", "ann"), ("plan", "pro")]);
+
+        Assert.Contains(" 31d", (await RunAsync(node.Addresses[0], "buckets")).Output, StringComparison.Ordinal);
     }
 
     private static Task<CommandRun> RunAsync(string server, string words, params string[] more) =>

@@ -55,7 +55,7 @@ internal static class Explanation
 
         if (holders.Leases is [var first, ..])
         {
-            sentences.Add(Text($"The next lease ends in {Shorten(Math.Max(0, first.EndsAt - now))} unless it is renewed."));
+            sentences.Add(Text($"The next lease ends in {Durations.Shorten(Math.Max(0, first.EndsAt - now))} unless it is renewed."));
         }
 
         return string.Join(' ', sentences);
@@ -120,22 +120,9 @@ internal static class Explanation
         { Rule.Limit: UnlimitedSpec } => "The key has no limit.",
         { IsAllowed: true } => Text($"A request for one permit would be allowed: {bucket.Remaining} of {bucket.Limit} are left."),
         { Limiter.NeverFits: true } => Text($"A request for one permit would be refused: {bucket.Remaining} of {bucket.Limit} are left, and none comes back by itself."),
-        _ => Text($"A request for one permit would be refused: {bucket.Remaining} of {bucket.Limit} are left. The next one is free in {Shorten(one.Limiter.RetryAfterTicks)}."),
+        _ => Text($"A request for one permit would be refused: {bucket.Remaining} of {bucket.Limit} are left. ")
+            + Text($"The next one is free in {Durations.Shorten(one.Limiter.RetryAfterTicks)}."),
     };
-
-    /// <summary>Writes a duration in a unit of which there are about ten or more, rounded up.</summary>
-    private static string Shorten(long ticks)
-    {
-        ReadOnlySpan<long> units = [TimeSpan.TicksPerHour, TimeSpan.TicksPerMinute, TimeSpan.TicksPerSecond, TimeSpan.TicksPerMillisecond];
-        var place = 0;
-        while (place < units.Length - 1 && ticks <= 10 * units[place])
-        {
-            place++;
-        }
-
-        var unit = units[place];
-        return ticks > Ticks.Never - unit ? Durations.Format(ticks) : Durations.Format((ticks + unit - 1) / unit * unit);
-    }
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }
