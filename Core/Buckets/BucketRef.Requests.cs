@@ -351,7 +351,8 @@ public ref partial struct BucketRef<TState>
         }
 
         // A window cannot tell its own permits from those that an earlier limit has granted in its period.
-        if (_shared.IsQuota && !HasLevel && HasLog && _log.StartsAfter(unused.ValidAt))
+        var isOfOpenWindow = request.IsOfWindow && Now < request.CountsUntil;
+        if (!isOfOpenWindow && _shared.IsQuota && !HasLevel && HasLog && _log.StartsAfter(unused.ValidAt))
         {
             return false;
         }

@@ -146,6 +146,21 @@ public abstract partial class EngineContract
     }
 
     [Fact]
+    public async Task Month_ThatAGiftHasFilledMeanwhile_TakesItsOwnRequestBack()
+    {
+        await using var engine = await StartOnJuly20Async(PerUser with { Limit = ThousandAMonth });
+        var request = new ThrottleRequest(CallerOf(null)) { Cost = 400 };
+        var paid = await engine.Throttle.AcquireAsync(request with { Id = new("job") });
+        await engine.Throttle.ReturnAsync(request);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+        await engine.Throttle.AcquireAsync(request);
+
+        await engine.Throttle.ReturnAsync(paid);
+
+        Assert.Equal(999, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+    }
+
+    [Fact]
     public async Task Refund_ThatPaidNothing_FreesNothingUnderTheNextLimit()
     {
         await using var engine = await StartOnJuly20Async(PerUser with { Limit = EarlierLimits["log"] });
