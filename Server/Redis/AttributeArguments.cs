@@ -21,10 +21,11 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
     /// <summary>Reads the attributes, and checks the same limits as the HTTP API.</summary>
     /// <param name="arguments">A command whose second argument is <c>ATTR</c>.</param>
     /// <param name="mayWait">Whether the command supports <c>WAIT</c>.</param>
-    /// <param name="mayBePast">Whether the command supports <c>AT</c> and <c>PAID-BY</c>.</param>
+    /// <param name="mayBePast">Whether the command supports <c>AT</c>.</param>
     /// <param name="trailing">The number of arguments at the end that the command reads itself.</param>
+    /// <param name="mayNamePayer">Whether the command supports <c>PAID-BY</c>.</param>
     /// <exception cref="RedisException">The syntax is wrong, or a value is out of range.</exception>
-    public static AttributeArguments Read(RespParser arguments, bool mayWait, bool mayBePast, int trailing = 0)
+    public static AttributeArguments Read(RespParser arguments, bool mayWait, bool mayBePast, int trailing = 0, bool mayNamePayer = false)
     {
         var items = new List<(string Name, string Value)>();
         var read = new AttributeArguments(new ThrottleRequest(default), null);
@@ -42,7 +43,11 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
                 throw new RedisException($"ERR syntax error: '{RedisText.Shown(arguments[i])}' has no value.");
             }
 
-            if (isName || !read.TryOption(arguments[i], arguments[i + 1], mayWait, mayBePast, out read))
+            if (mayNamePayer && !isName && Ascii.EqualsIgnoreCase(arguments[i], "PAID-BY"u8))
+            {
+                read = read with { PaidBy = RedisText.Of(arguments[i + 1], "PAID-BY") };
+            }
+            else if (isName || !read.TryOption(arguments[i], arguments[i + 1], mayWait, mayBePast, out read))
             {
                 Add(items, arguments[i], arguments[i + 1]);
             }
@@ -75,10 +80,6 @@ internal readonly record struct AttributeArguments(ThrottleRequest Request, Date
         else if (mayBePast && Ascii.EqualsIgnoreCase(word, "AT"u8))
         {
             read = this with { At = ReadInstant(value) };
-        }
-        else if (mayBePast && Ascii.EqualsIgnoreCase(word, "PAID-BY"u8))
-        {
-            read = this with { PaidBy = RedisText.Of(value, "PAID-BY") };
         }
         else
         {

@@ -219,7 +219,10 @@ internal static class RuleCommands
             return new(ReadByKey(session, count) with { Id = id }, null) { PaidBy = paidBy };
         }
 
-        return Checked(session, AttributeArguments.Read(session.Arguments, mayWait: !isReturn, mayBePast: isReturn));
+        // Callers that know no overflow may have an attribute of that name.
+        var mayNamePayer = isReturn && session.Front.Rules.Current is { HasOverflow: true } or { PastOverflows.Count: > 0 };
+        var read = AttributeArguments.Read(session.Arguments, mayWait: !isReturn, mayBePast: isReturn, mayNamePayer: mayNamePayer);
+        return Checked(session, read);
     }
 
     private static AttributeArguments Checked(RedisSession session, AttributeArguments read)

@@ -74,6 +74,18 @@ public sealed class RequestRefundTests
     }
 
     [Fact]
+    public async Task Refund_WithoutAnyOverflow_ReadsPaidByAsAnAttribute()
+    {
+        await using var node = await ProtocolNode.StartAsync();
+        await node.SendAsync("PUT /v1/rules/wallet {'key':['paid-by'],'limit':{'algorithm':'credits','initial':100,'max':100}}");
+        await node.SendAsync("RESP THROTTLE.ACQUIRE wallet x 10");
+
+        await node.SendAsync("RESP THROTTLE.RETURN ATTR shop 1 paid-by x COST 3");
+
+        Assert.Equal(93, await node.RemainingAsync("x", "wallet"));
+    }
+
+    [Fact]
     public async Task Refund_ByRuleAndKey_NeedsThePayerOnlyUnderTheCallersId()
     {
         const string Refund = "POST /v1/return {'rule':'month','key':'x','cost':3}";
