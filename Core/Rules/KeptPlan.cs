@@ -2,7 +2,7 @@ using Throttle.Core.Fields;
 
 namespace Throttle.Core.Rules;
 
-/// <summary>A stored plan beneath a temporary override. It applies again when that override ends or is removed.</summary>
+/// <summary>A stored plan beneath another override. It applies again when that override ends or is removed.</summary>
 /// <param name="Plan">The name of the plan.</param>
 /// <param name="Note">Who stored the plan, and why.</param>
 /// <param name="Until">The instant at which the plan ends by itself; null for never.</param>

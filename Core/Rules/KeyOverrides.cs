@@ -113,7 +113,7 @@ public sealed class KeyOverrides
     /// <summary>Returns the overrides that have not ended, in no order. A stored plan stands in for an ended override above it.</summary>
     internal IEnumerable<KeyOverride> InForce(long now) => All().Select(value => value.At(now)).Where(value => value.IsInForce(now));
 
-    /// <summary>The same as <see cref="Set"/>, but a temporary override keeps the stored plans that outlast it.</summary>
+    /// <summary>The same as <see cref="Set"/>, but the override keeps the stored plans that can outlast it.</summary>
     internal KeyOverride? SetOnTop(KeyOverride value, long now)
     {
         lock (_changing)

@@ -1,17 +1,19 @@
 namespace Throttle.Core.Rules;
 
-/// <summary>A temporary override and the stored plans beneath it. Each layer ends later than the one above it.</summary>
+/// <summary>An override and the stored plans beneath it. Each plan ends later than the plan above it.</summary>
 internal static class OverrideLayers
 {
-    /// <summary>Returns an override as it is stored in place of another one: with the stored plans that outlast it.</summary>
+    /// <summary>Returns an override as it is stored in place of another one: with the stored plans that can outlast it.</summary>
     /// <remarks>Its own plan is not kept, so that setting a plan again can bring its end forward.</remarks>
     public static KeyOverride Over(this KeyOverride value, KeyOverride? before)
     {
-        if (before is null || value.Until is not { } end)
+        if (before is null || value is { Plan: not null, Until: null })
         {
             return value with { Then = [] };
         }
 
+        // A block or a limit without an end can be removed at any time.
+        var end = value.Until ?? DateTimeOffset.MinValue;
         var kept = before.Layers()
             .Where(layer => layer.Plan is not null && layer.Plan != value.Plan && layer.IsInForce(end.UtcTicks))
             .Select(layer => new KeptPlan(layer.Plan!, layer.Note, layer.Until));
@@ -30,7 +32,15 @@ internal static class OverrideLayers
     }
 
     /// <summary>Returns the override without the layers that have ended. If all have, it returns the last one.</summary>
-    public static KeyOverride At(this KeyOverride value, long now) => value.IsInForce(now) ? value : value.Beneath()?.At(now) ?? value;
+    public static KeyOverride At(this KeyOverride value, long now)
+    {
+        if (!value.IsInForce(now))
+        {
+            return value.Beneath()?.At(now) ?? value;
+        }
+
+        return value.Then.Count == 0 ? value : value with { Then = [.. value.Then.SkipWhile(plan => plan.Until?.UtcTicks <= now)] };
+    }
 
     /// <summary>Returns each layer as an override of its own, the top one first.</summary>
     public static IEnumerable<KeyOverride> Layers(this KeyOverride value)

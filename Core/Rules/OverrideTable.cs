@@ -171,7 +171,7 @@ internal sealed class OverrideTable
 
         public DatedOverride Dated => new(value, setAt);
 
-        /// <summary>The stored plan beneath a temporary override. It has the same date; its earlier time is in the history.</summary>
+        /// <summary>The stored plan beneath another override. It has the same date; its earlier time is in the history.</summary>
         public Entry? Beneath => beneath;
 
         public static Entry WithLayers(KeyOverride top, long at) => new(top, at, top.Beneath() is { } next ? WithLayers(next, at) : null);

@@ -165,7 +165,7 @@ function valueOf(text, before) {
 const replaced = ({ key, override }) => override?.key === patternOf(key) &&
   warning(`This replaces its override (${overrideText(override)}`,
     override.until && [', until ', instant(override.until)], thenText(override),
-    override.plan || override.then ? '). A stored plan comes back if this is another limit or plan, and ends sooner.'
+    override.plan || override.then ? '). A stored plan comes back after a limit, a block or a trial of another plan.'
       : '), which does not come back afterwards.');
 
 /**

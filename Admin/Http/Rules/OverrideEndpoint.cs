@@ -104,7 +104,7 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
     }
 
     /// <summary>Removes the override of a key or of a pattern</summary>
-    /// <remarks>A stored plan beneath a temporary override applies again. A further call removes that plan.</remarks>
+    /// <remarks>A stored plan beneath another override applies again. A further call removes that plan.</remarks>
     /// <param name="context">The request.</param>
     /// <param name="rule">The rule's id.</param>
     /// <param name="key">The key or the pattern, in any spelling.</param>

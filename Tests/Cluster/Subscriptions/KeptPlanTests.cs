@@ -54,7 +54,22 @@ public sealed class KeptPlanTests
     }
 
     [Theory]
-    [InlineData(Pro, $"PUT {Path} {{'limit':{{'algorithm':'block'}}}}")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Plan_BeneathABlockWithoutAnEnd_ReturnsWhenThatIsRemoved(bool isStored)
+    {
+        await using var server = await PlanServer.StartAsync(isStored);
+        await server.SendAllAsync(Pro, Trial, $"PUT {Path} {{'limit':{{'algorithm':'block'}}}}", AnHour, AnHour);
+        await server.StartAsync();
+        Assert.DoesNotContain("small", await server.ReadAsync(Path), StringComparison.Ordinal);
+
+        await server.SendAsync($"DELETE {Path}");
+
+        Assert.Equal("10000", await LimitAsync(server));
+    }
+
+    [Theory]
+    [InlineData(Pro, $"PUT {Path} {{'plan':'small'}}")]
     [InlineData(Pro, $"PUT {Path} {{'plan':'pro','until':'2026-01-01T13:00:00Z'}}")]
     [InlineData(Trial, $"PUT {Path} {{'plan':'pro','until':'2026-01-01T14:00:00Z'}}")]
     [InlineData($"PUT {Path} {{'limit':{{'algorithm':'unlimited'}}}}", Block)]
