@@ -168,7 +168,8 @@ internal sealed class OverflowChains
 
         var level = link.Answer!.Value.Value;
         var ticks = Math.Max(1, pause.Value.RetryAfterTicks);
-        link.Answer = pause.IsAnswered ? new(LimiterDecision.Refused(level.Limit, level.Remaining, ticks, level.ResetAfterTicks)) : pause;
+        var refusal = LimiterDecision.Refused(level.Limit, level.Remaining, ticks, level.ResetAfterTicks);
+        link.Answer = pause.IsAnswered ? new(refusal with { IsPaused = !pause.Value.IsAllowed }) : pause;
         return pause.IsAnswered;
     }
 

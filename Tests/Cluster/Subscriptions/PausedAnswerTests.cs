@@ -18,4 +18,20 @@ public sealed class PausedAnswerTests
         await server.SendAllAsync("POST /v1/clock {'advance':'10m'}", "POST /v1/acquire {'attributes':{'team':'red'},'cost':1000}");
         Assert.Equal("-", (await server.SendAsync(request, 429)).Fields("reason"));
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Refusal_OfAnExhaustedQuotaWithOverflow_NamesItsPause(bool isStored)
+    {
+        await using var server = await PlanServer.StartAsync(isStored);
+        await server.SendAllAsync(
+            "PUT /v1/rules/wallet {'key':'user','limit':{'algorithm':'credits','max':9,'initial':9}}",
+            "PUT /v1/rules/api {'key':'user','overflow':'wallet','limit':{'algorithm':'fixed-window','limit':1,'calendar':'day'}}");
+        await server.AskAsync("ann", "any");
+
+        await server.SendAsync("POST /v1/pause {'rule':'api','key':'ann','duration':600}");
+
+        Assert.Equal("the key is paused", (await server.AskAsync("ann", "any", status: 429)).Fields("reason"));
+    }
 }
