@@ -183,7 +183,7 @@ internal static class LimitChange
         }
 
         var endsSooner = onChange == OnChange.CarryOver && converted.Peek(0, now).ResetAfterTicks < old.FreshAfter(now);
-        var hasOtherCount = isStay
+        var hasOtherCount = isStay || old.Spec.Kind != to.Kind
             ? Recount.IsWindow(old.Spec) || Recount.IsWindow(to)
             : isCountedAnew && (Recount.HasBillingDay(to) || converted.Used(now) < old.Used(now));
         return IsDetour(to) || to.RefillTicks < old.Spec.RefillTicks || endsSooner || hasOtherCount || CountsOnlyUse(old.Spec, to, isStay);

@@ -174,6 +174,26 @@ public abstract partial class EngineContract
         Assert.Equal(599, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
     }
 
+    [Theory]
+    [InlineData("100/d", true)]
+    [InlineData("100/d", false)]
+    [InlineData(null, true)]
+    [InlineData(null, false)]
+    public async Task Quota_AfterARollbackOfAnotherAlgorithm_LacksOnlyItsUse(string? refill, bool isCalendar)
+    {
+        var own = refill is null ? LimitBy.SlidingLog("any", 3_000, "1h") : LimitBy.TokenBucket("any", 3_000, refill);
+        var other = isCalendar ? ThousandAMonth : LimitBy.SlidingWindow("any", 1_000, "40d").Limit;
+        await using var engine = await StartOnJuly20Async(PerUser with { Limit = own.Limit });
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 70);
+        await engine.Rules.ReplaceAsync([PerUser with { Limit = other }]);
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 10);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        await engine.Rules.ReplaceAsync([PerUser with { Limit = own.Limit }]);
+
+        Assert.Equal(2_919, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+    }
+
     [Fact]
     public async Task FullBucket_UnderARaisedLimit_StaysFull()
     {
