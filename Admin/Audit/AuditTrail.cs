@@ -15,6 +15,9 @@ internal sealed partial class AuditTrail(TimeProvider clock, ILogger<AuditTrail>
 
     private readonly BackgroundRetries _retries = new(clock);
 
+    /// <summary>The current instant in ticks.</summary>
+    public long Now => clock.GetUtcNow().UtcTicks;
+
     /// <summary>Records a change that this call has made, and that no other call will report.</summary>
     public ValueTask RecordAsync(EditNote note, string action, string? rule, string? key, string? before, string? after) =>
         RecordAsync(new(clock.GetUtcNow(), note.Author, action, rule, key, before, after, note.Comment) { Identity = Guid.NewGuid() }, isRepeat: false);

@@ -45,7 +45,7 @@ internal sealed class AuditedRules(IRules store, AuditTrail trail, IRuleHistory?
     public async ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default)
     {
         var before = await store.SetOverrideAsync(value, Uninterrupted(cancellationToken)).ConfigureAwait(false);
-        var after = value.Over(before).ToString();
+        var after = value.Over(before, trail.Now).ToString();
         await trail.RecordAsync(value.Note, AuditActions.SetOverride, value.Rule, value.Key, before?.ToString() ?? NoOverride, after)
             .ConfigureAwait(false);
         return before;

@@ -43,7 +43,7 @@ public interface IRules
     KeyOverrides Overrides { get; }
 
     /// <summary>Sets the override of a key or a pattern. When this returns, it is in force in this process.</summary>
-    /// <remarks>A stored plan applies again after another override, unless that is a plan without an end.</remarks>
+    /// <remarks>A stored plan applies again after a limit, a block or a trial. Setting a plan does not lift a block.</remarks>
     /// <returns>The override that it replaced, or null.</returns>
     /// <exception cref="UnknownRuleException">There is no such rule.</exception>
     /// <exception cref="InvalidRulesException">The override is invalid; the exception lists every fault.</exception>

@@ -119,7 +119,7 @@ public sealed class KeyOverrides
         lock (_changing)
         {
             var before = LatestOf(value.Rule, value.Key, now);
-            Change(value.Rule, value.Key, value.Over(before));
+            Change(value.Rule, value.Key, value.Over(before, now));
             return before;
         }
     }

@@ -1,23 +1,29 @@
+using Throttle.Core.Limiters;
+
 namespace Throttle.Core.Rules;
 
 /// <summary>An override and the stored plans beneath it. Each plan ends later than the plan above it.</summary>
 internal static class OverrideLayers
 {
     /// <summary>Returns an override as it is stored in place of another one: with the stored plans that can outlast it.</summary>
-    /// <remarks>Its own plan is not kept, so that setting a plan again can bring its end forward.</remarks>
-    public static KeyOverride Over(this KeyOverride value, KeyOverride? before)
+    /// <remarks>Its own plan is not kept, so that setting a plan again can bring its end forward. A plan goes beneath a block.</remarks>
+    public static KeyOverride Over(this KeyOverride value, KeyOverride? before, long now)
     {
+        if (value.Plan is not null && before is { Limit: BlockSpec } && before.IsInForce(now))
+        {
+            var plans = value.Over(before.Beneath(), now);
+            return before with { Then = Keep(plans.Layers()) };
+        }
+
         if (before is null || value is { Plan: not null, Until: null })
         {
             return value with { Then = [] };
         }
 
-        // A block or a limit without an end can be removed at any time.
-        var end = value.Until ?? DateTimeOffset.MinValue;
-        var kept = before.Layers()
-            .Where(layer => layer.Plan is not null && layer.Plan != value.Plan && layer.IsInForce(end.UtcTicks))
-            .Select(layer => new KeptPlan(layer.Plan!, layer.Note, layer.Until));
-        return value with { Then = [.. kept.TakeLast(KeptPlan.MaxCount)] };
+        // A block or a limit can be removed at any time.
+        var end = value.Plan is null ? now : value.Until!.Value.UtcTicks;
+        var kept = before.Layers().Where(layer => layer.Plan is not null && layer.Plan != value.Plan && layer.IsInForce(end));
+        return value with { Then = Keep(kept) };
     }
 
     /// <summary>Returns the override that is left without the top layer; null if there is none.</summary>
@@ -50,4 +56,7 @@ internal static class OverrideLayers
             yield return layer with { Then = [] };
         }
     }
+
+    private static ValueList<KeptPlan> Keep(IEnumerable<KeyOverride> plans) =>
+        [.. plans.Select(layer => new KeptPlan(layer.Plan!, layer.Note, layer.Until)).TakeLast(KeptPlan.MaxCount)];
 }

@@ -59,7 +59,7 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner, Clus
         var before = stored?.ToOverride().At(now);
         if (before is not null || value is not null)
         {
-            var next = value is null ? before?.Beneath() : value.ToOverride().Over(before);
+            var next = value is null ? before?.Beneath() : value.ToOverride().Over(before, now);
             var kept = old.Overrides.Where(one => !ReferenceEquals(one, stored) && one.ToOverride().At(now).IsInForce(now)).ToArray();
             var all = next is null ? kept : [.. kept, OverrideWire.From(next) with { SetAt = now }];
             await WriteAsync(pages, new(old.Number, pages.Max(page => page.Version) + 1, all)

@@ -187,7 +187,8 @@ const putOverride = ({ rule, key }, fields, values) => send('PUT', `v1/overrides
 const setPlan = found => ask(`A plan for ${keyName(found.key)}`, 'Set', [
   planField('Plan', planNames(found.rule), found.override?.plan),
   h('p', null, 'The key has this plan, whichever plan its requests name.'),
-  replaced(found), until(undefined), field('reason', 'Reason'),
+  found.override?.limit?.algorithm === 'block' ? warning('A block of this very key stays. The plan applies after it.') : replaced(found),
+  until(undefined), field('reason', 'Reason'),
 ], (/** @type {Values} */ values) => putOverride(found, { plan: values.plan }, values));
 
 /** @param {Rule} rule */

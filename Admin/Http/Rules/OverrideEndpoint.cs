@@ -93,7 +93,7 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
             }
 
             var before = await rules.SetOverrideAsync(value, context.RequestAborted).ConfigureAwait(false);
-            value = value.Over(before);
+            value = value.Over(before, Now);
         }
         catch (UnknownRuleException)
         {

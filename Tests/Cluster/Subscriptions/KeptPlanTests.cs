@@ -69,11 +69,27 @@ public sealed class KeptPlanTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Plans_SetDuringABlock_WaitForItsEnd(bool isStored)
+    {
+        await using var server = await PlanServer.StartAsync(isStored);
+
+        await server.SendAllAsync(Block, Pro, Trial);
+
+        await server.AskAsync("quentin", "pro", status: 429);
+        await server.SendAsync(AnHour);
+        Assert.Equal("1000", await LimitAsync(server));
+        await server.SendAsync(AnHour);
+        Assert.Equal("10000", await LimitAsync(server));
+    }
+
+    [Theory]
     [InlineData(Pro, $"PUT {Path} {{'plan':'small'}}")]
     [InlineData(Pro, $"PUT {Path} {{'plan':'pro','until':'2026-01-01T13:00:00Z'}}")]
     [InlineData(Trial, $"PUT {Path} {{'plan':'pro','until':'2026-01-01T14:00:00Z'}}")]
     [InlineData($"PUT {Path} {{'limit':{{'algorithm':'unlimited'}}}}", Block)]
-    [InlineData(Block, $"PUT {Path} {{'plan':'small','until':'2026-01-01T14:00:00Z','then':[{{'plan':'pro','author':'eve'}}]}}")]
+    [InlineData(Trial, $"PUT {Path} {{'plan':'small','until':'2026-01-01T14:00:00Z','then':[{{'plan':'pro','author':'eve'}}]}}")]
     public async Task Set_WithoutAnotherPlanThatOutlastsIt_KeepsNothing(string first, string second)
     {
         await using var server = await PlanServer.StartAsync(isStored: false);
