@@ -42,7 +42,7 @@ internal static class StateEffects
             if (count > 0)
             {
                 var subject = count == 1 ? "The override of 1 key or pattern rests" : $"The overrides of {count} keys or patterns rest";
-                var message = $"{subject} until the plan or the limit fits the rule again. Such keys fall back to the rule.";
+                var message = $"{subject} until the plan or the limit fits the rule again. Such keys fall back to their next limit.";
                 yield return new(rule.Id, OverridesRest, true, message);
             }
         }

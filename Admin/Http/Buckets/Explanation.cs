@@ -68,7 +68,7 @@ internal static class Explanation
 
     /// <summary>Returns the sentence to append if the key has an override that its rule cannot follow; otherwise nothing.</summary>
     public static string OfRestingOverride(Rule rule, KeyOverride? own) =>
-        own?.ObstacleIn(rule) is { } obstacle ? $" The key's override ({own}) does not apply: {obstacle}." : "";
+        own?.ObstacleIn(rule) is { } obstacle ? $" The key's override ({own with { Then = [] }}) does not apply: {obstacle}." : "";
 
     private static List<string> AnswerUnder(AssumedPlan? plan, in RuleDecision one, string verdict, long pausedUntil)
     {
@@ -110,8 +110,14 @@ internal static class Explanation
             + Text($"This rule has {bucket.Remaining} of {bucket.Limit} left.");
     }
 
-    private static string OfOverflow(RuleDecision target) =>
-        $"The request overflows into rule '{target.Rule.Id}', which would {(target.IsAllowed ? "allow" : "refuse")} it.";
+    private static string OfOverflow(RuleDecision target)
+    {
+        var verdict = $"The request overflows into rule '{target.Rule.Id}', which would {(target.IsAllowed ? "allow" : "refuse")} it";
+        var ticks = target.Limiter.RetryAfterTicks;
+        var wait = ticks > 0 ? $" for {Durations.Shorten(ticks)}" : "";
+        var cause = target.Limiter.IsPaused ? ", because the key is paused there" : "";
+        return $"{verdict}{wait}{cause}.";
+    }
 
     private static string AnswerOf(in RuleDecision one, in LimiterDecision bucket) => one switch
     {

@@ -30,6 +30,10 @@ public sealed class PausedAnswerTests
             "PUT /v1/rules/api {'key':'user','overflow':'wallet','limit':{'algorithm':'fixed-window','limit':1,'calendar':'day'}}");
         await server.AskAsync("ann", "any");
 
+        await server.SendAsync("POST /v1/pause {'rule':'wallet','key':'ann','duration':60}");
+        var explanation = await server.ReadAsync("/v1/explain?rule=api&key=ann");
+        Assert.Contains("refuse it for 1m, because the key is paused there", explanation, StringComparison.Ordinal);
+
         await server.SendAsync("POST /v1/pause {'rule':'api','key':'ann','duration':600}");
 
         Assert.Equal("the key is paused", (await server.AskAsync("ann", "any", status: 429)).Fields("reason"));
