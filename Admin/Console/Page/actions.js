@@ -93,6 +93,7 @@ function giveBack({ rule, key }) {
   const id = newId();
   const at = Date.now() / 1000;
   return ask(`Give permits back to ${keyName(key)}`, 'Give back', [
+    rule.overflow !== undefined && warning(`The permits go to ${rule.id}. If its overflow ${rule.overflow} paid, give them back there.`),
     field('cost', (rule.cost ?? 1) === 1 ? 'Permits' : `Requests, of ${rule.cost} permits each`, { type: 'number', min: '1', value: '1' }), field('reason', 'Reason'),
   ], async (/** @type {Values} */ { cost, reason }) => {
     const refund = { rule: rule.id, key, cost: Number(cost), reason, id, paidBy: rule.id };

@@ -3,7 +3,8 @@
 
 /**
  * @typedef {{ algorithm: string, [name: string]: unknown }} Limit
- * @typedef {{ id: string, key?: string[], mode?: string, percent?: number, cost?: number | string, limit: Record<string, unknown> }} Rule
+ * @typedef {{ id: string, key?: string[], mode?: string, percent?: number, cost?: number | string, overflow?: string,
+ *   limit: Record<string, unknown> }} Rule
  * @typedef {{ rule: string, key: string, author: string, limit?: Limit, plan?: string, until?: string, reason?: string,
  *   then?: { plan: string }[], resting?: string }} Override
  * @typedef {{ rule: Rule, key: string, used?: boolean, balance?: number, plans?: string[], override: Override | null, leases: unknown[] }} Explained
