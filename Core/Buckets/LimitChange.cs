@@ -61,7 +61,7 @@ internal static class LimitChange
         return bucket;
     }
 
-    /// <summary>Resets everything but the balance, which keeps its ids, and the receipts of refunds.</summary>
+    /// <summary>Resets everything but the balance, which keeps its ids, and the receipts of refunds and resets.</summary>
     public static void ForgetUse(Bucket bucket, long now)
     {
         bucket.Peek(0, now);
@@ -70,7 +70,7 @@ internal static class LimitChange
         {
             var (ids, resting) = (bucket.Ids, bucket.Resting);
             bucket.Run(new ResetOp(), now);
-            bucket.Ledger = Ledger.Of(resting is null ? ids?.CopyRefunds() : ids, resting, pause: null);
+            bucket.Ledger = Ledger.Of(resting is null ? ids?.CopyReceipts() : ids, resting, pause: null);
         }
     }
 

@@ -85,11 +85,11 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         return _bySecret.GetValueOrDefault(secret);
     }
 
-    /// <summary>Returns only the receipts of refunds, whose repeats must not pay into a new count; null if there are none.</summary>
-    public RememberedIds? CopyRefunds()
+    /// <summary>Returns only the receipts of refunds and resets, whose repeats must not change a new count; null for none.</summary>
+    public RememberedIds? CopyReceipts()
     {
         RememberedIds? copy = null;
-        foreach (var receipt in All.Where(entry => entry is ReceiptEntry { Kind: ReceiptKind.Refund }))
+        foreach (var receipt in All.Where(entry => entry is ReceiptEntry { Kind: ReceiptKind.Refund or ReceiptKind.Reset }))
         {
             copy ??= new();
             copy.Set(receipt);
