@@ -59,8 +59,9 @@ public sealed class KeptPlanTests
     public async Task Plan_BeneathABlockWithoutAnEnd_ReturnsWhenThatIsRemoved(bool isStored)
     {
         await using var server = await PlanServer.StartAsync(isStored);
-        await server.SendAllAsync(Pro, Trial, $"PUT {Path} {{'limit':{{'algorithm':'block'}}}}", AnHour, AnHour);
+        await server.SendAllAsync(Pro, Trial, $"PUT {Path} {{'limit':{{'algorithm':'block'}}}}");
         await server.StartAsync();
+        await server.SendAllAsync(AnHour, AnHour);
         Assert.DoesNotContain("small", await server.ReadAsync(Path), StringComparison.Ordinal);
 
         await server.SendAsync($"DELETE {Path}");

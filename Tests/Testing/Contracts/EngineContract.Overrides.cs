@@ -218,6 +218,9 @@ public abstract partial class EngineContract
     public async Task Override_ForAWhileOverAStoredPlan_LeavesAnIdleKeyOnThePlan(string kind, bool isRemoved, long refilled)
     {
         await using var engine = await StartAsync(ByPlan);
+
+        // A change counts from its millisecond, and another test may have left the shared clock within one.
+        await engine.AdvanceAsync(new(TimeSpan.TicksPerMillisecond - (engine.Now.UtcTicks % TimeSpan.TicksPerMillisecond)));
         await StorePlanAsync(engine, "pro");
         await engine.Throttle.AcquireAsync(CallerOf(null), cost: 20);
         LimiterSpec limit = kind switch
