@@ -56,7 +56,11 @@ public static class Limits
     {
         if (cost < 0)
         {
-            throw new ArgumentOutOfRangeException(nameof(cost), cost, $"cost is {cost}; use 0 to {MaxPermits}.");
+            Throw(cost);
         }
+
+        // The message would keep the check from being inlined.
+        static void Throw(long cost) =>
+            throw new ArgumentOutOfRangeException(nameof(cost), cost, $"cost is {cost}; use 0 to {MaxPermits}.");
     }
 }

@@ -22,6 +22,7 @@ internal readonly struct SteadyRate
 
     // The units of a full level where they are that few, else 0.
     private readonly long _smallFull;
+    private readonly Divisor _unitsPerPermit;
 
     public SteadyRate(long capacity, Rate rate)
     {
@@ -34,6 +35,7 @@ internal readonly struct SteadyRate
         UnitsPerPermit = rate.PeriodTicks / divisor;
         Full = (Int128)capacity * UnitsPerPermit;
         _smallFull = Full <= MostSmall ? (long)Full : 0;
+        _unitsPerPermit = new(UnitsPerPermit);
     }
 
     /// <summary>The permits of a full level.</summary>
@@ -111,7 +113,7 @@ internal readonly struct SteadyRate
         missing = unchecked(_smallFull - level);
         decision = LimiterDecision.Allowed(
             Capacity,
-            level / UnitsPerPermit,
+            _unitsPerPermit.Divide(level),
             delayTicks: 0,
             Math.Min(Ticks.Never, UnitsPerTick == 1 ? missing : unchecked(missing + UnitsPerTick - 1) / UnitsPerTick),
             new Grant(permits, last));
