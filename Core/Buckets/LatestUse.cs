@@ -28,6 +28,31 @@ internal struct LatestUse
     public bool TryAdd(in LimiterDecision decision)
     {
         var permits = decision.Grant.Permits;
+        var sinceSecond = unchecked((ulong)(decision.Grant.ValidAt - ((FirstSecond + _second) * TimeSpan.TicksPerSecond)));
+        var sum = unchecked(permits + (_permits & ~IsFirst));
+        if (sinceSecond >= TimeSpan.TicksPerSecond || sum >= IsFirst || UseLog.StartsAnew(decision))
+        {
+            return TryAddLater(decision);
+        }
+
+        _permits = unchecked(_permits + (uint)permits);
+        return true;
+    }
+
+    public void MoveTo(ref UseLog log, UseCalendar calendar)
+    {
+        if (_permits >= IsFirst)
+        {
+            log = default;
+        }
+
+        log.Add(_permits & ~IsFirst, (FirstSecond + _second) * TimeSpan.TicksPerSecond, calendar);
+        this = default;
+    }
+
+    private bool TryAddLater(in LimiterDecision decision)
+    {
+        var permits = decision.Grant.Permits;
         var second = (decision.Grant.ValidAt / TimeSpan.TicksPerSecond) - FirstSecond;
         if (permits == 0 || second is < 0 or > uint.MaxValue || permits + (_permits & ~IsFirst) >= IsFirst)
         {
@@ -46,16 +71,5 @@ internal struct LatestUse
         _second = (uint)second;
         _permits += (uint)permits;
         return true;
-    }
-
-    public void MoveTo(ref UseLog log, UseCalendar calendar)
-    {
-        if (_permits >= IsFirst)
-        {
-            log = default;
-        }
-
-        log.Add(_permits & ~IsFirst, (FirstSecond + _second) * TimeSpan.TicksPerSecond, calendar);
-        this = default;
     }
 }

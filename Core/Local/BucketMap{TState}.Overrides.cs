@@ -13,7 +13,6 @@ internal sealed partial class BucketMap<TState>
         (stripe.Own.Count > 0 && stripe.Own.ContainsKey(key)) || (!Context.Overrides.IsEmpty && _rule.LastChange(key, now) > 0);
 
     /// <summary>Returns the limiter of a key that has followed all its overrides, if it has no ledger and nobody waits.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
     private SharedLimiter.With<TState>? OwnLimiterOf(MapStripe stripe, in BucketCall call, long now)
     {
         if (stripe.TimedOf(call.Key) is not null || !stripe.Own.TryGetValue(call.Key, out var own))

@@ -66,16 +66,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
                 return true;
             }
 
-            if (!Unsafe.IsNullRef(ref state) && OwnLimiterOf(stripe, call, now) is { } own)
-            {
-                decision = own.Limiter.Acquire(ref state, permits, now);
-                stripe.Note(ref state, decision, own);
-                return true;
-            }
-
-            return Unsafe.IsNullRef(ref state) && !stripe.IsRetired && !HasOverrides(stripe, key, now)
-                ? TryAcquireFirst(stripe, key, hash, permits, now, out decision)
-                : TryAcquireAmongWaiters(stripe, key, hash, permits, now, out decision);
+            return TryAcquireOther(stripe, ref state, call, hash, now, out decision);
         }
     }
 
@@ -164,6 +155,22 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool IsPlain(MapStripe stripe, string key, long now) =>
         !stripe.IsRetired && stripe.Waiting.Count == 0 && !HasOverrides(stripe, key, now);
+
+    /// <summary>Takes permits from a bucket that is new or not plain. Inlined, this would slow the plain ones down.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool TryAcquireOther(MapStripe stripe, ref TState state, in BucketCall call, int hash, long now, out LimiterDecision decision)
+    {
+        if (!Unsafe.IsNullRef(ref state) && OwnLimiterOf(stripe, call, now) is { } own)
+        {
+            decision = own.Limiter.Acquire(ref state, call.Permits, now);
+            stripe.Note(ref state, decision, own);
+            return true;
+        }
+
+        return Unsafe.IsNullRef(ref state) && !stripe.IsRetired && !HasOverrides(stripe, call.Key, now)
+            ? TryAcquireFirst(stripe, call.Key, hash, call.Permits, now, out decision)
+            : TryAcquireAmongWaiters(stripe, call.Key, hash, call.Permits, now, out decision);
+    }
 
     /// <summary>Takes permits from a bucket that does not exist yet, when nobody waits. Shorter than <see cref="RunFirst"/>.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]

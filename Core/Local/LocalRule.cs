@@ -65,14 +65,19 @@ public sealed class LocalRule
     {
         var set = _throttle.Rules.Current;
         var place = _place;
-        if (!ReferenceEquals(place.Set, set))
+        return ReferenceEquals(place.Set, set) ? place : MoveTo(set);
+    }
+
+    private Place MoveTo(RuleSet set)
+    {
+        var index = set.IndexOf(_ruleId);
+        if (index < 0)
         {
-            var index = set.IndexOf(_ruleId);
-            _place = place = index >= 0
-                ? new(set, index)
-                : throw new InvalidOperationException($"Rule '{_ruleId}' is gone from the rules, version {set.Version}.");
+            throw new InvalidOperationException($"Rule '{_ruleId}' is gone from the rules, version {set.Version}.");
         }
 
+        var place = new Place(set, index);
+        _place = place;
         return place;
     }
 
