@@ -42,7 +42,7 @@ public abstract partial class Bucket
         if (Ids is null)
         {
             // Only known requests are compared with the start.
-            log.ForgetStart();
+            log.First = 0;
         }
 
         return BucketFormat.WithLog(Save(), log.IsSame(GuessLog()) ? null : log.Save());

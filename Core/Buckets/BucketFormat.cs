@@ -51,14 +51,10 @@ internal static class BucketFormat
     public static byte[] WithoutLog(byte[] packed)
     {
         ReadOnlySpan<byte> rest = packed;
-        return SplitLog(ref rest) is null ? packed : rest.ToArray();
+        return UseLogFormat.Read(ref rest) is null ? packed : rest.ToArray();
     }
 
-    public static byte[]? LogOf(ReadOnlySpan<byte> packed) => SplitLog(ref packed)?.Save();
-
-    /// <summary>Reads the log, if there is one, and leaves the saved bucket.</summary>
-    public static UseLog? SplitLog(ref ReadOnlySpan<byte> packed) =>
-        packed.StartsWith(UseLog.StateKind.Number) ? UseLog.Read(ref packed) : null;
+    public static byte[]? LogOf(ReadOnlySpan<byte> packed) => UseLogFormat.Read(ref packed)?.Save();
 
     public static byte[] WritePage(IReadOnlyCollection<LedgerEntry> entries) => EntryFormat.Write(new(Page), entries).ToArray();
 

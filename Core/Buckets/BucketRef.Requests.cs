@@ -352,7 +352,7 @@ public ref partial struct BucketRef<TState>
 
         // A window cannot tell its own permits from those that an earlier limit has granted in its period.
         var isOfOpenWindow = request.IsOfWindow && Now < request.CountsUntil;
-        if (!isOfOpenWindow && _shared.IsQuota && !HasLevel && HasLog && _log.StartsAfter(unused.ValidAt))
+        if (!isOfOpenWindow && _shared.IsQuota && !HasLevel && HasLog && unused.ValidAt < _log.First)
         {
             return false;
         }
@@ -398,7 +398,7 @@ public ref partial struct BucketRef<TState>
     {
         if (HasLog)
         {
-            _log.ForgetStart();
+            _log.First = 0;
         }
 
         var resting = _ledger?.Resting;

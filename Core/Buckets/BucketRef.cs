@@ -143,7 +143,7 @@ public ref partial struct BucketRef<TState>
         isReturned |= _ledger?.Resting?.Return(grant, Now, isMeant) == true;
         if (isReturned && HasLog)
         {
-            _log.Remove(grant, _shared.Calendar);
+            _log.Remove(grant, Now);
         }
 
         return isReturned;

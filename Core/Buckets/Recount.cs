@@ -29,10 +29,12 @@ internal static class Recount
             return [new(now, left)];
         }
 
+        // An old entry can start long before the permits of it that a window still counts.
+        var earliest = IsWindow(bucket.Spec) ? now - bucket.Spec.LongestUseTicks : 0;
         var use = new List<LogEntry>();
         foreach (var entry in log.Unpack(stackalloc LogEntry[UseLog.Capacity]))
         {
-            use.Insert(0, new(Math.Min(now, entry.At), Math.Min(left, entry.Permits)));
+            use.Insert(0, new(Math.Clamp(log.DateOf(entry), earliest, now), Math.Min(left, entry.Permits)));
             left -= use[0].Permits;
         }
 

@@ -63,7 +63,7 @@ internal abstract class SharedLimiter
 
         public override Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<LedgerEntry>? paged = null)
         {
-            var log = BucketFormat.SplitLog(ref saved);
+            var log = UseLogFormat.Read(ref saved);
             var ledger = BucketFormat.Split(ref saved, Spec, paged);
             var bucket = new Bucket<TState>(this, Limiter.Restore(saved), null, ledger).RestoredFrom(saved);
             bucket.KeepLog(log ?? bucket.GuessLog());

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Throttle.Core.Limiters;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
@@ -7,35 +8,45 @@ namespace Throttle.Core.Buckets;
 internal sealed class UseCalendar
 {
     // Bounded by the time zones of the machine.
-    private static readonly ConcurrentDictionary<(string Zone, DayOfWeek WeekStart), UseCalendar> All = new();
+    private static readonly ConcurrentDictionary<string, UseCalendar> All = new();
 
-    private readonly CalendarGrid[] _grids;
+    private readonly CalendarGrid _hours;
+    private readonly CalendarGrid _days;
+    private readonly CalendarGrid _years;
+    private volatile long[]? _starts;
 
-    private UseCalendar(string zoneId, DayOfWeek weekStart)
+    private UseCalendar(TimeZoneInfo zone)
     {
-        var zone = TimeZoneInfo.FindSystemTimeZoneById(zoneId);
-        CalendarUnit[] units = [CalendarUnit.Hour, CalendarUnit.Day, CalendarUnit.Week, CalendarUnit.Month, CalendarUnit.Year];
-        _grids = Array.ConvertAll(units, unit => new CalendarGrid(unit, zone, weekStart));
+        _hours = new(CalendarUnit.Hour, zone);
+        _days = new(CalendarUnit.Day, zone);
+        _years = new(CalendarUnit.Year, zone);
     }
 
     public static UseCalendar Of(LimiterSpec limit)
     {
-        var name = limit is FixedWindowSpec { Calendar: not null } window ? (window.TimeZone, window.WeekStart) : ("UTC", DayOfWeek.Monday);
-        return All.GetOrAdd(name, static name => new(name.Zone, name.WeekStart));
+        var zone = limit is FixedWindowSpec { Calendar: not null } window ? window.TimeZone : "UTC";
+        return All.GetOrAdd(zone, static zone => new(TimeZoneInfo.FindSystemTimeZoneById(zone)));
     }
 
-    /// <summary>Whether the present hour, day, week, month or year has begun between two instants.</summary>
-    public bool Separates(long one, long other, long now)
+    /// <summary>Returns the instants at which a calendar period that contains a given one can have started, that of its hour first.</summary>
+    public ReadOnlySpan<long> StartsAt(long now)
     {
-        foreach (var grid in _grids)
+        var hour = _hours.At(now).Start;
+        if (_starts is { } known && known[0] == hour)
         {
-            var start = grid.At(now).Start;
-            if (one < start != other < start)
-            {
-                return true;
-            }
+            return known;
         }
 
-        return false;
+        // The year of another time zone starts within the first day. Weeks, months and billing months start with one of the last 31 days.
+        var year = _years.At(now).Start;
+        List<long> starts = [hour, year, year + Ticks.PerDay, _days.At(now).Start];
+        for (var day = 1; day < BillingCycle.LastDay && starts[^1] > 0; day++)
+        {
+            starts.Add(_days.At(starts[^1] - 1).Start);
+        }
+
+        var all = starts.ToArray();
+        _starts = all;
+        return all;
     }
 }

@@ -1,33 +1,35 @@
-using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets;
 
-/// <summary>
-/// Tells when the permits of a quota were used, in 64 bytes. If the key gets another period, only the use in that period counts.
-/// </summary>
+/// <summary>Tells when the permits of a quota were used. If the key gets another period, only the use in that period counts.</summary>
 /// <remarks>
-/// An entry holds the permits of a quarter of an hour, at which every time zone starts its hours. If there are too many, two neighbours
-/// merge at their weighted mean, but never across the start of a present period of the <see cref="UseCalendar"/>.
+/// An entry starts with a quarter of an hour, at which every time zone starts its hours. If there are too many, one joins the entry before
+/// it, but never across a start that the <see cref="UseCalendar"/> keeps. So old use never moves into a later period.
 /// </remarks>
 internal struct UseLog
 {
-    public const int Capacity = 6;
+    /// <summary>The most entries. The calendar keeps up to 35 of them apart.</summary>
+    public const int Capacity = 48;
     public const long SlotTicks = 15 * TimeSpan.TicksPerMinute;
 
-    /// <summary>The format of a saved log.</summary>
-    public static readonly StateKind StateKind = new(204, "use of a quota");
+    private LogEntry _newest;
 
-    private const int PermitBits = 47;
-    private const long MostPermits = (1L << PermitBits) - 1;
-    private const long MostAge = ushort.MaxValue;
+    // The other entries in their saved form. Copies of the log share the array, so it is only replaced.
+    private byte[]? _earlier;
 
-    // No permit from before this instant still counts; 0 if that is not known.
-    private long _first;
+    /// <param name="first">See <see cref="First"/>.</param>
+    /// <param name="last">See <see cref="Last"/>.</param>
+    /// <param name="entries">At least one entry, the newest first.</param>
+    public UseLog(long first, long last, scoped ReadOnlySpan<LogEntry> entries)
+    {
+        First = first;
+        Last = last;
+        Pack(entries);
+    }
 
-    // The newest first, and then zeros. Each has its age in slots above its permits.
-    private Entries _entries;
+    /// <summary>No permit from before this instant still counts; 0 if that is not known.</summary>
+    public long First { get; set; }
 
     /// <summary>The second of the latest use, in ticks.</summary>
     public long Last { get; private set; }
@@ -36,62 +38,28 @@ internal struct UseLog
     public readonly bool IsEmpty => Last == 0;
 
     /// <summary>Returns the log of a quota that knows only its count and its latest instant.</summary>
-    public static UseLog Of(long permits, long last, long first = 0)
-    {
-        var log = new UseLog { _first = first, Last = SecondOf(last) };
-        log._entries[0] = Math.Clamp(permits, 0, MostPermits);
-        return log;
-    }
+    public static UseLog Of(long permits, long last, long first = 0) =>
+        new() { First = first, Last = SecondOf(last), _newest = new(SlotOf(last), Math.Clamp(permits, 0, Limits.MaxPermits)) };
 
-    /// <summary>Returns the empty log of a bucket that was full at an instant.</summary>
-    public static UseLog StartingAt(long instant) => new() { _first = instant };
-
-    /// <summary>Reads the bytes of <see cref="Save"/>, and leaves those that follow.</summary>
-    /// <exception cref="FormatException">The bytes are no log.</exception>
-    public static UseLog Read(ref ReadOnlySpan<byte> saved)
-    {
-        var reader = new StateReader(saved, StateKind);
-        var log = new UseLog { _first = reader.Instant(), Last = reader.Instant() };
-        var count = reader.Long(0, Capacity);
-        for (var i = 0; i < count; i++)
-        {
-            log._entries[i] = reader.Long(1, long.MaxValue);
-        }
-
-        saved = reader.Rest;
-        return log;
-    }
-
-    /// <returns>Null if the log is empty.</returns>
-    public readonly byte[]? Save()
-    {
-        ReadOnlySpan<long> all = _entries;
-        var entries = all.TrimEnd(0L);
-        if (IsEmpty)
-        {
-            return null;
-        }
-
-        // Each write of a quota comes here, so this allocates only the result.
-        var saved = new byte[1 + ((3 + entries.Length) * sizeof(long))];
-        saved[0] = StateKind.Number;
-        Write(entries, Write([_first, Last, entries.Length], saved.AsSpan(1)));
-        return saved;
-    }
-
-    /// <summary>Whether two logs have the same content.</summary>
-    public readonly bool IsSame(in UseLog other) =>
-        _first == other._first && Last == other.Last && ((ReadOnlySpan<long>)_entries).SequenceEqual(other._entries);
+    /// <summary>Returns the start of the quarter of an hour that contains an instant.</summary>
+    public static long SlotOf(long instant) => instant - (instant % SlotTicks);
 
     /// <summary>Whether a grant came from a full bucket. That could have been forgotten, so its earlier log must not matter.</summary>
     public static bool StartsAnew(in LimiterDecision decision) =>
         decision.Remaining + decision.Grant.Permits == decision.Limit && decision is { Grant.Permits: > 0, DelayTicks: 0 };
 
+    /// <returns>Null if the log is empty.</returns>
+    public readonly byte[]? Save() => IsEmpty ? null : UseLogFormat.Write(First, Last, _newest, _earlier);
+
+    /// <summary>Whether two logs have the same content.</summary>
+    public readonly bool IsSame(in UseLog other) =>
+        First == other.First && Last == other.Last && _newest == other._newest && _earlier.AsSpan().SequenceEqual(other._earlier);
+
     public void Add(in LimiterDecision decision, UseCalendar calendar)
     {
         if (StartsAnew(decision))
         {
-            this = StartingAt(decision.Grant.ValidAt);
+            this = new() { First = decision.Grant.ValidAt };
         }
 
         Add(decision.Grant.Permits, decision.Grant.ValidAt, calendar);
@@ -104,137 +72,135 @@ internal struct UseLog
             return;
         }
 
-        if (_entries[0] == 0)
+        First = Math.Min(First, at);
+        Last = Math.Max(Last, SecondOf(at));
+        if (_newest.Permits == 0 && _earlier is null)
         {
-            this = Of(permits, at, Math.Min(_first, at));
+            this = Of(permits, at, First);
         }
-        else if (at / SlotTicks <= Last / SlotTicks)
+        else if (Contains(_newest, at))
         {
-            _entries[0] = Math.Min(MostPermits, _entries[0] + Math.Min(permits, MostPermits));
-            Last = Math.Max(Last, SecondOf(at));
+            _newest.Permits = Sum(_newest.Permits, permits);
         }
         else
         {
-            AddEntry(new(SecondOf(at), Math.Min(permits, MostPermits)), calendar);
+            Insert(permits, at, calendar);
         }
     }
 
-    /// <summary>Whether all permits of an instant have stopped counting.</summary>
-    public readonly bool StartsAfter(long instant) => instant < _first;
-
-    /// <summary>Notes that permits of any earlier request may count again.</summary>
-    public void ForgetStart() => _first = 0;
-
-    /// <summary>Takes returned permits from the entry that is nearest to their instant.</summary>
-    public void Remove(in Grant grant, UseCalendar calendar)
+    /// <summary>Takes returned permits from the entry of their instant, and the rest from earlier entries.</summary>
+    public void Remove(in Grant grant, long now)
     {
-        if (_entries[0] == 0)
+        if (grant.ValidAt >= _newest.At && grant.Permits <= _newest.Permits && _newest.At <= now)
         {
+            _newest.Permits -= grant.Permits;
             return;
         }
 
         var entries = Unpack(stackalloc LogEntry[Capacity]);
-        var nearest = 0;
-        for (var i = 1; i < entries.Length; i++)
+        var left = grant.Permits;
+        foreach (ref var entry in entries[PlaceOf(grant.ValidAt, entries)..])
         {
-            if (Distance(entries[i].At, grant.ValidAt, calendar) < Distance(entries[nearest].At, grant.ValidAt, calendar))
-            {
-                nearest = i;
-            }
+            var taken = Math.Min(left, entry.Permits);
+            entry.Permits -= taken;
+            left -= taken;
         }
 
-        entries[nearest].Permits -= Math.Min(entries[nearest].Permits, grant.Permits);
+        // A reservation that has come back is no longer the latest use.
+        while (entries.Length > 1 && entries[0].Permits == 0 && entries[0].At > now)
+        {
+            entries = entries[1..];
+            var date = DateOf(entries[0]);
+            Last = SecondOf(entries[0].At > now ? date : Math.Min(date, now));
+        }
+
         Pack(entries);
     }
 
-    /// <summary>Writes the entries into a buffer, the newest first, and returns that part of it.</summary>
-    public readonly Span<LogEntry> Unpack(Span<LogEntry> buffer)
-    {
-        var count = 0;
-        for (; count < Capacity && _entries[count] != 0; count++)
-        {
-            var slot = (Last / SlotTicks) - (_entries[count] >> PermitBits);
-            buffer[count] = new(Math.Clamp(((slot + 1) * SlotTicks) - 1, 0, Last), _entries[count] & MostPermits);
-        }
+    /// <summary>Writes the entries with their starts into a buffer, the newest first, and returns that part of it.</summary>
+    public readonly Span<LogEntry> Unpack(Span<LogEntry> buffer) => UseLogFormat.Unpack(_newest, _earlier, buffer);
 
-        return buffer[..count];
-    }
+    /// <summary>Returns the instant as of which an entry counts: the end of its quarter of an hour, or the latest use.</summary>
+    public readonly long DateOf(LogEntry entry) => Math.Min(SlotOf(entry.At) + SlotTicks - 1, Last);
 
     private static long SecondOf(long instant) => instant - (instant % TimeSpan.TicksPerSecond);
 
-    /// <returns>The rest of the buffer.</returns>
-    private static Span<byte> Write(scoped ReadOnlySpan<long> numbers, Span<byte> buffer)
+    private static long Sum(long logged, long more) => Math.Min(Limits.MaxPermits, logged + Math.Min(Limits.MaxPermits, more));
+
+    private static bool Contains(LogEntry entry, long instant) => entry.At <= instant && entry.At >= SlotOf(instant);
+
+    private static int CountAfter(long instant, ReadOnlySpan<LogEntry> entries)
     {
-        foreach (var number in numbers)
+        var count = 0;
+        while (count < entries.Length && entries[count].At > instant)
         {
-            BinaryPrimitives.WriteInt64LittleEndian(buffer, number);
-            buffer = buffer[sizeof(long)..];
+            count++;
         }
 
-        return buffer;
+        return count;
     }
 
-    /// <summary>Merges the two neighbours that move the fewest permits the shortest way. One of them is left empty.</summary>
+    /// <summary>Finds the entry that has the permits of an instant. The oldest one also has those that the log began with.</summary>
+    private static int PlaceOf(long instant, ReadOnlySpan<LogEntry> entries) => CountAfter(instant, entries[..^1]);
+
+    /// <summary>Empties the entry that is nearest to the one before it, relative to their age, so recent use stays more exact.</summary>
     private static void Merge(Span<LogEntry> entries, UseCalendar calendar)
     {
-        var best = 0;
-        var leastError = long.MaxValue;
-
-        // The newest entry is still growing, so it merges only if no other can.
-        for (var i = 1; i < Capacity; i++)
+        var now = entries[0].At;
+        var starts = calendar.StartsAt(now);
+        var best = 1;
+        var leastError = double.MaxValue;
+        for (var i = 1; i < entries.Length - 1; i++)
         {
-            var slots = Math.Min(MostAge, (entries[i].At / SlotTicks) - (entries[i + 1].At / SlotTicks));
-            var error = slots * Math.Min(entries[i].Permits, entries[i + 1].Permits);
-            if (error < leastError && !calendar.Separates(entries[i].At, entries[i + 1].At, entries[0].At))
+            var older = entries[i + 1].At;
+            var error = (double)(entries[i].At - older) / (now - older + SlotTicks);
+            if (error < leastError && (error == 0 || !starts.ContainsAnyInRange(older + 1, entries[i].At)))
             {
                 best = i;
                 leastError = error;
             }
         }
 
-        var newer = entries[best];
-        var older = entries[best + 1];
-        var permits = newer.Permits + older.Permits;
-        var apart = Math.Min(MostAge, (newer.At / SlotTicks) - (older.At / SlotTicks));
-        var shift = apart * older.Permits / permits * SlotTicks;
-        entries[best] = new(newer.At - shift, Math.Min(MostPermits, permits));
-        entries[best + 1] = default;
+        entries[best + 1].Permits = Sum(entries[best + 1].Permits, entries[best].Permits);
+        entries[best].Permits = 0;
     }
 
-    private readonly long Distance(long entry, long instant, UseCalendar calendar) =>
-        calendar.Separates(entry, instant, Last) ? long.MaxValue : Math.Abs((entry / SlotTicks) - (instant / SlotTicks));
+    private void Insert(long permits, long at, UseCalendar calendar)
+    {
+        var entries = Unpack(stackalloc LogEntry[Capacity]);
+        var place = CountAfter(at, entries);
+        if (place < entries.Length && Contains(entries[place], at))
+        {
+            entries[place].Permits = Sum(entries[place].Permits, permits);
+            Pack(entries);
+        }
+        else
+        {
+            AddEntry(new(SlotOf(at), Sum(0, permits)), calendar);
+        }
+    }
 
     private void AddEntry(LogEntry entry, UseCalendar calendar)
     {
-        Span<LogEntry> entries = stackalloc LogEntry[Capacity + 1];
-        entries[0] = entry;
-        var count = 1 + Unpack(entries[1..]).Length;
-        if (count > Capacity)
+        Span<LogEntry> buffer = stackalloc LogEntry[Capacity + 1];
+        var entries = Unpack(buffer);
+        var place = CountAfter(entry.At, entries);
+        entries[place..].CopyTo(buffer[(place + 1)..]);
+        buffer[place] = entry;
+
+        // An empty entry is kept only while it is the newest.
+        var makesRoom = place == 0 && _newest.Permits == 0;
+        if (entries.Length == Capacity && !makesRoom)
         {
-            Merge(entries, calendar);
+            Merge(buffer, calendar);
         }
 
-        Pack(entries[..count]);
+        Pack(buffer[..(entries.Length + 1)]);
     }
 
     private void Pack(scoped ReadOnlySpan<LogEntry> entries)
     {
-        _entries = default;
-        var count = 0;
-        foreach (var (at, permits) in entries)
-        {
-            if (permits > 0)
-            {
-                Last = count == 0 ? at : Last;
-                var age = Math.Min(MostAge, (Last / SlotTicks) - (at / SlotTicks));
-                _entries[count++] = (age << PermitBits) | permits;
-            }
-        }
-    }
-
-    [InlineArray(Capacity)]
-    private struct Entries
-    {
-        private long _element;
+        _newest = entries[0];
+        _earlier = UseLogFormat.PackEarlier(entries);
     }
 }

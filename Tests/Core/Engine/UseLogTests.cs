@@ -34,20 +34,79 @@ public sealed class UseLogTests
         }
     }
 
-    [Fact]
-    public void MonthOfAnotherZone_KeepsTheSteadyUseOfThatMonth()
+    [Theory]
+    [InlineData("UTC")]
+    [InlineData("Europe/Berlin")]
+    public void BillingMonth_InTheSameZone_CountsExactlyItsOwnUse(string zone)
     {
-        var start = NewYear - (Ticks.PerDay / 2);
-        var now = start + (20 * Ticks.PerDay);
-        var bucket = Bucket.Create(Month, start);
-        for (var at = start; at < now; at += TimeSpan.TicksPerHour)
+        var year = Month with { Calendar = CalendarUnit.Year, TimeZone = zone };
+        foreach (var (bucket, grants, now) in BusyKey(year))
         {
-            bucket.Acquire(1, at);
+            var cycle = new BillingCycle(1 + (grants.Count % 31), null);
+            var start = cycle.MonthAt(now, TimeZoneInfo.FindSystemTimeZoneById(zone)).Start;
+            var billed = cycle.ApplyTo(Month with { TimeZone = zone, BillingDayBy = "day" });
+
+            Assert.Equal(UsedSince(start, grants), KeyLimit.Follow(bucket.Copy(), billed, OnChange.CarryOver, now).Used(now));
         }
+    }
 
-        bucket = LimitChange.Apply(bucket, Month with { TimeZone = "America/Los_Angeles" }, OnChange.CarryOver, now);
+    [Theory]
+    [InlineData(CalendarUnit.Day, "America/Los_Angeles")]
+    [InlineData(CalendarUnit.Week, "Asia/Kathmandu")]
+    [InlineData(CalendarUnit.Month, "America/Los_Angeles")]
+    [InlineData(CalendarUnit.Month, "Pacific/Auckland")]
+    [InlineData(CalendarUnit.Year, "America/Los_Angeles")]
+    public void PeriodOfAnotherZone_CountsNoEarlierUse_AndAllUseAfterItsFirstDay(CalendarUnit unit, string zone)
+    {
+        var grid = new CalendarGrid(unit, TimeZoneInfo.FindSystemTimeZoneById(zone));
+        foreach (var (bucket, grants, now) in BusyKey(Month with { Calendar = CalendarUnit.Year }))
+        {
+            var start = grid.At(now).Start;
 
-        Assert.InRange(bucket.Used(now), 480 - 8, 480);
+            var moved = KeyLimit.Follow(bucket.Copy(), Month with { Calendar = unit, TimeZone = zone }, OnChange.CarryOver, now);
+
+            Assert.InRange(moved.Used(now), UsedSince(start + Ticks.PerDay, grants), UsedSince(start, grants));
+        }
+    }
+
+    [Fact]
+    public void LongerSlidingLog_KeepsAllUse()
+    {
+        var longer = new SlidingLogSpec(1_000_000, 61 * Ticks.PerDay);
+        foreach (var (bucket, _, now) in BusyKey(longer with { WindowTicks = 60 * Ticks.PerDay }))
+        {
+            Assert.Equal(bucket.Used(now), KeyLimit.Follow(bucket.Copy(), longer, OnChange.CarryOver, now).Used(now));
+        }
+    }
+
+    [Fact]
+    public void SavedLog_IsSmall_AndComesBackWhole()
+    {
+        foreach (var (bucket, _, _) in BusyKey(Month with { Calendar = CalendarUnit.Year }))
+        {
+            var saved = bucket.Log.Save()!;
+
+            Assert.InRange(saved.Length, 1, 200);
+            Assert.True(Read(saved).IsSame(bucket.Log));
+        }
+    }
+
+    [Fact]
+    public void SavedLog_ThatIsCutOff_IsRefused()
+    {
+        var saved = BusyKey(Month).Last().Bucket.Log.Save()!;
+
+        Assert.All(Enumerable.Range(1, saved.Length - 1), length => Assert.Throws<FormatException>(() => Read(saved[..length])));
+    }
+
+    [Fact]
+    public void SavedLog_OfSixEntries_KeepsItsDates()
+    {
+        var saved = new StateWriter(new(204, "log")).Add(0L).Add(NewYear).Add(2L).Add(7L).Add((96L << 47) | 500).ToArray();
+
+        var entries = Read(saved).Unpack(new LogEntry[UseLog.Capacity]).ToArray();
+
+        Assert.Equal([new(NewYear, 7), new(NewYear - Ticks.PerDay, 500)], entries);
     }
 
     [Theory]
@@ -62,5 +121,24 @@ public sealed class UseLogTests
         bucket = KeyLimit.Follow(Bucket.Restore(Month, bucket.Save()), Month with { Calendar = CalendarUnit.Day }, OnChange.CarryOver, now);
 
         Assert.Equal(used, bucket.Used(now));
+    }
+
+    private static UseLog Read(ReadOnlySpan<byte> saved) => UseLogFormat.Read(ref saved)!.Value;
+
+    private static long UsedSince(long start, List<LogEntry> grants) => grants.Where(grant => grant.At >= start).Sum(grant => grant.Permits);
+
+    /// <summary>Uses a bucket in bursts for the first 120 days of a year, and returns it after each grant.</summary>
+    private static IEnumerable<(Bucket Bucket, List<LogEntry> Grants, long Now)> BusyKey(LimiterSpec limit)
+    {
+        var random = new Random(2);
+        var start = NewYear - (Ticks.PerDay / 2);
+        var bucket = Bucket.Create(limit, start);
+        var grants = new List<LogEntry>();
+        for (var now = start; now < start + (120 * Ticks.PerDay); now += random.NextInt64(Ticks.PerDay >> random.Next(8)))
+        {
+            grants.Add(new(now, random.Next(1, 1 << random.Next(1, 10))));
+            bucket.Acquire(grants[^1].Permits, now);
+            yield return (bucket, grants, now);
+        }
     }
 }

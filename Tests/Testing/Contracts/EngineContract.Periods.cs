@@ -103,6 +103,25 @@ public abstract partial class EngineContract
     }
 
     [Theory]
+    [InlineData(21)]
+    [InlineData(24)]
+    [InlineData(30)]
+    public async Task BillingMonth_AfterAYearWithDailyUse_CountsExactlyTheDaysSinceItsStart(int billingDay)
+    {
+        await using var engine = await StartOnJuly20Async(PerUser with { Limit = EarlierLimits["year"] });
+        for (var day = 0; day < 25; day++)
+        {
+            await engine.Throttle.AcquireAsync(CallerOf(null), cost: 30);
+            await engine.AdvanceAsync(TimeSpan.FromDays(1));
+        }
+
+        await engine.Rules.ReplaceAsync([PerUser with { Limit = ThousandAMonth with { BillingDayBy = "day" } }]);
+
+        var days = 25 - (billingDay - 20);
+        Assert.Equal(999 - (days * 30), (await engine.Throttle.AcquireAsync([("user", "1"), ("day", $"{billingDay}")])).Remaining);
+    }
+
+    [Theory]
     [InlineData("year")]
     [InlineData("trial")]
     [InlineData("log")]

@@ -1,0 +1,155 @@
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+using static Throttle.Core.Buckets.UseLog;
+
+namespace Throttle.Core.Buckets;
+
+/// <summary>The saved form of a <see cref="UseLog"/>. Its numbers have seven bits in each byte, so an entry takes about three bytes.</summary>
+/// <remarks>
+/// The first instant and the last second come first, then the newest entry, the length of the others, and those. An entry has the quarters
+/// of an hour by which it precedes the one before, doubled, and its permits. If that first number is odd, ticks into the quarter follow it.
+/// </remarks>
+internal static class UseLogFormat
+{
+    private const int NumberBytes = 9;
+    private const int EntryBytes = 3 * NumberBytes;
+    private const int MoreFollows = 0x80;
+
+    private static readonly StateKind SixEntries = new(204, "use of a quota in six entries");
+    private static readonly StateKind Kind = new(205, "use of a quota");
+
+    public static byte[] Write(long first, long last, LogEntry newest, ReadOnlySpan<byte> earlier)
+    {
+        // Each write of a quota comes here, so this allocates only the result.
+        Span<byte> head = stackalloc byte[(3 * NumberBytes) + EntryBytes];
+        var rest = head;
+        WriteNumber(first, ref rest);
+        WriteNumber(last / TimeSpan.TicksPerSecond, ref rest);
+        WriteEntry(newest, last, ref rest);
+        WriteNumber(earlier.Length, ref rest);
+        return [Kind.Number, .. head[..^rest.Length], .. earlier];
+    }
+
+    /// <summary>Reads a log, if the bytes start with one, and leaves those that follow.</summary>
+    /// <exception cref="FormatException">The log is damaged.</exception>
+    public static UseLog? Read(ref ReadOnlySpan<byte> saved)
+    {
+        if (!saved.StartsWith(Kind.Number))
+        {
+            return saved.StartsWith(SixEntries.Number) ? ReadSixEntries(ref saved) : null;
+        }
+
+        saved = saved[1..];
+        var first = ReadNumber(ref saved, Ticks.MaxInstant);
+        var last = ReadNumber(ref saved, Ticks.MaxInstant / TimeSpan.TicksPerSecond) * TimeSpan.TicksPerSecond;
+        var newest = ReadEntry(ref saved, last);
+        var length = (int)ReadNumber(ref saved, Capacity * EntryBytes);
+        var earlier = length <= saved.Length ? saved[..length] : throw Damaged();
+        saved = saved[length..];
+        return new UseLog(first, last, Unpack(newest, earlier, stackalloc LogEntry[Capacity]));
+    }
+
+    /// <summary>Returns the entries after the first one, without those that are empty; null if none is left.</summary>
+    public static byte[]? PackEarlier(ReadOnlySpan<LogEntry> entries)
+    {
+        Span<byte> packed = stackalloc byte[entries.Length * EntryBytes];
+        var rest = packed;
+        var later = entries[0].At;
+        foreach (var entry in entries[1..])
+        {
+            if (entry.Permits > 0)
+            {
+                WriteEntry(entry, later, ref rest);
+                later = entry.At;
+            }
+        }
+
+        return rest.Length == packed.Length ? null : packed[..^rest.Length].ToArray();
+    }
+
+    /// <summary>Writes the newest entry and those of <see cref="PackEarlier"/> into a buffer, and returns that part of it.</summary>
+    public static Span<LogEntry> Unpack(LogEntry newest, scoped ReadOnlySpan<byte> earlier, Span<LogEntry> buffer)
+    {
+        buffer[0] = newest;
+        var count = 1;
+        while (!earlier.IsEmpty && count < Capacity)
+        {
+            buffer[count] = ReadEntry(ref earlier, buffer[count - 1].At);
+            count++;
+        }
+
+        return earlier.IsEmpty ? buffer[..count] : throw Damaged();
+    }
+
+    /// <summary>Reads the other form of format 4. Each entry has its age in quarters of an hour above 47 bits of permits.</summary>
+    private static UseLog ReadSixEntries(ref ReadOnlySpan<byte> saved)
+    {
+        const int PermitBits = 47;
+        var reader = new StateReader(saved, SixEntries);
+        var first = reader.Instant();
+        var last = reader.Instant();
+        var entries = new LogEntry[reader.Long(0, 6)];
+        var start = SlotOf(last);
+        foreach (ref var entry in entries.AsSpan())
+        {
+            var bits = reader.Long(1, long.MaxValue);
+            start = Math.Clamp(SlotOf(last) - ((bits >> PermitBits) * SlotTicks), 0, start);
+            entry = new(start, bits & ((1L << PermitBits) - 1));
+        }
+
+        saved = reader.Rest;
+        return entries is [] ? Of(0, last, first) : new(first, last, entries);
+    }
+
+    private static void WriteEntry(LogEntry entry, long later, ref Span<byte> rest)
+    {
+        var slots = (later / SlotTicks) - (entry.At / SlotTicks);
+        var offset = entry.At % SlotTicks;
+        WriteNumber((2 * slots) + Math.Sign(offset), ref rest);
+        if (offset > 0)
+        {
+            WriteNumber(offset, ref rest);
+        }
+
+        WriteNumber(entry.Permits, ref rest);
+    }
+
+    private static LogEntry ReadEntry(ref ReadOnlySpan<byte> rest, long later)
+    {
+        var head = ReadNumber(ref rest, (2 * (later / SlotTicks)) + 1);
+        var slot = SlotOf(later) - (head / 2 * SlotTicks);
+        var offset = long.IsOddInteger(head) ? ReadNumber(ref rest, SlotTicks - 1) : 0;
+        return new(slot + offset, ReadNumber(ref rest, Limits.MaxPermits));
+    }
+
+    private static void WriteNumber(long number, ref Span<byte> rest)
+    {
+        while (number >= MoreFollows)
+        {
+            rest[0] = (byte)((number % MoreFollows) | MoreFollows);
+            rest = rest[1..];
+            number >>= 7;
+        }
+
+        rest[0] = (byte)number;
+        rest = rest[1..];
+    }
+
+    private static long ReadNumber(ref ReadOnlySpan<byte> rest, long most)
+    {
+        var number = 0L;
+        for (var i = 0; i < Math.Min(rest.Length, NumberBytes); i++)
+        {
+            number |= (long)(rest[i] % MoreFollows) << (7 * i);
+            if (rest[i] < MoreFollows)
+            {
+                rest = rest[(i + 1)..];
+                return number <= most ? number : throw Damaged();
+            }
+        }
+
+        throw Damaged();
+    }
+
+    private static FormatException Damaged() => new("The saved state has a damaged log of use.");
+}
