@@ -91,7 +91,7 @@ public ref partial struct BucketRef<TState>
     {
         var saved = refund.Saved is { } states && ReferenceEquals(states.Limiter, Limiter) ? refund.Saved : null;
         var isUntouched = saved is not null && Limiter.Save(_state).AsSpan().SequenceEqual(saved.Value.After);
-        var charged = ChargeQuotas(refund.Returned);
+        var charged = ChargeQuotas(refund.Returned, Math.Min(Now, refund.GrantedAt));
         _ledger?.Resting?.Count(Math.Max(0, refund.ReturnedToResting - charged), Now);
         if (saved is not null && Limiter.Restore(saved.Value.Before) is var before
             && (isUntouched || (Limiter.MissingOf(before, Now) >= Limiter.Limit && Limiter.IsAtLeastAsStrict(before, _state, Now))))
@@ -123,13 +123,15 @@ public ref partial struct BucketRef<TState>
         var named = op.Grant.ValidAt;
         if (request is null)
         {
-            return op.IsDated && refund.Precedes(named) && named <= Now;
+            return op.IsDated && IsOfEarlierRequest(refund, named);
         }
 
         var namesEarlierRequest = op.IsDated && !refund.Precedes(named) && named < request.Grant.ValidAt;
         return request is { IsRefunded: false, Grant.Permits: > 0 } && !namesEarlierRequest && refund.Effect.At <= request.Grant.ValidAt
             && (request.State != RequestState.Cancelled || refund.Amount != op.Grant.Permits || (op.IsDated && refund.Precedes(named)));
     }
+
+    private readonly bool IsOfEarlierRequest(ReceiptEntry refund, long grantedAt) => refund.Precedes(grantedAt) && grantedAt <= Now;
 
     /// <summary>
     /// Returns the instant from which the grant of a known answer stays spent; null for any other refund. Its receipt lasts just as long,
@@ -199,6 +201,7 @@ public ref partial struct BucketRef<TState>
         var returned = Math.Clamp(missing - Limiter.MissingOf(_state, Now), 0, op.Grant.Permits);
         undo = new UndoOp.OfRefund(op.Id, returned, resting - (_ledger?.Resting?.MostUsed(Now) ?? 0))
         {
+            GrantedAt = (request?.Grant ?? op.Grant).ValidAt,
             Saved = before is null ? null : (Limiter, before, Limiter.Save(_state)),
         };
         return result;
@@ -208,7 +211,7 @@ public ref partial struct BucketRef<TState>
     {
         if (request is null && op.Payer == RefundPayer.ClosedWindow)
         {
-            return new(OnceOutcome.New, ReturnOfClosedWindow(op.Grant));
+            return new(OnceOutcome.New, ReturnOfClosedWindow(op.Grant, usedLater: 0));
         }
 
         if (request is null)

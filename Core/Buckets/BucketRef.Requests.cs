@@ -94,7 +94,7 @@ public ref partial struct BucketRef<TState>
             return new(known.Settlement, 0, LevelFor(known)) { IsRepeated = true };
         }
 
-        var charged = IsBalance ? ChargeBalance(op.Permits) : ChargeQuotas(op.Permits);
+        var charged = IsBalance ? ChargeBalance(op.Permits) : ChargeQuotas(op.Permits, Now);
         var settlement = new Settlement(charged, op.Permits - charged, IsLate: false);
         var present = Peek(0);
         Remember(new RequestEntry(id, op.KnownUntil)
@@ -114,7 +114,7 @@ public ref partial struct BucketRef<TState>
     internal readonly RequestTrace Trace(FindRequestOp op)
     {
         var excess = FindRequest(ChargeExcessOp.IdOf(op.Id)) is { } charge ? charge.Grant.Permits : 0;
-        var hasReceipt = FindReceipt(op.Receipt) is { } receipt && !(receipt.Precedes(op.GrantedAt) && op.GrantedAt <= Now);
+        var hasReceipt = FindReceipt(op.Receipt) is { } receipt && !IsOfEarlierRequest(receipt, op.GrantedAt);
         var trace = new RequestTrace(null, default, excess, hasReceipt);
         return FindRequest(op.Id) switch
         {
@@ -287,7 +287,7 @@ public ref partial struct BucketRef<TState>
         else
         {
             Debug.Assert(RequestEntry.StateOf(settlement) == state || settlement.IsLate || request.Grant.LeaseId != default, "The request has its new state.");
-            var hasExtra = settlement.Charged > before && request.IsOfWindow && Now > request.Grant.ValidAt;
+            var hasExtra = settlement.Charged > before && request.IsRefilled && Now > request.Grant.ValidAt;
             request = request with
             {
                 State = RequestEntry.StateOf(settlement),
@@ -350,27 +350,26 @@ public ref partial struct BucketRef<TState>
             return ReturnToBalance(unused, isProven: true);
         }
 
-        // A window cannot tell its own permits from those that an earlier limit has granted in its period.
+        // Only the window that granted a request is sure to count all of it.
         var isOfOpenWindow = request.IsOfWindow && Now < request.CountsUntil;
-        if (!isOfOpenWindow && _shared.IsQuota && !HasLevel && HasLog && unused.ValidAt < _log.First)
-        {
-            return false;
-        }
+        var usedLater = isOfOpenWindow || !HasLog ? 0 : _log.UsedAfter(unused.ValidAt);
 
         // The permits came from a window that has closed, and the key has had another limit since.
         if (Now >= request.CountsUntil && (HasLevel || _ledger?.Resting is not null))
         {
-            return ReturnOfClosedWindow(unused);
+            return ReturnOfClosedWindow(unused, usedLater);
         }
 
         // A reservation is returned as a whole, so that waiting callers move up. A level may owe permits to others, which must not stop the refund.
-        if (IsBalance || (unused.ValidAt > Now && unused == request.Grant))
+        if (unused.ValidAt > Now && unused == request.Grant)
         {
             return Return(unused, isOfBalance: false);
         }
 
-        var isReturned = TryCharge(-permits) || ReturnToLimiter(unused) || (Now < request.CountsUntil && ReturnTakenOver(unused));
-        return ReturnBeside(unused, isReturned);
+        var counted = Recount.StillCounted(unused, _shared.Spec, Used, usedLater);
+        var isReturned = !IsBalance && counted.Permits > 0
+            && (TryCharge(-counted.Permits) || ReturnToLimiter(counted) || (Now < request.CountsUntil && ReturnTakenOver(counted)));
+        return ReturnBeside(unused, isReturned, usedLater);
     }
 
     /// <summary>Charges what a request cost beyond its estimate. If the request's window is over, the present one pays.</summary>
@@ -387,24 +386,19 @@ public ref partial struct BucketRef<TState>
         var payer = _ledger?.Resting?.FindQuota(leftSince: request.Grant.ValidAt, longerThan: CountsUse ? Peek(0).ResetAfterTicks : 0);
         payer?.Charge(0, Now);
         var room = Math.Min(permits, payer?.Bucket.Peek(0, Now).Remaining ?? 0);
-        var charged = ChargeQuotas(permits);
+        var charged = ChargeQuotas(permits, Now);
         CountBeside(Math.Max(0, room - charged), Now);
         payer?.Until = Math.Max(payer.Until, Ticks.Add(Now, payer.Bucket.FreshAfter(Now)));
         return Math.Max(charged, room);
     }
 
     /// <summary>Takes as many of the permits as the limit has or may owe, and counts them in the quotas that rest.</summary>
-    private long ChargeQuotas(long permits)
+    private long ChargeQuotas(long permits, long usedAt)
     {
-        if (HasLog)
-        {
-            _log.First = 0;
-        }
-
         var resting = _ledger?.Resting;
         if (IsBalance || (!CountsUse && resting is not null))
         {
-            CountBeside(permits, Now);
+            CountBeside(permits, usedAt);
             return resting is { HasQuotas: true } ? permits : 0;
         }
 
@@ -414,7 +408,7 @@ public ref partial struct BucketRef<TState>
             Limiter.Acquire(ref _state, charged, Now);
         }
 
-        CountBeside(charged, Now);
+        CountBeside(charged, usedAt);
         return charged;
     }
 }

@@ -138,10 +138,10 @@ public ref partial struct BucketRef<TState>
 
     /// <summary>Returns a grant to the quotas that rest. The log forgets it if they or the present limit took it back.</summary>
     /// <returns>Whether any of them did.</returns>
-    private readonly bool ReturnBeside(in Grant grant, bool isReturned, Predicate<RestingLimit>? isMeant = null)
+    private readonly bool ReturnBeside(in Grant grant, bool isReturned, long usedLater = 0, Predicate<RestingLimit>? isMeant = null)
     {
-        isReturned |= _ledger?.Resting?.Return(grant, Now, isMeant) == true;
-        if (isReturned && HasLog)
+        isReturned |= _ledger?.Resting?.Return(grant, Now, usedLater, isMeant) == true;
+        if (isReturned && HasLog && usedLater != UseLog.All)
         {
             _log.Remove(grant, Now);
         }
@@ -153,15 +153,16 @@ public ref partial struct BucketRef<TState>
     /// Returns the grant of a window that has closed. A longer window knows whether it counts the permits. A level would take any, so it
     /// gets them only if it already rested when they were granted.
     /// </summary>
-    private bool ReturnOfClosedWindow(Grant grant)
+    private bool ReturnOfClosedWindow(Grant grant, long usedLater)
     {
         bool MayCount(RestingLimit limit) => limit.Since <= grant.ValidAt || limit.Bucket.Spec.SteadyRates is [];
-        var isReturned = CountsUse && !HasLevel && ReturnToLimiter(grant);
-        return ReturnBeside(grant, isReturned, MayCount);
+        var counted = Recount.StillCounted(grant, _shared.Spec, Used, usedLater);
+        var isReturned = CountsUse && !HasLevel && counted.Permits > 0 && ReturnToLimiter(counted);
+        return ReturnBeside(grant, isReturned, usedLater, MayCount);
     }
 
     /// <summary>
-    /// Returns a grant that a window has taken over from another limit. A window that follows its use has dated it as late as that change.
+    /// Returns the grant of another limit to a sliding log or a window from first use. These have dated it at the change of the limit.
     /// </summary>
     private bool ReturnTakenOver(in Grant grant)
     {

@@ -53,6 +53,12 @@ internal static class LimitChange
             Recount.FromResting(bucket, resting!, log, now);
         }
 
+        if (ids is not null)
+        {
+            // A window may have taken over only a part of a request, whose refund must not free later use.
+            log.Split(now, UseCalendar.Of(limit));
+        }
+
         // The ids of a short limit end with its buckets.
         var isLasting = IsQuota(from) || from is CreditsSpec || !from.HasBuckets || resting is { All.Count: > 0 } || ids is { HasReceipts: true };
         bucket.Ledger = Ledger.Of(isLasting || (limit.HasBuckets && limit is not QueueSpec) ? ids : null, resting, pause);

@@ -67,6 +67,12 @@ internal static class Recount
         return counted.Used(now) > 0 ? counted : Bucket.Create(limit, now);
     }
 
+    /// <summary>Returns the part of a grant that a limit takes back. A window keeps counting the permits that were used later.</summary>
+    public static Grant StillCounted(in Grant grant, LimiterSpec limit, long used, long usedLater) =>
+        usedLater > 0 && IsWindow(limit) && KeyLimit.IsQuota(limit)
+            ? grant with { Permits = Math.Clamp(used - usedLater, 0, grant.Permits) }
+            : grant;
+
     /// <summary>Scales use so that a bucket keeps its proportion under another limit.</summary>
     public static List<LogEntry> InProportion(List<LogEntry> use, Bucket bucket, LimiterSpec to, long now)
     {

@@ -4,14 +4,18 @@ namespace Throttle.Core.Buckets;
 
 /// <summary>Tells when the permits of a quota were used. If the key gets another period, only the use in that period counts.</summary>
 /// <remarks>
-/// An entry starts with a quarter of an hour, at which every time zone starts its hours. If there are too many, one joins the entry before
-/// it, but never across a start that the <see cref="UseCalendar"/> keeps. So old use never moves into a later period.
+/// An entry starts with a quarter of an hour, at which every time zone starts its hours, or with a change of the limit. If there are too
+/// many, one joins the entry before it, but never across a start that the <see cref="UseCalendar"/> keeps. So old use never moves into a
+/// later period.
 /// </remarks>
 internal struct UseLog
 {
     /// <summary>The most entries. The calendar keeps up to 35 of them apart.</summary>
     public const int Capacity = 48;
     public const long SlotTicks = 15 * TimeSpan.TicksPerMinute;
+
+    /// <summary>More permits than any limit counts.</summary>
+    public const long All = long.MaxValue;
 
     private LogEntry _newest;
 
@@ -88,6 +92,38 @@ internal struct UseLog
         }
     }
 
+    /// <summary>Keeps the coming use apart from that of the same quarter of an hour so far.</summary>
+    public void Split(long now, UseCalendar calendar)
+    {
+        if (_newest.Permits > 0 && Contains(_newest, now))
+        {
+            AddEntry(new(now, 0), calendar);
+        }
+    }
+
+    /// <summary>Returns the permits that were certainly used after an instant; <see cref="All"/> if the log starts later.</summary>
+    public readonly long UsedAfter(long instant)
+    {
+        if (instant < First)
+        {
+            return All;
+        }
+
+        if (instant >= _newest.At)
+        {
+            return 0;
+        }
+
+        var entries = Unpack(stackalloc LogEntry[Capacity]);
+        var used = 0L;
+        foreach (var entry in entries[..PlaceOf(instant, entries)])
+        {
+            used += entry.Permits;
+        }
+
+        return used;
+    }
+
     /// <summary>Takes returned permits from the entry of their instant, and the rest from earlier entries.</summary>
     public void Remove(in Grant grant, long now)
     {
@@ -104,6 +140,12 @@ internal struct UseLog
             var taken = Math.Min(left, entry.Permits);
             entry.Permits -= taken;
             left -= taken;
+        }
+
+        while (entries.Length > 1 && entries[^1].Permits == 0)
+        {
+            entries = entries[..^1];
+            First = entries[^1].At;
         }
 
         // A reservation that has come back is no longer the latest use.

@@ -35,6 +35,9 @@ internal abstract record UndoOp : IBucketOp<bool>
     /// <summary>Takes back a refund to a limit that refills, which may have had room for only some of the permits.</summary>
     public sealed record OfRefund(Guid Id, long Returned, long ReturnedToResting) : UndoOp
     {
+        /// <summary>The instant at which the permits were used, in ticks.</summary>
+        public required long GrantedAt { get; init; }
+
         /// <summary>
         /// The state before and after the refund, if a charge of whole permits may not restore it. A window may count use beyond a lowered limit,
         /// and a bucket that became full lacked a fraction of a permit.

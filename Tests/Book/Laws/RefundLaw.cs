@@ -32,7 +32,7 @@ internal static class RefundLaw
         var shown = before.Quota.Rule!.Limit;
         var gain = after.Quota.Remaining - before.Quota.Remaining;
         var most = MayCount(grant, before.Quota) || (run.MayScaleUse && IsRefilled(grant.Payer)) ? claimed : 0;
-        var least = run.MayDropUse ? 0 : Math.Min(most, VisibleUse(grant, before.Quota));
+        var least = run.MayDropUse ? 0 : Math.Clamp(most - RefilledBeforeWindow(run, grant), 0, VisibleUse(grant, before.Quota));
 
         // The level is seen through a change of the plan, which scales under proportional, and keeps a full bucket full.
         var isConverted = most > 0 && (run.MayScaleUse || after.Quota.Remaining == after.Quota.Limit);
@@ -49,6 +49,24 @@ internal static class RefundLaw
         var isOfEarlierPeriod = quota.Rule!.Limit is FixedWindowSpec { Calendar: not null } window
             && grant.Decision.At < PeriodLaw.StartOf(window, grant.Subscriber, quota.At);
         return IsRefilled(grant.Payer) && !isOfEarlierPeriod;
+    }
+
+    /// <summary>
+    /// Returns what a level had refilled when a window took its use over. That part is back already, and <see cref="PeriodLaw"/> forbids
+    /// the window to pay it from its own grants.
+    /// </summary>
+    private static long RefilledBeforeWindow(HistoryRun run, GrantedRequest grant)
+    {
+        var byWindow = run.Grants
+            .Where(later => later.Subscriber.Key == grant.Subscriber.Key && later.Decision.At > grant.Decision.At)
+            .FirstOrDefault(later => later.Payer is FixedWindowSpec or SlidingLogSpec or SlidingWindowSpec);
+        if (byWindow is null || grant.Payer is not (TokenBucketSpec or GcraSpec))
+        {
+            return 0;
+        }
+
+        var elapsed = byWindow.Decision.At - grant.Decision.At;
+        return (long)Math.Ceiling((double)grant.Decision.Limit * elapsed.Ticks / grant.Payer.RefillTicks);
     }
 
     /// <summary>Returns the use that a refund must lower. An exhausted quota may count more than it shows.</summary>

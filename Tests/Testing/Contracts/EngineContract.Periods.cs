@@ -164,6 +164,49 @@ public abstract partial class EngineContract
         Assert.False(refund.IsReturned);
     }
 
+    [Theory]
+    [InlineData(1, "pro")]
+    [InlineData(2, "pro")]
+    [InlineData(1, null)]
+    [InlineData(2, null)]
+    public async Task Month_ThatTookOverAPartOfRequests_KeepsItsOwnUseAtTheirRefunds(int count, string? lastPlan)
+    {
+        var rule = LimitBy.TokenBucket("api", 600, "600/m", "user") with { Plans = new("plan", [new("pro", ThousandAMonth)]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        var paid = new List<Decision>();
+        for (var i = 0; i < count; i++)
+        {
+            paid.Add(await engine.Throttle.AcquireAsync(new ThrottleRequest(CallerOf(null)) { Cost = 600 / count, Id = new($"job-{i}") }));
+        }
+
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(40));
+        Assert.Equal(300, (await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 500)).Remaining);
+        await engine.Throttle.AcquireAsync(CallerOf(lastPlan));
+
+        foreach (var decision in paid)
+        {
+            await engine.Throttle.ReturnAsync(decision);
+        }
+
+        Assert.Equal(498, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
+    }
+
+    [Fact]
+    public async Task Month_ThatPaidOnlyTheExcessOfAHold_GetsOnlyThatBack()
+    {
+        var rule = LimitBy.TokenBucket("api", 600, "600/m", "user") with { Plans = new("plan", [new("pro", ThousandAMonth)]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        var request = new ThrottleRequest(CallerOf(null)) { Cost = 400, Id = new("job") };
+        var hold = await engine.Throttle.HoldAsync(request);
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(2));
+        await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 500);
+        await hold.SettleAsync(450);
+
+        await engine.Throttle.ReturnAsync(request with { Cost = 450, Id = new("job") { IsOfRefund = true } }, hold.Decision.At);
+
+        Assert.Equal(499, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
+    }
+
     [Fact]
     public async Task Month_ThatAGiftHasFilledMeanwhile_TakesItsOwnRequestBack()
     {
