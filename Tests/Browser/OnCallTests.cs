@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using static Microsoft.Playwright.Assertions;
 using static Throttle.Tests.Browser.ActionTests;
 
@@ -24,6 +25,8 @@ public sealed class OnCallTests(Chromium chromium) : BrowserTest(chromium)
           - { id: prepaid, key: [payer], limit: { algorithm: credits, max: 10000000, initial: 20, debt: 50 } }
           - { id: mail, key: [box], limit: { algorithm: queue, capacity: 9, drain: 1/h }, deliver: { url: "http://127.0.0.1:PORT/", attempts: 1 } }
         """;
+
+    private static readonly KeyOverride Block = new("api", "Acme", new BlockSpec(), new("anna"));
 
     [BrowserFact]
     public async Task Key_IsExplainedUnderAnotherPlanAndGetsAStoredOne()
@@ -48,6 +51,78 @@ public sealed class OnCallTests(Chromium chromium) : BrowserTest(chromium)
         await Expect(page.GetByText("pro (stored)")).ToBeVisibleAsync();
         await ConsoleServer.ShowAsync(page, "Overrides");
         await Expect(page.Locator("tbody tr")).ToContainTextAsync(["plan pro"]);
+    }
+
+    [BrowserTheory]
+    [InlineData(null)]
+    [InlineData("default")]
+    public async Task Remove_OfAnOverrideThatHasEnded_KeepsThePlanBeneath(string? trial)
+    {
+        await using var server = await StartAsync();
+        var rules = server.Services.GetRequiredService<IRules>();
+        var top = trial is null ? Block : KeyOverride.OfPlan("api", "Acme", trial, Block.Note, TimeProvider.System.GetUtcNow().AddDays(1));
+        await rules.SetOverrideAsync(KeyOverride.OfPlan("api", "Acme", "pro", Block.Note));
+        await rules.SetOverrideAsync(top);
+        var page = await EnterAsync(server);
+        await ConsoleServer.ShowAsync(page, "Overrides");
+        await PressAsync(page, "Remove…");
+        await page.GetByLabel("Reason").FillAsync("They stopped.");
+        await rules.RemoveOverrideAsync("api", "Acme");
+
+        await PressAsync(page, "Remove");
+
+        await Expect(page.Locator("dialog button:disabled")).ToHaveCountAsync(0);
+        Assert.Contains("\"plan\":\"pro\"", await server.GetAsync("/v1/overrides"), StringComparison.Ordinal);
+        await Expect(page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Alert)).ToContainTextAsync("now has plan pro");
+        await ScreenTests.CheckAsync(page, "remove-ended");
+
+        await page.ReloadAsync();
+        await ChangeAsync(page, "Remove…", "Remove", "They have left.");
+        await Expect(page.GetByText("No key has a limit of its own.")).ToBeVisibleAsync();
+    }
+
+    [BrowserFact]
+    public async Task SetPlan_UnderABlock_WarnsThatTheBlockStays()
+    {
+        await using var server = await StartAsync();
+        await server.Services.GetRequiredService<IRules>().SetOverrideAsync(Block);
+        var page = await EnterAsync(server);
+        await GoAsync(server, page, "keys/api/Acme");
+
+        await PressAsync(page, "Set plan…");
+
+        await Expect(page.Locator("dialog .warn")).ToContainTextAsync("The plan applies after it.");
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Combobox).SelectOptionAsync("pro");
+        await page.GetByLabel("Reason").FillAsync("They have paid.");
+        await ScreenTests.CheckAsync(page, "set-plan-blocked");
+        await PressAsync(page, "Set");
+        await Expect(page.GetByText("then plan pro").First).ToBeVisibleAsync();
+        Assert.Equal(1, await server.AskAsync("""{"customer":"Acme"}""", 1));
+        await ChangeAsync(page, "Remove the other limit", "Remove", "They stopped.");
+        await Expect(page.GetByText("pro (stored)")).ToBeVisibleAsync();
+    }
+
+    [BrowserFact]
+    public async Task GiveBack_UnderAnOverflow_WarnsThatTheTargetGetsNothing()
+    {
+        await using var server = await ConsoleServer.StartAsync(silos: 0, """
+            version: 1
+            rules:
+              - { id: daily, key: [customer], limit: { algorithm: sliding-log, limit: 2, window: 1d }, overflow: prepaid }
+              - { id: prepaid, key: [customer], limit: { algorithm: credits, max: 100, initial: 20 } }
+            """);
+        await server.AskAsync("""{"customer":"Acme"}""", 3);
+        var page = await EnterAsync(server);
+        await GoAsync(server, page, "keys/daily/Acme");
+
+        await PressAsync(page, "Give back…");
+
+        await Expect(page.Locator("dialog .warn")).ToContainTextAsync("The permits go to daily. If its overflow prepaid paid");
+        await page.GetByLabel("Reason").FillAsync("Our fault.");
+        await ScreenTests.CheckAsync(page, "give-back-overflow");
+        await PressAsync(page, "Give back");
+        await Expect(page.GetByText("1 of 2", new() { Exact = true })).ToBeVisibleAsync();
+        Assert.Contains("\"remaining\":19", await server.GetAsync("/v1/buckets/prepaid/Acme"), StringComparison.Ordinal);
     }
 
     [BrowserFact]

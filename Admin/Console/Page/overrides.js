@@ -39,7 +39,16 @@ export const removeOverride = ({ rule, key, limit, plan, then }) => ask(
   [h('p', null, `Its limit (${overrideText({ limit, plan })}) ends. `,
     then ? `Its stored plan ${then[0].plan} applies again.` : `The next matching override applies, or else the rule ${rule}.`),
     field('reason', 'Reason')],
-  (/** @type {Values} */ { reason }) => send('DELETE', `v1/overrides/${encodeURIComponent(rule)}`, { key, reason }));
+  async (/** @type {Values} */ { reason }) => {
+    const path = `v1/overrides/${encodeURIComponent(rule)}`;
+    // If the shown override has ended, the removal would take the stored plan beneath it.
+    /** @type {Override | null} */
+    const present = await get(path, { key }).catch(error => error.status === 404 ? null : Promise.reject(error));
+    if (present?.key === key && present.plan !== plan) {
+      throw new Error(`Nothing was removed: this override has ended or changed. The key now has ${listedText(present)}. Reload the page.`);
+    }
+    return send('DELETE', path, { key, reason });
+  });
 
 /**
  * @param {Override[]} list
