@@ -127,6 +127,21 @@ internal sealed class NodeClient : IDisposable
     public Task<string> GetOverridesAsync(string? rule, long limit, CancellationToken cancellationToken) =>
         GetAsync("v1/overrides", "overrides", cancellationToken, ("limit", $"{limit}"), ("rule", rule));
 
+    /// <summary>Gets the override of a key, or else that of the longest pattern that fits.</summary>
+    /// <returns>The answer as the node wrote it; null if there is no such override.</returns>
+    public async Task<string?> FindOverrideAsync(string rule, string key, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(_server, PathOf(rule, key)));
+        using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+        var body = await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false);
+        return response.StatusCode switch
+        {
+            HttpStatusCode.OK => body,
+            HttpStatusCode.NotFound => null,
+            _ => throw Failure(response, body),
+        };
+    }
+
     /// <summary>Sets the limit of a key or a pattern.</summary>
     /// <param name="rule">The rule.</param>
     /// <param name="key">The key or the pattern.</param>

@@ -19,6 +19,9 @@ internal sealed record NodeOverride(
     [JsonIgnore]
     public string Limit => OwnLimit + string.Concat((Then ?? []).Select(plan => $", then {plan}"));
 
+    [JsonIgnore]
+    public bool HasStoredPlan => Plan is not null || Then is { Count: > 0 };
+
     private string OwnLimit
     {
         get
@@ -32,5 +35,12 @@ internal sealed record NodeOverride(
             var text = string.Join(", ", numbers.Select(number => $"{number.Name} {number.Value.GetRawText().Trim('"')}"));
             return text.Length == 0 ? algorithm : $"{algorithm}: {text}";
         }
+    }
+
+    /// <summary>Describes the override and each plan beneath it. A plan shows its end, so that it can be stored again.</summary>
+    public string[] Layers()
+    {
+        var top = Plan is null ? OwnLimit : new NodeKeptPlan(Plan, Until).ToString();
+        return [top, .. (Then ?? []).Select(plan => plan.ToString())];
     }
 }

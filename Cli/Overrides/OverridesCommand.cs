@@ -97,10 +97,8 @@ internal static class OverridesCommand
         command.SetAction(async (result, cancellationToken) =>
         {
             using var node = server.Connect(result);
-            var isRemoved = await node.RemoveOverrideAsync(
-                result.GetRequiredValue(rule), result.GetRequiredValue(key), result.GetValue(reason), cancellationToken).ConfigureAwait(false);
-            terminal.Output.WriteLine(isRemoved ? "The override is removed." : "There was no such override.");
-            return isRemoved ? ExitCodes.Success : ExitCodes.No;
+            var removal = new OverrideRemoval(terminal, node, result.GetRequiredValue(rule), result.GetRequiredValue(key));
+            return await removal.RunAsync(result.GetValue(reason), cancellationToken).ConfigureAwait(false);
         });
         return command;
     }
