@@ -42,6 +42,7 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher, 
             }
             else if (chain.KnownParts() is [_, ..] known)
             {
+                CheckSharedPayer(chain, chains);
                 parts.AddRange(known);
             }
             else if (FindStated(request.Id?.PaidBy, chain, chains, matched) is { HasPassedOn: false } stated)
@@ -123,6 +124,22 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher, 
         return chain.First.IsPayer && target is { IsPayer: true, Trace.Excess: 0 };
     }
 
+    /// <summary>A balance remembers a request longer than a quota does, but it does not know which rules it has paid for.</summary>
+    private static void CheckSharedPayer(RefundChain chain, List<RefundChain> chains)
+    {
+        if (!chain.MayHideAnotherPayer())
+        {
+            return;
+        }
+
+        var payer = chain.FindPayer()!.RuleId;
+        var sharing = chains.FindAll(one => one.Head.Call.Rule.Mode == RuleMode.Enforce && one.FindPayer()?.RuleId == payer);
+        if (sharing.Count > 1 && sharing.Contains(chain))
+        {
+            throw SharedInDoubt(payer);
+        }
+    }
+
     /// <summary>Returns the link that the caller names as the payer; null if it names none of this chain.</summary>
     private static RefundLink? FindStated(string? paidBy, RefundChain chain, List<RefundChain> chains, List<RefundPart> matched)
     {
@@ -135,7 +152,7 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher, 
         var sharing = chains.Count(one => one.FindTarget(paidBy) is not null);
         if (sharing > 1 && chain.FindTarget(paidBy) is not null)
         {
-            throw new ArgumentException($"Several rules overflow into '{paidBy}', and some may have paid themselves. {OneRefundEach}");
+            throw SharedInDoubt(paidBy);
         }
 
         return chain.FindTarget(paidBy);
@@ -232,6 +249,9 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher, 
 
         return chain.Head;
     }
+
+    private static ArgumentException SharedInDoubt(string? target) =>
+        new($"Several rules overflow into '{target}', and some may have paid themselves. {OneRefundEach}");
 
     private static ArgumentException InDoubt(ThrottleRequest request, RefundChain chain, BucketCall target)
     {

@@ -19,11 +19,20 @@ internal sealed class RefundChain(RefundPart head, List<RefundLink> links)
 
     public RefundLink? FindTarget(string? ruleId) => Targets.FirstOrDefault(target => target.RuleId == ruleId);
 
-    /// <summary>Returns the parts of the buckets that know the request or its refund; empty if none does.</summary>
+    /// <summary>Returns the bucket that remembers that it has paid; null if there is none.</summary>
     /// <remarks>An id can be used again, so a bucket that still counts the request goes before one that has ended it.</remarks>
+    public RefundLink? FindPayer() =>
+        links.Find(one => one.Trace.IsGranted) ?? links.Find(one => one.Trace.State == RequestState.Expired);
+
+    /// <summary>Whether the payer still awaits the refund of a request so old that a rule before it may have forgotten it.</summary>
+    public bool MayHideAnotherPayer() =>
+        FindPayer() is { Trace: { State: RequestState.Expired, HasReceipt: false } } payer
+        && links.TakeWhile(one => one != payer).Any(one => !one.HasPassedOn);
+
+    /// <summary>Returns the parts of the buckets that know the request or its refund; empty if none does.</summary>
     public List<RefundPart> KnownParts()
     {
-        var payer = links.Find(one => one.Trace.IsGranted) ?? links.Find(one => one.Trace.State == RequestState.Expired);
+        var payer = FindPayer();
 
         // A refund may have reached the payer, and failed at the rule that has the excess.
         payer ??= links.Exists(one => one.Trace.Excess > 0) ? links.Find(one => one.Trace.State is not null) : null;

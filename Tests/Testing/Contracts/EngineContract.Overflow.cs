@@ -10,6 +10,7 @@ public abstract partial class EngineContract
 {
     private static readonly Rule Allowance = LimitBy.SlidingLog("api", 10, "2m", "user") with { Overflow = "wallet" };
     private static readonly Rule LongAllowance = LimitBy.SlidingLog("api", 10, "1d", "user") with { Overflow = "wallet" };
+    private static readonly Rule SmallAllowance = LimitBy.SlidingLog("day", 5, "1d", "user") with { Overflow = "wallet" };
     private static readonly Rule TopUp = LimitBy.Credits("wallet", 1000, 100, "user") with { Cost = new(2) };
 
     [Theory]
@@ -122,8 +123,7 @@ public abstract partial class EngineContract
     [InlineData(7, 11)]
     public async Task Overflow_OfTwoRulesIntoOne_PaysOnce(long held, long used)
     {
-        var day = LimitBy.SlidingLog("day", 5, "1d", "user") with { Overflow = "wallet" };
-        await using var engine = await StartAsync(Allowance, day, TopUp);
+        await using var engine = await StartAsync(Allowance, SmallAllowance, TopUp);
 
         var decision = await engine.Throttle.AcquireAsync(Spend(held, "job"));
         await engine.Throttle.SettleAsync(decision.Hold!, used);
@@ -433,8 +433,7 @@ public abstract partial class EngineContract
     [Fact]
     public async Task Overflow_LateRefundToASharedTarget_IsRefused()
     {
-        var day = LimitBy.SlidingLog("day", 5, "1d", "user") with { Overflow = "wallet" };
-        await using var engine = await StartEarlierAsync(LongAllowance, day, TopUp);
+        await using var engine = await StartEarlierAsync(LongAllowance, SmallAllowance, TopUp);
         var paid = await engine.Throttle.AcquireAsync(Spend(7, "job"));
         await engine.Throttle.AcquireAsync(Spend(2, "small"));
         await engine.AdvanceAsync(TimeSpan.FromHours(2));
@@ -444,6 +443,54 @@ public abstract partial class EngineContract
         await engine.Throttle.ReturnAsync(RefundOf(2, "small", "day"), paid.At);
 
         Assert.Equal("3 5 86", await LevelsOfAsync(engine, "api", "day", "wallet"));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("wallet")]
+    public async Task Overflow_RefundThatOnlyASharedTargetKnows_NeedsOneRefundEach(string? paidBy)
+    {
+        await using var engine = await StartEarlierAsync(LongAllowance, SmallAllowance, TopUp);
+        var paid = await engine.Throttle.AcquireAsync(Spend(7, "job"));
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(10));
+
+        var error = await Record.ExceptionAsync(async () => await engine.Throttle.ReturnAsync(RefundOf(7, "job", paidBy), paid.At));
+
+        Assert.Equal("3 5 86", await LevelsOfAsync(engine, "api", "day", "wallet"));
+        Assert.IsAssignableFrom<ArgumentException>(error);
+        await engine.Throttle.ReturnAsync(RefundOf(7, "first", "api") with { Rule = "api" }, paid.At);
+        await engine.Throttle.ReturnAsync(RefundOf(7, "second", "wallet") with { Rule = "wallet" }, paid.At);
+        Assert.Equal("10 5 100", await LevelsOfAsync(engine, "api", "day", "wallet"));
+    }
+
+    [Theory]
+    [InlineData(7, 7, "10 5 100")]
+    [InlineData(7, 3, "6 5 92")]
+    [InlineData(11, 11, "10 5 100")]
+    [InlineData(11, 3, "10 5 84")]
+    public async Task Overflow_RefundToASharedTargetRepeatedLate_CountsOnce(long cost, long refund, string levels)
+    {
+        await using var engine = await StartEarlierAsync(LongAllowance, SmallAllowance, TopUp);
+        var paid = await engine.Throttle.AcquireAsync(Spend(cost, "job"));
+        await engine.Throttle.ReturnAsync(RefundOf(refund, "job"), paid.At);
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(10));
+
+        var again = await engine.Throttle.ReturnAsync(RefundOf(refund, "job"), paid.At);
+
+        Assert.True(again.IsRepeated);
+        Assert.Equal(levels, await LevelsOfAsync(engine, "api", "day", "wallet"));
+    }
+
+    [Fact]
+    public async Task Overflow_LateRefundToATargetSharedWithAShadowRule_Pays()
+    {
+        await using var engine = await StartEarlierAsync(LongAllowance with { Mode = RuleMode.Shadow }, SmallAllowance, TopUp);
+        var paid = await engine.Throttle.AcquireAsync(Spend(7, "job"));
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(10));
+
+        await engine.Throttle.ReturnAsync(RefundOf(7, "job"), paid.At);
+
+        Assert.Equal(100, await WalletAsync(engine.Throttle));
     }
 
     [Fact]
