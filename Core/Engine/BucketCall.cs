@@ -47,8 +47,12 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
     /// <summary>Returns a call without permits to the same key's real bucket under another rule, which may be removed.</summary>
     internal BucketCall ToBucketOf(string bucketsId)
     {
-        var index = Set.IndexOfBuckets(bucketsId);
-        return index < 0 ? ToResting(Set, LimitBy.Unlimited(bucketsId), Key) : new BucketCall(Set, index, Key, 0).By(null);
+        if (PlacedRule.Find(Set, bucketsId) is not { } placed)
+        {
+            return ToResting(Set, LimitBy.Unlimited(bucketsId), Key);
+        }
+
+        return new BucketCall(Set, placed.Index, Key, 0).By(null);
     }
 
     /// <summary>Returns a call that can only give back or settle earlier permits; see <see cref="IsToResting"/>.</summary>

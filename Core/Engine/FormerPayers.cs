@@ -70,9 +70,7 @@ internal sealed class FormerPayers(IBuckets buckets, RequestMatcher matcher, Mon
 
         var find = new FindRequestOp(all.Once!.Request.Id);
         var note = (await buckets.RunAsync(head.ToBucket(), find, cancellationToken).ConfigureAwait(false)).Value;
-
-        // An edit is dated a few ticks after its instant.
-        var targetsThen = head.Set.TargetsSince(head.Rule, note.PassedOnAt + TimeSpan.TicksPerMillisecond);
+        var targetsThen = head.Set.TargetsSince(head.Rule, note.PassedOnAt + ChangeClock.SameInstantTicks);
         return note.PassedOn != default && (targetsThen.Contains(target) || (isAmbiguous && !head.MayOverflow));
     }
 

@@ -193,8 +193,8 @@ internal sealed class OverflowRefunds(IBuckets buckets, RequestMatcher matcher, 
     {
         var since = first.HasPassedOn ? first.Trace.PassedOnAt : EarliestOf(request, heads[0].Op);
 
-        // An edit is dated a few ticks after its instant. Only a refund that names a request may concern the time before.
-        since += NamesRequest(request) ? 0 : TimeSpan.TicksPerMillisecond;
+        // Only a refund that names a request may concern the time before an edit of the same instant.
+        since += NamesRequest(request) ? 0 : ChangeClock.SameInstantTicks;
         if (first.Call.Set.TargetsSince(first.Call.Rule, since).Contains(target.Call.Rule.BucketsId))
         {
             return true;

@@ -49,9 +49,10 @@ internal sealed class Overflows(
     public bool MayHaveFormerPayer(BucketRequests all) => all.Once is not null && _former.MayExist(all.Calls);
 
     /// <returns>Null if the request must be asked again. No permits were taken then.</returns>
-    public async ValueTask<Decision?> AcquireAsync(ThrottleRequest request, BucketRequests all, CancellationToken cancellationToken)
+    public async ValueTask<Decision?> AcquireAsync(
+        ThrottleRequest request, BucketRequests all, bool mayHaveFormerPayer, CancellationToken cancellationToken)
     {
-        var former = MayHaveFormerPayer(all) ? await _former.FindAsync(request, all, cancellationToken).ConfigureAwait(false) : null;
+        var former = mayHaveFormerPayer ? await _former.FindAsync(request, all, cancellationToken).ConfigureAwait(false) : null;
         var chains = new OverflowChains(buckets, clock, all, call => matcher.OverflowOf(call, request), former);
         BucketRequests shown = null!;
         var answering = Array.Exists(all.Calls, ShadowRules.IsShadow) ? shadows.AnswerAsync(all, AnswerAsync).AsTask() : AnswerAsync(all);

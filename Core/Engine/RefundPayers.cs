@@ -8,9 +8,6 @@ namespace Throttle.Core.Engine;
 /// <summary>Tells by the history of a key's limits which of them has paid for a request that its bucket does not know.</summary>
 internal sealed class RefundPayers(ThrottleRequest request, BucketCall call, KeyOverrides overrides, long now)
 {
-    // Changes in one instant are dated a few ticks apart, so their order with a request is unknown.
-    private const long SameInstantTicks = TimeSpan.TicksPerMillisecond;
-
     private readonly PlacedRule _rule = new(call.Set, call.Index);
 
     /// <summary>Returns the payer of a refund.</summary>
@@ -63,7 +60,8 @@ internal sealed class RefundPayers(ThrottleRequest request, BucketCall call, Key
     };
 
     /// <summary>Whether a change may have come before an instant despite a later date, as after the clock was set back.</summary>
-    private bool MayPrecede(long change, long at) => change > at && (change - at < SameInstantTicks || change - now >= SameInstantTicks);
+    private bool MayPrecede(long change, long at) =>
+        change > at && (change - at < ChangeClock.SameInstantTicks || change - now >= ChangeClock.SameInstantTicks);
 
     private LimiterSpec LimitAt(long instant, string? caller) => LimitHistory.LimitAt(_rule, call.Key, caller, overrides, instant);
 

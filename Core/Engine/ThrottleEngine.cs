@@ -192,9 +192,10 @@ public sealed partial class ThrottleEngine : IThrottle
             Once = request.Id is null ? null : new(_buckets, RequestNote.Of(request)),
         };
         Decision? decision;
-        if (Overflows.AreNeeded(calls) || _overflows.MayHaveFormerPayer(all))
+        var mayHaveFormerPayer = _overflows.MayHaveFormerPayer(all);
+        if (mayHaveFormerPayer || Overflows.AreNeeded(calls))
         {
-            decision = await _overflows.AcquireAsync(request, all, cancellationToken).ConfigureAwait(false);
+            decision = await _overflows.AcquireAsync(request, all, mayHaveFormerPayer, cancellationToken).ConfigureAwait(false);
         }
         else
         {

@@ -8,6 +8,9 @@ internal sealed class ChangeClock(MonotonicClock clock)
     /// <summary>The date of a change that was made before there were buckets, or by an earlier release.</summary>
     public const long Unknown = 1;
 
+    /// <summary>A change is dated up to this long after its instant. Within that margin, its order with a request is unknown.</summary>
+    public const long SameInstantTicks = TimeSpan.TicksPerMillisecond;
+
     private readonly Lock _gate = new();
     private long _last;
 
@@ -15,7 +18,7 @@ internal sealed class ChangeClock(MonotonicClock clock)
     public long Now => clock.Now;
 
     /// <summary>Returns the instant at which a change counts, without the ticks that only keep the order.</summary>
-    public static long InstantOf(long date) => date - (date % TimeSpan.TicksPerMillisecond);
+    public static long InstantOf(long date) => date - (date % SameInstantTicks);
 
     public long Next()
     {
