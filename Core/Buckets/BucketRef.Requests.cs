@@ -350,9 +350,10 @@ public ref partial struct BucketRef<TState>
             return ReturnToBalance(unused, isProven: true);
         }
 
-        // Only the window that granted a request is sure to count all of it.
+        // A window may have taken over only what was left of a request under another limit.
         var isOfOpenWindow = request.IsOfWindow && Now < request.CountsUntil;
-        var usedLater = isOfOpenWindow || !HasLog ? 0 : _log.UsedAfter(unused.ValidAt);
+        var countsInWhole = !HasLog || (isOfOpenWindow && unused.ValidAt >= _log.FadedUntil);
+        var usedLater = countsInWhole ? 0 : _log.UsedAfter(unused.ValidAt);
 
         // The permits came from a window that has closed, and the key has had another limit since.
         if (Now >= request.CountsUntil && (HasLevel || _ledger?.Resting is not null))

@@ -57,6 +57,7 @@ internal static class LimitChange
         {
             // A window may have taken over only a part of a request, whose refund must not free later use.
             log.Split(now, UseCalendar.Of(limit));
+            log.FadedUntil = from is SlidingWindowSpec ? now : log.FadedUntil;
         }
 
         // The ids of a short limit end with its buckets.

@@ -68,10 +68,12 @@ internal static class Recount
     }
 
     /// <summary>Returns the part of a grant that a limit takes back. A window keeps counting the permits that were used later.</summary>
-    public static Grant StillCounted(in Grant grant, LimiterSpec limit, long used, long usedLater) =>
-        usedLater > 0 && IsWindow(limit) && KeyLimit.IsQuota(limit)
-            ? grant with { Permits = Math.Clamp(used - usedLater, 0, grant.Permits) }
-            : grant;
+    public static Grant StillCounted(in Grant grant, LimiterSpec limit, long used, long usedLater)
+    {
+        // The use of a sliding window is weighted, and so is a refund.
+        var isComparable = limit is SlidingWindowSpec ? usedLater == UseLog.All : usedLater > 0 && IsWindow(limit);
+        return isComparable && KeyLimit.IsQuota(limit) ? grant with { Permits = Math.Clamp(used - usedLater, 0, grant.Permits) } : grant;
+    }
 
     /// <summary>Scales use so that a bucket keeps its proportion under another limit.</summary>
     public static List<LogEntry> InProportion(List<LogEntry> use, Bucket bucket, LimiterSpec to, long now)

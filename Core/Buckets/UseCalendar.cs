@@ -28,7 +28,7 @@ internal sealed class UseCalendar
         return All.GetOrAdd(zone, static zone => new(TimeZoneInfo.FindSystemTimeZoneById(zone)));
     }
 
-    /// <summary>Returns the instants at which a calendar period that contains a given one can have started, that of its hour first.</summary>
+    /// <summary>Returns the instants at which a running calendar period can have started, that of the hour first.</summary>
     public ReadOnlySpan<long> StartsAt(long now)
     {
         var hour = _hours.At(now).Start;

@@ -35,6 +35,9 @@ internal struct UseLog
     /// <summary>No permit from before this instant still counts; 0 if that is not known.</summary>
     public long First { get; set; }
 
+    /// <summary>The instant at which the key left a sliding window, which counts older requests only in part; 0 if it has not.</summary>
+    public long FadedUntil { get; set; }
+
     /// <summary>The second of the latest use, in ticks.</summary>
     public long Last { get; private set; }
 
@@ -53,11 +56,12 @@ internal struct UseLog
         decision.Remaining + decision.Grant.Permits == decision.Limit && decision is { Grant.Permits: > 0, DelayTicks: 0 };
 
     /// <returns>Null if the log is empty.</returns>
-    public readonly byte[]? Save() => IsEmpty ? null : UseLogFormat.Write(First, Last, _newest, _earlier);
+    public readonly byte[]? Save() => IsEmpty ? null : UseLogFormat.Write(this, _newest, _earlier);
 
     /// <summary>Whether two logs have the same content.</summary>
     public readonly bool IsSame(in UseLog other) =>
-        First == other.First && Last == other.Last && _newest == other._newest && _earlier.AsSpan().SequenceEqual(other._earlier);
+        First == other.First && FadedUntil == other.FadedUntil && Last == other.Last
+        && _newest == other._newest && _earlier.AsSpan().SequenceEqual(other._earlier);
 
     public void Add(in LimiterDecision decision, UseCalendar calendar)
     {
@@ -80,7 +84,7 @@ internal struct UseLog
         Last = Math.Max(Last, SecondOf(at));
         if (_newest.Permits == 0 && _earlier is null)
         {
-            this = Of(permits, at, First);
+            this = Of(permits, at, First) with { FadedUntil = FadedUntil };
         }
         else if (Contains(_newest, at))
         {

@@ -4,9 +4,9 @@ using static Throttle.Core.Buckets.UseLog;
 
 namespace Throttle.Core.Buckets;
 
-/// <summary>The saved form of a <see cref="UseLog"/>. Its numbers have seven bits in each byte, so an entry takes about three bytes.</summary>
+/// <summary>The saved form of a <see cref="UseLog"/>. Numbers have seven bits in each byte, so an entry takes about three.</summary>
 /// <remarks>
-/// The first instant and the last second come first, then the newest entry, the length of the others, and those. An entry has the quarters
+/// The three instants of the log come first, then the newest entry, the length of the others, and those. An entry has the quarters
 /// of an hour by which it precedes the one before, doubled, and its permits. If that first number is odd, ticks into the quarter follow it.
 /// </remarks>
 internal static class UseLogFormat
@@ -18,14 +18,15 @@ internal static class UseLogFormat
     private static readonly StateKind SixEntries = new(204, "use of a quota in six entries");
     private static readonly StateKind Kind = new(205, "use of a quota");
 
-    public static byte[] Write(long first, long last, LogEntry newest, ReadOnlySpan<byte> earlier)
+    public static byte[] Write(in UseLog log, LogEntry newest, ReadOnlySpan<byte> earlier)
     {
         // Each write of a quota comes here, so this allocates only the result.
-        Span<byte> head = stackalloc byte[(3 * NumberBytes) + EntryBytes];
+        Span<byte> head = stackalloc byte[(4 * NumberBytes) + EntryBytes];
         var rest = head;
-        WriteNumber(first, ref rest);
-        WriteNumber(last / TimeSpan.TicksPerSecond, ref rest);
-        WriteEntry(newest, last, ref rest);
+        WriteNumber(log.First, ref rest);
+        WriteNumber(log.FadedUntil, ref rest);
+        WriteNumber(log.Last / TimeSpan.TicksPerSecond, ref rest);
+        WriteEntry(newest, log.Last, ref rest);
         WriteNumber(earlier.Length, ref rest);
         return [Kind.Number, .. head[..^rest.Length], .. earlier];
     }
@@ -41,12 +42,13 @@ internal static class UseLogFormat
 
         saved = saved[1..];
         var first = ReadNumber(ref saved, Ticks.MaxInstant);
+        var fadedUntil = ReadNumber(ref saved, Ticks.MaxInstant);
         var last = ReadNumber(ref saved, Ticks.MaxInstant / TimeSpan.TicksPerSecond) * TimeSpan.TicksPerSecond;
         var newest = ReadEntry(ref saved, last);
         var length = (int)ReadNumber(ref saved, Capacity * EntryBytes);
         var earlier = length <= saved.Length ? saved[..length] : throw Damaged();
         saved = saved[length..];
-        return new UseLog(first, last, Unpack(newest, earlier, stackalloc LogEntry[Capacity]));
+        return new UseLog(first, last, Unpack(newest, earlier, stackalloc LogEntry[Capacity])) { FadedUntil = fadedUntil };
     }
 
     /// <summary>Returns the entries after the first one, without those that are empty; null if none is left.</summary>

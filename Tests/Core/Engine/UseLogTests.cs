@@ -125,7 +125,8 @@ public sealed class UseLogTests
 
     private static UseLog Read(ReadOnlySpan<byte> saved) => UseLogFormat.Read(ref saved)!.Value;
 
-    private static long UsedSince(long start, List<LogEntry> grants) => grants.Where(grant => grant.At >= start).Sum(grant => grant.Permits);
+    private static long UsedSince(long start, List<LogEntry> grants) =>
+        grants.Where(grant => grant.At >= start).Sum(grant => grant.Permits);
 
     /// <summary>Uses a bucket in bursts for the first 120 days of a year, and returns it after each grant.</summary>
     private static IEnumerable<(Bucket Bucket, List<LogEntry> Grants, long Now)> BusyKey(LimiterSpec limit)

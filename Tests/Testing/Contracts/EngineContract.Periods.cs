@@ -191,6 +191,22 @@ public abstract partial class EngineContract
         Assert.Equal(498, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Month_AfterASlidingWindowThatCountedHalfARequest_KeepsItsOwnUseAtTheRefund(int minutes)
+    {
+        var rule = LimitBy.SlidingWindow("api", 600, $"{minutes}m", "user") with { Plans = new("plan", [new("pro", ThousandAMonth)]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        var paid = await engine.Throttle.AcquireAsync(new ThrottleRequest(CallerOf(null)) { Cost = 600, Id = new("job") });
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(1.5 * minutes));
+        Assert.Equal(200, (await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 500)).Remaining);
+
+        await engine.Throttle.ReturnAsync(paid);
+
+        Assert.Equal(499, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
+    }
+
     [Fact]
     public async Task Month_ThatPaidOnlyTheExcessOfAHold_GetsOnlyThatBack()
     {
