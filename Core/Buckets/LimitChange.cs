@@ -41,7 +41,7 @@ internal static class LimitChange
         var resumable = resting is null ? null : FindResumable(resting, from, limit);
         var isNewCalendar = limit is FixedWindowSpec { Calendar: not null } && !Recount.HaveSameWindows(from, limit);
         var countsResting = isNewCalendar && resting is { HasQuotas: true };
-        var log = IsQuota(from) || resting is { HasQuotas: true } ? bucket.Log : LogOfShortLimit(bucket, now);
+        var log = LogAtChange(bucket, now);
         var change = new Change(limit, onChange, isStay, log, now);
         bucket = Convert(bucket, change, ref resting);
         if (resumable is not null)
@@ -51,13 +51,6 @@ internal static class LimitChange
         else if (countsResting)
         {
             Recount.FromResting(bucket, resting!, log, now);
-        }
-
-        if (ids is not null)
-        {
-            // A window may have taken over only a part of a request, whose refund must not free later use.
-            log.Split(now, UseCalendar.Of(limit));
-            log.FadedUntil = from is SlidingWindowSpec ? now : log.FadedUntil;
         }
 
         // The ids of a short limit end with its buckets.
@@ -79,6 +72,21 @@ internal static class LimitChange
             bucket.Run(new ResetOp(), now);
             bucket.Ledger = Ledger.Of(resting is null ? ids?.CopyReceipts() : ids, resting, pause: null);
         }
+    }
+
+    /// <summary>Returns the log that a bucket hands on to its next limit.</summary>
+    private static UseLog LogAtChange(Bucket bucket, long now)
+    {
+        var hasLog = IsQuota(bucket.Spec) || bucket.Resting is { HasQuotas: true };
+        var log = hasLog ? bucket.Log : LogOfShortLimit(bucket, now);
+        if (bucket.Ids is not null)
+        {
+            // A window may take over only a part of a request, whose refund must not free later use.
+            log.Split(now, UseCalendar.Of(bucket.Spec));
+            log.FadedUntil = bucket.Spec is SlidingWindowSpec ? now : log.FadedUntil;
+        }
+
+        return log;
     }
 
     /// <summary>A limit without a log has all its use from its latest period, or from longer ago if it has a debt.</summary>
