@@ -36,17 +36,7 @@ public abstract partial class Bucket
     internal abstract byte[]? SaveLog(long ahead, long now);
 
     /// <summary>Returns the bytes of <see cref="Save"/> with the <see cref="Log"/>. Version 0.3.0 cannot restore them.</summary>
-    internal byte[] Pack()
-    {
-        var log = Log;
-        if (Ids is null)
-        {
-            // Only known requests are compared with the start.
-            log.First = 0;
-        }
-
-        return BucketFormat.WithLog(Save(), log.IsSame(GuessLog()) ? null : log.Save());
-    }
+    internal byte[] Pack() => BucketFormat.WithLog(Save(), Log.Save());
 
     /// <summary>Returns the log for a state that was saved without one: all its use counts as of its latest instant.</summary>
     internal abstract UseLog GuessLog();

@@ -148,7 +148,7 @@ public ref partial struct BucketRef<TState>
     private readonly bool? IsOfBalance(RefundOp op) => op.Payer switch
     {
         RefundPayer.Balance => true,
-        RefundPayer.Quota or RefundPayer.ClosedWindow => false,
+        RefundPayer.Quota or RefundPayer.ClosedWindow or RefundPayer.Level => false,
         RefundPayer.LastPlan when Context.Plan is { HasBuckets: true } plan => plan is CreditsSpec,
 
         // Clients of earlier releases name only the plan.
@@ -209,19 +209,24 @@ public ref partial struct BucketRef<TState>
 
     private RefundResult GiveBack(RefundOp op, RequestEntry? request)
     {
-        if (request is null && op.Payer == RefundPayer.ClosedWindow)
-        {
-            return new(OnceOutcome.New, ReturnOfClosedWindow(op.Grant, usedLater: 0));
-        }
-
         if (request is null)
         {
-            var isReturned = IsOfBalance(op) is { } isOfBalance ? Return(op.Grant, isOfBalance) : Return(op.Grant);
-            return new(OnceOutcome.New, isReturned);
+            return new(OnceOutcome.New, GiveBackUnknown(op));
         }
 
         var returned = request.Cost - Apply(request, RequestEvent.Refund, op.AtMost ?? op.Grant.Permits, op.Call).Cost;
         return new(OnceOutcome.New, returned > 0, returned);
+    }
+
+    private bool GiveBackUnknown(RefundOp op)
+    {
+        var bound = HasLog ? RefundBound.Of(op, _log) : default;
+        if (op.Payer == RefundPayer.ClosedWindow)
+        {
+            return ReturnOfClosedWindow(op.Grant, bound);
+        }
+
+        return IsOfBalance(op) is { } isOfBalance ? Return(op.Grant, isOfBalance, bound) : Return(op.Grant);
     }
 
     /// <summary>Returns the balance, or the permits that the present limit has left.</summary>

@@ -350,15 +350,12 @@ public ref partial struct BucketRef<TState>
             return ReturnToBalance(unused, isProven: true);
         }
 
-        // A window may have taken over only what was left of a request under another limit.
-        var isOfOpenWindow = request.IsOfWindow && Now < request.CountsUntil;
-        var countsInWhole = !HasLog || (isOfOpenWindow && unused.ValidAt >= _log.FadedUntil);
-        var usedLater = countsInWhole ? 0 : _log.UsedAfter(unused.ValidAt);
+        var bound = HasLog ? RefundBound.Of(request, _log, Now) : default;
 
         // The permits came from a window that has closed, and the key has had another limit since.
         if (Now >= request.CountsUntil && (HasLevel || _ledger?.Resting is not null))
         {
-            return ReturnOfClosedWindow(unused, usedLater);
+            return ReturnOfClosedWindow(unused, bound);
         }
 
         // A reservation is returned as a whole, so that waiting callers move up. A level may owe permits to others, which must not stop the refund.
@@ -367,10 +364,9 @@ public ref partial struct BucketRef<TState>
             return Return(unused, isOfBalance: false);
         }
 
-        var counted = Recount.StillCounted(unused, _shared.Spec, Used, usedLater);
-        var isReturned = !IsBalance && counted.Permits > 0
-            && (TryCharge(-counted.Permits) || ReturnToLimiter(counted) || (Now < request.CountsUntil && ReturnTakenOver(counted)));
-        return ReturnBeside(unused, isReturned, usedLater);
+        var counted = bound.Fit(unused, _shared.Spec, Used, Now);
+        var isReturned = !IsBalance && counted.Permits > 0 && (TryCharge(-counted.Permits) || ReturnToLimiter(counted));
+        return ReturnBeside(unused, isReturned, bound);
     }
 
     /// <summary>Charges what a request cost beyond its estimate. If the request's window is over, the present one pays.</summary>

@@ -95,10 +95,10 @@ public ref partial struct BucketRef<TState>
     public bool Return(in Grant grant) => IsBalance || CountsUse ? Return(grant, IsBalance) : ReturnToLimiter(grant);
 
     /// <summary>Returns a grant to the balance, or to the other limits of the key, whether they rest or not.</summary>
-    internal bool Return(in Grant grant, bool isOfBalance) =>
+    internal bool Return(in Grant grant, bool isOfBalance, in RefundBound bound = default) =>
         grant.LeaseId != default ? ReturnToLimiter(grant)
         : isOfBalance ? ReturnToBalance(grant, isProven: false)
-        : ReturnBeside(grant, isReturned: !IsBalance && ReturnToLimiter(grant));
+        : ReturnBeside(grant, isReturned: !IsBalance && ReturnCounted(grant, bound), bound);
 
     /// <summary>Takes a grant back whose caller never received it; see <see cref="Bucket.Undo(in Grant, long)"/>.</summary>
     internal void TakeBack(in Grant grant, bool isOfBalance)
@@ -138,10 +138,11 @@ public ref partial struct BucketRef<TState>
 
     /// <summary>Returns a grant to the quotas that rest. The log forgets it if they or the present limit took it back.</summary>
     /// <returns>Whether any of them did.</returns>
-    private readonly bool ReturnBeside(in Grant grant, bool isReturned, long usedLater = 0, Predicate<RestingLimit>? isMeant = null)
+    private readonly bool ReturnBeside(
+        in Grant grant, bool isReturned, in RefundBound bound = default, Predicate<RestingLimit>? isMeant = null)
     {
-        isReturned |= _ledger?.Resting?.Return(grant, Now, usedLater, isMeant) == true;
-        if (isReturned && HasLog && usedLater != UseLog.All)
+        isReturned |= _ledger?.Resting?.Return(grant, Now, bound, isMeant) == true;
+        if (isReturned && HasLog && !bound.IsBeforeLog)
         {
             _log.Remove(grant, Now);
         }
@@ -153,22 +154,17 @@ public ref partial struct BucketRef<TState>
     /// Returns the grant of a window that has closed. A longer window knows whether it counts the permits. A level would take any, so it
     /// gets them only if it already rested when they were granted.
     /// </summary>
-    private bool ReturnOfClosedWindow(Grant grant, long usedLater)
+    private bool ReturnOfClosedWindow(Grant grant, in RefundBound bound)
     {
         bool MayCount(RestingLimit limit) => limit.Since <= grant.ValidAt || limit.Bucket.Spec.SteadyRates is [];
-        var counted = Recount.StillCounted(grant, _shared.Spec, Used, usedLater);
-        var isReturned = CountsUse && !HasLevel && counted.Permits > 0 && ReturnToLimiter(counted);
-        return ReturnBeside(grant, isReturned, usedLater, MayCount);
+        var isReturned = CountsUse && !HasLevel && ReturnCounted(grant, bound);
+        return ReturnBeside(grant, isReturned, bound, MayCount);
     }
 
-    /// <summary>
-    /// Returns the grant of another limit to a sliding log or a window from first use. These have dated it at the change of the limit.
-    /// </summary>
-    private bool ReturnTakenOver(in Grant grant)
+    private bool ReturnCounted(in Grant grant, in RefundBound bound)
     {
-        var followsUse = _shared.Spec is SlidingLogSpec or FixedWindowSpec { Anchor: WindowAnchor.FirstUse };
-        var isCounted = followsUse && Now - grant.ValidAt < _shared.Spec.RefillTicks;
-        return isCounted && _shared.IsQuota && ReturnToLimiter(grant with { ValidAt = Now });
+        var counted = bound.Fit(grant, _shared.Spec, Used, Now);
+        return (counted.Permits > 0 || grant.Permits == 0) && ReturnToLimiter(counted);
     }
 
     /// <summary>Counts a grant beside the present limit; see <see cref="KeyLimit.CountsUse"/>.</summary>

@@ -41,12 +41,13 @@ internal struct LatestUse
 
     public void MoveTo(ref UseLog log, UseCalendar calendar)
     {
+        var at = (FirstSecond + _second) * TimeSpan.TicksPerSecond;
         if (_permits >= IsFirst)
         {
-            log = default;
+            log = new() { First = UseLog.SlotOf(at) };
         }
 
-        log.Add(_permits & ~IsFirst, (FirstSecond + _second) * TimeSpan.TicksPerSecond, calendar);
+        log.Add(_permits & ~IsFirst, at, calendar);
         this = default;
     }
 

@@ -41,7 +41,7 @@ internal static class LimitChange
         var resumable = resting is null ? null : FindResumable(resting, from, limit);
         var isNewCalendar = limit is FixedWindowSpec { Calendar: not null } && !Recount.HaveSameWindows(from, limit);
         var countsResting = isNewCalendar && resting is { HasQuotas: true };
-        var log = LogAtChange(bucket, now);
+        var log = LogAtChange(bucket, limit, now);
         var change = new Change(limit, onChange, isStay, log, now);
         bucket = Convert(bucket, change, ref resting);
         if (resumable is not null)
@@ -74,16 +74,15 @@ internal static class LimitChange
         }
     }
 
-    /// <summary>Returns the log that a bucket hands on to its next limit.</summary>
-    private static UseLog LogAtChange(Bucket bucket, long now)
+    /// <summary>Returns the log that a bucket hands on to its next limit, with the marks for a <see cref="RefundBound"/>.</summary>
+    private static UseLog LogAtChange(Bucket bucket, LimiterSpec next, long now)
     {
         var hasLog = IsQuota(bucket.Spec) || bucket.Resting is { HasQuotas: true };
         var log = hasLog ? bucket.Log : LogOfShortLimit(bucket, now);
-        if (bucket.Ids is not null)
+        if (!Recount.HaveSameWindows(bucket.Spec, next))
         {
-            // A window may take over only a part of a request, whose refund must not free later use.
             log.Split(now, UseCalendar.Of(bucket.Spec));
-            log.FadedUntil = bucket.Spec is SlidingWindowSpec ? now : log.FadedUntil;
+            log.ConvertedAt = now;
         }
 
         return log;
@@ -177,15 +176,22 @@ internal static class LimitChange
         var isByWindows = to is FixedWindowSpec { Calendar: not null } || (Recount.IsWindow(to) && from.Kind == to.Kind);
         if (!isByWindows && !Recount.HasOldUse(use, from, to, now))
         {
-            return null;
+            return Recount.IsWindow(to) && IsQuota(to) && IsQuota(from) ? DateByUse(bucket, use, change) : null;
         }
 
         if (onChange == OnChange.Proportional)
         {
-            use = Recount.InProportion(use, bucket, to, now);
+            use = Recount.Scale(use, FixedWindow.Scale(bucket.Used(now), to.Quota.Permits, from.Quota.Permits));
         }
 
         return Recount.Under(to, use, now);
+    }
+
+    /// <summary>Returns a window with the count that <c>on-change</c> gives it. That count ends with the use that it stands for.</summary>
+    private static Bucket DateByUse(Bucket bucket, List<LogEntry> use, Change change)
+    {
+        var converted = bucket.CopyState().ChangeTo(change.Limit, change.OnChange, change.Now);
+        return Recount.Under(change.Limit, Recount.Scale(use, converted.Used(change.Now)), change.Now);
     }
 
     /// <summary>Whether a key could gain permits by going back from a converted state to its old limit.</summary>

@@ -67,20 +67,20 @@ internal static class Recount
         return counted.Used(now) > 0 ? counted : Bucket.Create(limit, now);
     }
 
-    /// <summary>Returns the part of a grant that a limit takes back. A window keeps counting the permits that were used later.</summary>
-    public static Grant StillCounted(in Grant grant, LimiterSpec limit, long used, long usedLater)
+    /// <summary>Scales use to another sum.</summary>
+    public static List<LogEntry> Scale(List<LogEntry> use, long sum)
     {
-        // The use of a sliding window is weighted, and so is a refund.
-        var isComparable = limit is SlidingWindowSpec ? usedLater == UseLog.All : usedLater > 0 && IsWindow(limit);
-        return isComparable && KeyLimit.IsQuota(limit) ? grant with { Permits = Math.Clamp(used - usedLater, 0, grant.Permits) } : grant;
-    }
+        var scaled = new List<LogEntry>();
+        var logged = use.Sum(entry => entry.Permits);
+        foreach (var entry in use.Where(entry => entry.Permits > 0))
+        {
+            var share = FixedWindow.Scale(entry.Permits, sum, logged);
+            scaled.Add(entry with { Permits = share });
+            sum -= share;
+            logged -= entry.Permits;
+        }
 
-    /// <summary>Scales use so that a bucket keeps its proportion under another limit.</summary>
-    public static List<LogEntry> InProportion(List<LogEntry> use, Bucket bucket, LimiterSpec to, long now)
-    {
-        var scaled = FixedWindow.Scale(bucket.Used(now), to.Quota.Permits, bucket.Spec.Quota.Permits);
-        var logged = Math.Max(1, use.Sum(entry => entry.Permits));
-        return use.ConvertAll(entry => entry with { Permits = FixedWindow.Scale(entry.Permits, scaled, logged) });
+        return scaled;
     }
 
     /// <summary>Lets a new window count the use in its period that only resting quotas still know.</summary>

@@ -76,9 +76,9 @@ internal sealed class RestingLimits
     public long MostUsed(long now) =>
         _all.Max(limit => limit.Bucket.IsBalance ? 0 : limit.OwedWith(limit.Bucket.Used(now)));
 
-    /// <summary>Returns a grant to every quota that has counted it; see <see cref="Recount.StillCounted"/>.</summary>
+    /// <summary>Returns a grant to every quota that has counted it.</summary>
     /// <returns>Whether there was one.</returns>
-    public bool Return(in Grant grant, long now, long usedLater, Predicate<RestingLimit>? isMeant)
+    public bool Return(in Grant grant, long now, in RefundBound bound, Predicate<RestingLimit>? isMeant)
     {
         var isReturned = false;
         foreach (var limit in _all.Where(limit => !limit.Bucket.IsBalance && isMeant?.Invoke(limit) != false))
@@ -87,7 +87,7 @@ internal sealed class RestingLimits
             var meanwhile = grant.ValidAt >= limit.Since ? Math.Min(limit.Owed, grant.Permits) : 0;
             limit.Owed -= meanwhile;
             var rest = grant with { Permits = grant.Permits - meanwhile };
-            var counted = Recount.StillCounted(rest, limit.Bucket.Spec, limit.Bucket.Used(now), usedLater);
+            var counted = bound.Fit(rest, limit.Bucket.Spec, limit.Bucket.Used(now), now);
             isReturned |= (counted.Permits > 0 && limit.Bucket.Return(counted, now)) || meanwhile > 0;
         }
 

@@ -14,9 +14,6 @@ internal struct UseLog
     public const int Capacity = 48;
     public const long SlotTicks = 15 * TimeSpan.TicksPerMinute;
 
-    /// <summary>More permits than any limit counts.</summary>
-    public const long All = long.MaxValue;
-
     private LogEntry _newest;
 
     // The other entries in their saved form. Copies of the log share the array, so it is only replaced.
@@ -35,8 +32,8 @@ internal struct UseLog
     /// <summary>No permit from before this instant still counts; 0 if that is not known.</summary>
     public long First { get; set; }
 
-    /// <summary>The instant at which the key left a sliding window, which counts older requests only in part; 0 if it has not.</summary>
-    public long FadedUntil { get; set; }
+    /// <summary>The instant of the latest change to a limit that counts in another way; 0 if there was none.</summary>
+    public long ConvertedAt { get; set; }
 
     /// <summary>The second of the latest use, in ticks.</summary>
     public long Last { get; private set; }
@@ -51,17 +48,14 @@ internal struct UseLog
     /// <summary>Returns the start of the quarter of an hour that contains an instant.</summary>
     public static long SlotOf(long instant) => instant - (instant % SlotTicks);
 
+    public static long EndOfSlot(long instant) => SlotOf(instant) + SlotTicks - 1;
+
     /// <summary>Whether a grant came from a full bucket. That could have been forgotten, so its earlier log must not matter.</summary>
     public static bool StartsAnew(in LimiterDecision decision) =>
         decision.Remaining + decision.Grant.Permits == decision.Limit && decision is { Grant.Permits: > 0, DelayTicks: 0 };
 
     /// <returns>Null if the log is empty.</returns>
     public readonly byte[]? Save() => IsEmpty ? null : UseLogFormat.Write(this, _newest, _earlier);
-
-    /// <summary>Whether two logs have the same content.</summary>
-    public readonly bool IsSame(in UseLog other) =>
-        First == other.First && FadedUntil == other.FadedUntil && Last == other.Last
-        && _newest == other._newest && _earlier.AsSpan().SequenceEqual(other._earlier);
 
     public void Add(in LimiterDecision decision, UseCalendar calendar)
     {
@@ -84,7 +78,7 @@ internal struct UseLog
         Last = Math.Max(Last, SecondOf(at));
         if (_newest.Permits == 0 && _earlier is null)
         {
-            this = Of(permits, at, First) with { FadedUntil = FadedUntil };
+            this = Of(permits, at, First) with { ConvertedAt = ConvertedAt };
         }
         else if (Contains(_newest, at))
         {
@@ -105,14 +99,9 @@ internal struct UseLog
         }
     }
 
-    /// <summary>Returns the permits that were certainly used after an instant; <see cref="All"/> if the log starts later.</summary>
+    /// <summary>Returns the permits that were certainly used after an instant.</summary>
     public readonly long UsedAfter(long instant)
     {
-        if (instant < First)
-        {
-            return All;
-        }
-
         if (instant >= _newest.At)
         {
             return 0;
@@ -167,7 +156,7 @@ internal struct UseLog
     public readonly Span<LogEntry> Unpack(Span<LogEntry> buffer) => UseLogFormat.Unpack(_newest, _earlier, buffer);
 
     /// <summary>Returns the instant as of which an entry counts: the end of its quarter of an hour, or the latest use.</summary>
-    public readonly long DateOf(LogEntry entry) => Math.Min(SlotOf(entry.At) + SlotTicks - 1, Last);
+    public readonly long DateOf(LogEntry entry) => Math.Min(EndOfSlot(entry.At), Last);
 
     private static long SecondOf(long instant) => instant - (instant % TimeSpan.TicksPerSecond);
 

@@ -6,8 +6,8 @@ namespace Throttle.Core.Buckets;
 
 /// <summary>The saved form of a <see cref="UseLog"/>. Numbers have seven bits in each byte, so an entry takes about three.</summary>
 /// <remarks>
-/// The three instants of the log come first, then the newest entry, the length of the others, and those. An entry has the quarters
-/// of an hour by which it precedes the one before, doubled, and its permits. If that first number is odd, ticks into the quarter follow it.
+/// The instants of the log come first, then the newest entry, the length of the others, and those. A start is written as the quarters of an
+/// hour by which it precedes a later instant, doubled. If that number is odd, the ticks into its quarter follow.
 /// </remarks>
 internal static class UseLogFormat
 {
@@ -21,11 +21,11 @@ internal static class UseLogFormat
     public static byte[] Write(in UseLog log, LogEntry newest, ReadOnlySpan<byte> earlier)
     {
         // Each write of a quota comes here, so this allocates only the result.
-        Span<byte> head = stackalloc byte[(4 * NumberBytes) + EntryBytes];
+        Span<byte> head = stackalloc byte[(5 * NumberBytes) + EntryBytes];
         var rest = head;
-        WriteNumber(log.First, ref rest);
-        WriteNumber(log.FadedUntil, ref rest);
+        WriteNumber(log.ConvertedAt, ref rest);
         WriteNumber(log.Last / TimeSpan.TicksPerSecond, ref rest);
+        WriteInstant(log.First, log.Last, ref rest);
         WriteEntry(newest, log.Last, ref rest);
         WriteNumber(earlier.Length, ref rest);
         return [Kind.Number, .. head[..^rest.Length], .. earlier];
@@ -41,14 +41,14 @@ internal static class UseLogFormat
         }
 
         saved = saved[1..];
-        var first = ReadNumber(ref saved, Ticks.MaxInstant);
-        var fadedUntil = ReadNumber(ref saved, Ticks.MaxInstant);
+        var convertedAt = ReadNumber(ref saved, Ticks.MaxInstant);
         var last = ReadNumber(ref saved, Ticks.MaxInstant / TimeSpan.TicksPerSecond) * TimeSpan.TicksPerSecond;
+        var first = ReadInstant(ref saved, last);
         var newest = ReadEntry(ref saved, last);
         var length = (int)ReadNumber(ref saved, Capacity * EntryBytes);
         var earlier = length <= saved.Length ? saved[..length] : throw Damaged();
         saved = saved[length..];
-        return new UseLog(first, last, Unpack(newest, earlier, stackalloc LogEntry[Capacity])) { FadedUntil = fadedUntil };
+        return new UseLog(first, last, Unpack(newest, earlier, stackalloc LogEntry[Capacity])) { ConvertedAt = convertedAt };
     }
 
     /// <summary>Returns the entries after the first one, without those that are empty; null if none is left.</summary>
@@ -105,23 +105,32 @@ internal static class UseLogFormat
 
     private static void WriteEntry(LogEntry entry, long later, ref Span<byte> rest)
     {
-        var slots = (later / SlotTicks) - (entry.At / SlotTicks);
-        var offset = entry.At % SlotTicks;
-        WriteNumber((2 * slots) + Math.Sign(offset), ref rest);
-        if (offset > 0)
-        {
-            WriteNumber(offset, ref rest);
-        }
-
+        WriteInstant(entry.At, later, ref rest);
         WriteNumber(entry.Permits, ref rest);
     }
 
     private static LogEntry ReadEntry(ref ReadOnlySpan<byte> rest, long later)
     {
+        var start = ReadInstant(ref rest, later);
+        return new(start, ReadNumber(ref rest, Limits.MaxPermits));
+    }
+
+    private static void WriteInstant(long instant, long later, ref Span<byte> rest)
+    {
+        var slots = Math.Max(0, (later / SlotTicks) - (instant / SlotTicks));
+        var offset = instant % SlotTicks;
+        WriteNumber((2 * slots) + Math.Sign(offset), ref rest);
+        if (offset > 0)
+        {
+            WriteNumber(offset, ref rest);
+        }
+    }
+
+    private static long ReadInstant(ref ReadOnlySpan<byte> rest, long later)
+    {
         var head = ReadNumber(ref rest, (2 * (later / SlotTicks)) + 1);
         var slot = SlotOf(later) - (head / 2 * SlotTicks);
-        var offset = long.IsOddInteger(head) ? ReadNumber(ref rest, SlotTicks - 1) : 0;
-        return new(slot + offset, ReadNumber(ref rest, Limits.MaxPermits));
+        return long.IsOddInteger(head) ? slot + ReadNumber(ref rest, SlotTicks - 1) : slot;
     }
 
     private static void WriteNumber(long number, ref Span<byte> rest)

@@ -30,7 +30,12 @@ internal sealed class RefundPayers(ThrottleRequest request, BucketCall call, Key
             return RefundPayer.InDoubt;
         }
 
-        return payer == RefundPayer.Quota && HasWindowClosed(at) ? RefundPayer.ClosedWindow : payer;
+        return payer switch
+        {
+            RefundPayer.Quota when HasWindowClosed(at) => RefundPayer.ClosedWindow,
+            RefundPayer.Quota when !LimitsAt(at).Any(Recount.IsWindow) => RefundPayer.Level,
+            _ => payer,
+        };
     }
 
     /// <summary>Whether the key's bucket would still show any permit that it has granted since an instant; 0 for all time.</summary>

@@ -154,7 +154,7 @@ internal static class PackedAdditions
         return op with
         {
             AtMost = flag != 0 ? pack.Permits() : null,
-            Payer = (RefundPayer)Math.Clamp(pack.Number(), 0, (long)RefundPayer.InDoubt),
+            Payer = (RefundPayer)Math.Clamp(pack.Number(), 0, (long)RefundPayer.Level),
             IsDated = pack.Flag(),
         };
     }

@@ -46,7 +46,7 @@ internal sealed record RefundOp(Grant Grant, Guid Id, long Call) : IBucketOp<Ref
         return Payer switch
         {
             RefundPayer.Balance => old with { Grant = Grant with { ValidAt = now }, ResetAfterTicks = Ticks.Never },
-            RefundPayer.Quota or RefundPayer.ClosedWindow => old with { ResetAfterTicks = age + Ticks.PerDay },
+            RefundPayer.Quota or RefundPayer.ClosedWindow or RefundPayer.Level => old with { ResetAfterTicks = age + Ticks.PerDay },
 
             // Without a receipt, a refund reaches only an open request.
             RefundPayer.Nobody or RefundPayer.InDoubt =>

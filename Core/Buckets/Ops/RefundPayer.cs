@@ -23,4 +23,7 @@ internal enum RefundPayer
 
     /// <summary>The caller cannot tell, so the refund is refused.</summary>
     InDoubt = 6,
+
+    /// <summary>A limit that refills steadily. A window counts only what it took over from that.</summary>
+    Level = 7,
 }

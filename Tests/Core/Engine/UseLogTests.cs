@@ -87,7 +87,7 @@ public sealed class UseLogTests
             var saved = bucket.Log.Save()!;
 
             Assert.InRange(saved.Length, 1, 200);
-            Assert.True(Read(saved).IsSame(bucket.Log));
+            Assert.Equal(ContentOf(bucket.Log), ContentOf(Read(saved)));
         }
     }
 
@@ -124,6 +124,8 @@ public sealed class UseLogTests
     }
 
     private static UseLog Read(ReadOnlySpan<byte> saved) => UseLogFormat.Read(ref saved)!.Value;
+
+    private static object[] ContentOf(UseLog log) => [log.First, log.Last, .. log.Unpack(new LogEntry[UseLog.Capacity])];
 
     private static long UsedSince(long start, List<LogEntry> grants) =>
         grants.Where(grant => grant.At >= start).Sum(grant => grant.Permits);

@@ -223,6 +223,86 @@ public abstract partial class EngineContract
         Assert.Equal(499, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
     }
 
+    [Theory]
+    [InlineData("day", 0, false)]
+    [InlineData("day", 50, false)]
+    [InlineData("day", 50, true)]
+    [InlineData("level", 0, false)]
+    [InlineData("level", 50, true)]
+    [InlineData("log", 50, false)]
+    public async Task Month_ThatNeverCountedAForgottenRequest_GainsNothingByItsRefund(string limit, long takenOver, bool isEdit)
+    {
+        var daily = limit switch
+        {
+            "day" => ThousandAMonth with { Calendar = CalendarUnit.Day },
+            "log" => LimitBy.SlidingLog("any", 1_000, "1d").Limit,
+            _ => LimitBy.TokenBucket("any", 1_000, "1000/d").Limit,
+        };
+        var rule = PerUser with { Limit = daily, Plans = isEdit ? null : new("plan", [new("pro", ThousandAMonth)]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        var request = new ThrottleRequest(CallerOf(null)) { Cost = 600, Id = new("job") };
+        var paid = await engine.Throttle.AcquireAsync(request);
+        await engine.AdvanceAsync(TimeSpan.FromDays(2));
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: takenOver);
+        await engine.Rules.ReplaceAsync([isEdit ? rule with { Limit = ThousandAMonth } : rule]);
+        await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 900);
+
+        await engine.Throttle.ReturnAsync(request with { Id = new("job") { IsOfRefund = true } }, paid.At);
+
+        Assert.Equal(99 - takenOver, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
+    }
+
+    [Theory]
+    [InlineData("year")]
+    [InlineData("trial")]
+    [InlineData("log")]
+    public async Task Window_ThatTookOverAForgottenRequest_TakesItsRefund(string limit)
+    {
+        var rule = PerUser with { Limit = ThousandAMonth with { Limit = 6_000 }, Plans = new("plan", [new("pro", EarlierLimits[limit])]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        var request = new ThrottleRequest(CallerOf(null)) { Cost = 600, Id = new("job") };
+        var paid = await engine.Throttle.AcquireAsync(request);
+        await engine.AdvanceAsync(TimeSpan.FromDays(1));
+        await engine.Throttle.AcquireAsync(CallerOf(null));
+        await engine.Throttle.AcquireAsync(CallerOf("pro"));
+
+        await engine.Throttle.ReturnAsync(request with { Id = new("job") { IsOfRefund = true } }, paid.At);
+
+        Assert.Equal(5_997, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
+    }
+
+    [Fact]
+    public async Task SlidingLog_ThatStartedFullDespiteAHold_GainsNothingByItsCancellation()
+    {
+        var log = LimitBy.SlidingLog("any", 100, "30d").Limit;
+        await using var engine = await StartOnJuly20Async(PerUser with { Limit = ThousandAMonth, Plans = new("plan", [new("small", log)]) });
+        var hold = await engine.Throttle.HoldAsync(new(CallerOf(null), 100));
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+        Assert.True((await engine.Throttle.AcquireAsync(CallerOf("small"), cost: 100)).IsAllowed);
+
+        await hold.SettleAsync(0);
+
+        Assert.False((await engine.Throttle.AcquireAsync(CallerOf("small"))).IsAllowed);
+        Assert.Equal(899, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+    }
+
+    [Theory]
+    [InlineData(500, 500)]
+    [InlineData(1_000, 600)]
+    [InlineData(1_500, 600)]
+    public async Task SlidingLog_AfterAMonth_FreesEarlierUseOneWindowAfterThatUse(long limit, long left)
+    {
+        await using var engine = await StartOnJuly20Async(PerUser with { Limit = ThousandAMonth });
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 400);
+        await engine.AdvanceAsync(TimeSpan.FromDays(10));
+        await engine.Rules.ReplaceAsync([PerUser with { Limit = LimitBy.SlidingLog("any", limit, "30d").Limit }]);
+        Assert.Equal(left - 1, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+
+        await engine.AdvanceAsync(TimeSpan.FromDays(21));
+
+        Assert.Equal(limit - 2, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+    }
+
     [Fact]
     public async Task Month_ThatAGiftHasFilledMeanwhile_TakesItsOwnRequestBack()
     {

@@ -1,0 +1,72 @@
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+
+namespace Throttle.Core.Buckets;
+
+/// <summary>
+/// Fits a refund to a window that may have taken over only a part of the request, or none of it. The window keeps counting the permits
+/// that were used later. The default bounds nothing.
+/// </summary>
+internal readonly struct RefundBound
+{
+    private readonly long _usedLater;
+    private readonly long _convertedAt;
+
+    private RefundBound(in UseLog log, long instant)
+    {
+        IsBeforeLog = instant < log.First;
+        _usedLater = log.UsedAfter(instant);
+        _convertedAt = log.ConvertedAt;
+    }
+
+    /// <summary>Whether the request had stopped counting when the log began.</summary>
+    public bool IsBeforeLog { get; }
+
+    // A settlement of a forgotten request may have charged a part of it later.
+    private bool IsAllOrNothing { get; init; }
+
+    public static RefundBound Of(RequestEntry request, in UseLog log, long now)
+    {
+        var at = request.Grant.ValidAt;
+        var isOfOpenWindow = request.IsOfWindow && now < request.CountsUntil;
+        return isOfOpenWindow && at >= log.ConvertedAt ? default : new(log, at);
+    }
+
+    /// <summary>Returns the bound for a request that the bucket does not know. The log dates it only to a quarter of an hour.</summary>
+    public static RefundBound Of(RefundOp op, in UseLog log)
+    {
+        var at = op.Grant.ValidAt;
+        var isOfOtherLimit = op.Payer is RefundPayer.ClosedWindow or RefundPayer.Level || at < log.ConvertedAt;
+        return op.IsDated && isOfOtherLimit ? new(log, UseLog.EndOfSlot(at)) { IsAllOrNothing = true } : default;
+    }
+
+    /// <summary>Returns a grant as a limit counts it, without permits if it does not.</summary>
+    public Grant Fit(in Grant grant, LimiterSpec limit, long used, long now) => Recount.IsWindow(limit) && KeyLimit.IsQuota(limit)
+        ? grant with { Permits = CountedOf(grant.Permits, limit, used), ValidAt = DateOf(grant.ValidAt, limit, now) }
+        : grant;
+
+    private long CountedOf(long permits, LimiterSpec limit, long used)
+    {
+        if (IsBeforeLog)
+        {
+            return 0;
+        }
+
+        // The use of a sliding window is weighted, so it cannot be compared with the log.
+        if (_usedLater == 0 || limit is SlidingWindowSpec)
+        {
+            return permits;
+        }
+
+        var counted = Math.Clamp(used - _usedLater, 0, permits);
+        return IsAllOrNothing && counted > 0 ? permits : counted;
+    }
+
+    /// <summary>A sliding log, or a window from first use, has dated what it took over up to a quarter of an hour late.</summary>
+    private long DateOf(long at, LimiterSpec limit, long now)
+    {
+        var followsUse = limit is SlidingLogSpec or FixedWindowSpec { Anchor: WindowAnchor.FirstUse };
+        var isTakenOver = followsUse && at < _convertedAt && now - at < limit.RefillTicks;
+        return isTakenOver ? Math.Min(_convertedAt, at + UseLog.SlotTicks) : at;
+    }
+}
