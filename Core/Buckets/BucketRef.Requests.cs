@@ -287,7 +287,7 @@ public ref partial struct BucketRef<TState>
         else
         {
             Debug.Assert(RequestEntry.StateOf(settlement) == state || settlement.IsLate || request.Grant.LeaseId != default, "The request has its new state.");
-            var hasExtra = settlement.Charged > before && request.IsRefilled && Now > request.Grant.ValidAt;
+            var hasExtra = settlement.Charged > before && request.IsOfWindow && Now > request.Grant.ValidAt;
             request = request with
             {
                 State = RequestEntry.StateOf(settlement),
@@ -383,8 +383,11 @@ public ref partial struct BucketRef<TState>
         var payer = _ledger?.Resting?.FindQuota(leftSince: request.Grant.ValidAt, longerThan: CountsUse ? Peek(0).ResetAfterTicks : 0);
         payer?.Charge(0, Now);
         var room = Math.Min(permits, payer?.Bucket.Peek(0, Now).Remaining ?? 0);
-        var charged = ChargeQuotas(permits, Now);
-        CountBeside(Math.Max(0, room - charged), Now);
+
+        // The request of a level keeps one date, by which its refund finds all of it.
+        var usedAt = request.IsOfWindow ? Now : Math.Min(Now, request.Grant.ValidAt);
+        var charged = ChargeQuotas(permits, usedAt);
+        CountBeside(Math.Max(0, room - charged), usedAt);
         payer?.Until = Math.Max(payer.Until, Ticks.Add(Now, payer.Bucket.FreshAfter(Now)));
         return Math.Max(charged, room);
     }

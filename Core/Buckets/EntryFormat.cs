@@ -112,7 +112,7 @@ internal static class EntryFormat
     private readonly record struct Columns(
         Guid Id, long Call, long Content, long Units, bool ReturnsAtEnd, Grant Grant, long EndsAt, long CountsUntil, Settlement? Ended)
     {
-        // Only the grant of a lease expires, so that column has room for this instant. To earlier releases, it still means never.
+        // The grant of a window never expires, so that column has room for this instant. To earlier releases, it still means never.
         private long ExtraAt => Grant.ExpiresAt >= Ticks.Never - Ticks.MaxInstant ? Ticks.Never - Grant.ExpiresAt : 0;
 
         public static Columns Of(RequestEntry request) => new(

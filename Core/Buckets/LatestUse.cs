@@ -5,7 +5,7 @@ namespace Throttle.Core.Buckets;
 
 /// <summary>
 /// The grants of one quarter of an hour that are not in the <see cref="UseLog"/> yet. These 8 bytes lie beside the state, so a plain
-/// acquire reads no further cache line, and a key with one burst of calls needs no log.
+/// acquire reads no further cache line, and a key with the calls of one second needs no log.
 /// </summary>
 internal struct LatestUse
 {
@@ -14,7 +14,7 @@ internal struct LatestUse
     // The start of the year 2000, from which 32 bits of seconds reach to 2136.
     private const long FirstSecond = 63_082_281_600;
 
-    // Marks that the log starts anew with these permits.
+    // Marks that the log starts anew with these permits, which are then all of one second.
     private const uint IsFirst = 1U << 31;
 
     private uint _second;
@@ -44,10 +44,12 @@ internal struct LatestUse
         var at = (FirstSecond + _second) * TimeSpan.TicksPerSecond;
         if (_permits >= IsFirst)
         {
-            log = new() { First = UseLog.SlotOf(at) };
+            log = new() { First = at };
         }
 
-        log.Add(_permits & ~IsFirst, at, calendar);
+        // The grants came after whatever the log has noted within their second.
+        var noted = Math.Max(log.First, log.ConvertedAt);
+        log.Add(_permits & ~IsFirst, Math.Max(at, noted), calendar);
         this = default;
     }
 
@@ -64,7 +66,7 @@ internal struct LatestUse
         {
             _permits = IsFirst;
         }
-        else if (!IsEmpty && (uint)second / SlotSeconds != _second / SlotSeconds)
+        else if (_permits >= IsFirst || (!IsEmpty && (uint)second / SlotSeconds != _second / SlotSeconds))
         {
             return false;
         }

@@ -203,7 +203,8 @@ internal static class LimitChange
             return false;
         }
 
-        var endsSooner = onChange == OnChange.CarryOver && converted.Peek(0, now).ResetAfterTicks < old.FreshAfter(now);
+        var keepsCount = onChange == OnChange.CarryOver || isCountedAnew;
+        var endsSooner = keepsCount && converted.Peek(0, now).ResetAfterTicks < old.FreshAfter(now);
         var hasOtherCount = isStay || old.Spec.Kind != to.Kind
             ? Recount.IsWindow(old.Spec) || Recount.IsWindow(to)
             : isCountedAnew && (Recount.HasBillingDay(to) || converted.Used(now) < old.Used(now));

@@ -22,7 +22,7 @@ internal readonly struct RefundBound
     /// <summary>Whether the request had stopped counting when the log began.</summary>
     public bool IsBeforeLog { get; }
 
-    // A settlement of a forgotten request may have charged a part of it later.
+    // A window may have counted a part of a forgotten request later, at its settlement.
     private bool IsAllOrNothing { get; init; }
 
     public static RefundBound Of(RequestEntry request, in UseLog log, long now)
@@ -32,12 +32,12 @@ internal readonly struct RefundBound
         return isOfOpenWindow && at >= log.ConvertedAt ? default : new(log, at);
     }
 
-    /// <summary>Returns the bound for a request that the bucket does not know. The log dates it only to a quarter of an hour.</summary>
+    /// <summary>Returns the bound for a request that the bucket does not know. Its caller may have cut the instant to a second.</summary>
     public static RefundBound Of(RefundOp op, in UseLog log)
     {
-        var at = op.Grant.ValidAt;
-        var isOfOtherLimit = op.Payer is RefundPayer.ClosedWindow or RefundPayer.Level || at < log.ConvertedAt;
-        return op.IsDated && isOfOtherLimit ? new(log, UseLog.EndOfSlot(at)) { IsAllOrNothing = true } : default;
+        var at = UseLog.SecondOf(op.Grant.ValidAt) + TimeSpan.TicksPerSecond - 1;
+        var isOfOtherLimit = op.Payer is RefundPayer.ClosedWindow or RefundPayer.Level || op.Grant.ValidAt < log.ConvertedAt;
+        return op.IsDated && isOfOtherLimit ? new(log, at) { IsAllOrNothing = op.Payer != RefundPayer.Level } : default;
     }
 
     /// <summary>Returns a grant as a limit counts it, without permits if it does not.</summary>

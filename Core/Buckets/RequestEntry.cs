@@ -35,7 +35,7 @@ internal sealed record RequestEntry(Guid Id, long EndsAt) : LedgerEntry(Id, Ends
     /// <summary>The real cost, once the request has ended.</summary>
     public Settlement Settlement { get; init; }
 
-    /// <summary>The instant at which a settlement charged a quota more, in ticks; 0 if none did so after the grant.</summary>
+    /// <summary>The instant at which a settlement charged a window more, in ticks; 0 if none did so after the grant.</summary>
     public long ExtraAt { get; init; }
 
     /// <inheritdoc cref="RequestNote.ReturnsAtEnd"/>
@@ -66,11 +66,8 @@ internal sealed record RequestEntry(Guid Id, long EndsAt) : LedgerEntry(Id, Ends
         _ => Settlement.Charged,
     };
 
-    /// <summary>Whether the permits came from a level or a window, and not from a balance or a lease.</summary>
-    public bool IsRefilled => !IsOfBalance && Grant.ExpiresAt == Ticks.Never;
-
     /// <summary>Whether the permits count by the instant at which they were taken.</summary>
-    public bool IsOfWindow => IsRefilled && CountsUntil != Ticks.Never;
+    public bool IsOfWindow => !IsOfBalance && CountsUntil != Ticks.Never && Grant.ExpiresAt == Ticks.Never;
 
     /// <summary>The part of <see cref="Cost"/> that was charged at <see cref="ExtraAt"/>.</summary>
     public long Extra

@@ -48,7 +48,7 @@ internal struct UseLog
     /// <summary>Returns the start of the quarter of an hour that contains an instant.</summary>
     public static long SlotOf(long instant) => instant - (instant % SlotTicks);
 
-    public static long EndOfSlot(long instant) => SlotOf(instant) + SlotTicks - 1;
+    public static long SecondOf(long instant) => instant - (instant % TimeSpan.TicksPerSecond);
 
     /// <summary>Whether a grant came from a full bucket. That could have been forgotten, so its earlier log must not matter.</summary>
     public static bool StartsAnew(in LimiterDecision decision) =>
@@ -74,11 +74,14 @@ internal struct UseLog
             return;
         }
 
-        First = Math.Min(First, at);
         Last = Math.Max(Last, SecondOf(at));
         if (_newest.Permits == 0 && _earlier is null)
         {
-            this = Of(permits, at, First) with { ConvertedAt = ConvertedAt };
+            this = Of(permits, at, Math.Min(First, at)) with { ConvertedAt = ConvertedAt };
+        }
+        else if (at < First)
+        {
+            AddBeforeFirst(permits, at, calendar);
         }
         else if (Contains(_newest, at))
         {
@@ -156,9 +159,7 @@ internal struct UseLog
     public readonly Span<LogEntry> Unpack(Span<LogEntry> buffer) => UseLogFormat.Unpack(_newest, _earlier, buffer);
 
     /// <summary>Returns the instant as of which an entry counts: the end of its quarter of an hour, or the latest use.</summary>
-    public readonly long DateOf(LogEntry entry) => Math.Min(EndOfSlot(entry.At), Last);
-
-    private static long SecondOf(long instant) => instant - (instant % TimeSpan.TicksPerSecond);
+    public readonly long DateOf(LogEntry entry) => Math.Min(SlotOf(entry.At) + SlotTicks - 1, Last);
 
     private static long Sum(long logged, long more) => Math.Min(Limits.MaxPermits, logged + Math.Min(Limits.MaxPermits, more));
 
@@ -198,6 +199,15 @@ internal struct UseLog
 
         entries[best + 1].Permits = Sum(entries[best + 1].Permits, entries[best].Permits);
         entries[best].Permits = 0;
+    }
+
+    private void AddBeforeFirst(long permits, long at, UseCalendar calendar)
+    {
+        var entries = Unpack(stackalloc LogEntry[Capacity]);
+        entries[^1].At = Math.Max(entries[^1].At, First);
+        Pack(entries);
+        First = at;
+        Insert(permits, at, calendar);
     }
 
     private void Insert(long permits, long at, UseCalendar calendar)

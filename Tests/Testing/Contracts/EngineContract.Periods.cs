@@ -271,11 +271,49 @@ public abstract partial class EngineContract
         Assert.Equal(5_997, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
     }
 
+    [Theory]
+    [InlineData(20, 400)]
+    [InlineData(20, 450)]
+    [InlineData(120, 400)]
+    [InlineData(120, 450)]
+    public async Task Month_SoonAfterAForgottenHoldOfALevel_GivesBackWhatItCountsOfThat(int seconds, long cost)
+    {
+        var rule = LimitBy.TokenBucket("api", 600, "600/m", "user") with { Plans = new("plan", [new("pro", ThousandAMonth)]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        var request = new ThrottleRequest(CallerOf(null)) { Cost = 400, Id = new("job") };
+        var hold = await engine.Throttle.HoldAsync(request);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(seconds));
+        await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 500);
+        await hold.SettleAsync(cost);
+        await engine.AdvanceAsync(TimeSpan.FromDays(2));
+
+        await engine.Throttle.ReturnAsync(request with { Cost = cost, Id = new("job") { IsOfRefund = true } }, hold.Decision.At);
+
+        Assert.Equal(499, (await engine.Throttle.AcquireAsync(CallerOf("pro"))).Remaining);
+    }
+
+    [Theory]
+    [InlineData(OnChange.KeepUse)]
+    [InlineData(OnChange.Additive)]
+    public async Task Month_AfterARollbackOfAZoneWhoseMonthHasEnded_HasItsUseAgain(OnChange onChange)
+    {
+        var rule = PerUser with { Limit = ThousandAMonth with { TimeZone = "America/Los_Angeles" }, OnChange = onChange };
+        await using var engine = await StartOnJuly20Async(rule);
+        await engine.Throttle.AcquireAsync(CallerOf(null), cost: 600);
+        await engine.Rules.ReplaceAsync([rule with { Limit = ThousandAMonth }]);
+        await engine.AdvanceAsync(TimeSpan.FromDays(12.1));
+
+        await engine.Rules.ReplaceAsync([rule]);
+
+        Assert.Equal(399, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
+    }
+
     [Fact]
     public async Task SlidingLog_ThatStartedFullDespiteAHold_GainsNothingByItsCancellation()
     {
         var log = LimitBy.SlidingLog("any", 100, "30d").Limit;
-        await using var engine = await StartOnJuly20Async(PerUser with { Limit = ThousandAMonth, Plans = new("plan", [new("small", log)]) });
+        var rule = PerUser with { Limit = ThousandAMonth, Plans = new("plan", [new("small", log)]) };
+        await using var engine = await StartOnJuly20Async(rule);
         var hold = await engine.Throttle.HoldAsync(new(CallerOf(null), 100));
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
         Assert.True((await engine.Throttle.AcquireAsync(CallerOf("small"), cost: 100)).IsAllowed);
