@@ -36,6 +36,10 @@ internal static class PeriodLaw
         {
             run.Report(Law.Periods, $"the window of {window.Limit} has granted {kept} {since}");
         }
+        else if (counted < Math.Min(kept, answer.Limit) && !run.MayDropUse)
+        {
+            run.Report(Law.Refunds, $"the window counts {counted}, but {kept} of its own grants {since} have not come back");
+        }
     }
 
     /// <summary>Returns the start of the calendar period that contains an instant.</summary>
