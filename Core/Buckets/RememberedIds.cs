@@ -23,6 +23,9 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     private long _dueAt = Ticks.Never;
     private int _returning;
 
+    // Null after the request that ends last has left, until somebody asks.
+    private long? _quotaRequestsEndAt = 0;
+
     private enum GroupName
     {
         Holds,
@@ -57,8 +60,8 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     /// <summary>An instant by which every entry is forgotten, in ticks. Settled ones are forgotten sooner.</summary>
     public long LastEndAt { get; private set; }
 
-    /// <summary>An instant by which every request to a limit that refills is forgotten, in ticks.</summary>
-    public long QuotaRequestsEndAt { get => RequestCount > 0 ? field : 0; private set; }
+    /// <summary>The instant by which every request to a limit that refills is forgotten, in ticks.</summary>
+    public long QuotaRequestsEndAt => _quotaRequestsEndAt ??= All.Select(QuotaEndOf).DefaultIfEmpty().Max();
 
     /// <summary>The end of every request up to this instant was handled. Saving this one number keeps a hold from being refunded twice.</summary>
     public long ExpiredUntil { get; private set; } = expiredUntil;
@@ -173,6 +176,8 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         _ => GroupName.Resets,
     };
 
+    private static long QuotaEndOf(LedgerEntry entry) => entry is RequestEntry { IsOfBalance: false } ? entry.ForgottenAt : 0;
+
     /// <summary>Returns the number of entries beyond which the one that ends first is forgotten. Holds and purchases are refused instead.</summary>
     private int BoundOf(GroupName name) => name switch
     {
@@ -203,11 +208,6 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         group.ByTime.Enqueue(entry, entry.DueAt);
         (_dueAt, LastEndAt) = (Math.Min(_dueAt, entry.DueAt), Math.Max(LastEndAt, entry.ForgottenAt));
         Count(entry, 1);
-        if (entry is RequestEntry { IsOfBalance: false })
-        {
-            QuotaRequestsEndAt = Math.Max(QuotaRequestsEndAt, entry.ForgottenAt);
-        }
-
         while (group.Count > BoundOf(name))
         {
             if (group.ByTime.Dequeue() is var first && IsPresent(first))
@@ -230,6 +230,11 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         if (entry is not RequestEntry request)
         {
             return;
+        }
+
+        if (QuotaEndOf(request) >= _quotaRequestsEndAt)
+        {
+            _quotaRequestsEndAt = change > 0 ? QuotaEndOf(request) : null;
         }
 
         RequestCount += change;

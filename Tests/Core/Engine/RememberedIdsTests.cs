@@ -29,6 +29,20 @@ public sealed class RememberedIdsTests
     }
 
     [Fact]
+    public void EndOfRequests_AfterAHoldHasLostItsGrace_IsThatOfThePresentEntries()
+    {
+        var ids = new RememberedIds();
+        var hold = new RequestEntry(IdOf(1), Now) { IsHold = true, GraceTicks = Ticks.PerDay };
+        ids.Set(hold);
+        ids.Set(new RequestEntry(IdOf(2), Now + 5));
+        Assert.Equal(Now + Ticks.PerDay, ids.QuotaRequestsEndAt);
+
+        ids.Set(hold with { State = RequestState.Cancelled, GraceTicks = 0 });
+
+        Assert.Equal(Now + 5, ids.QuotaRequestsEndAt);
+    }
+
+    [Fact]
     public void IsDurable_AfterEachIdAndSettlement_IsFalseUntilItIsStored()
     {
         var bucket = Bucket.Create(Daily, Now);
