@@ -91,8 +91,9 @@ public ref partial struct BucketRef<TState>
     {
         var saved = refund.Saved is { } states && ReferenceEquals(states.Limiter, Limiter) ? refund.Saved : null;
         var isUntouched = saved is not null && Limiter.Save(_state).AsSpan().SequenceEqual(saved.Value.After);
-        var charged = ChargeQuotas(refund.Returned, Math.Min(Now, refund.GrantedAt));
-        _ledger?.Resting?.Count(Math.Max(0, refund.ReturnedToResting - charged), Now);
+        var usedAt = Math.Min(Now, refund.GrantedAt);
+        var charged = ChargeQuotas(refund.Returned, usedAt);
+        CountBeside(Math.Max(0, refund.ReturnedToResting - charged), usedAt);
         if (saved is not null && Limiter.Restore(saved.Value.Before) is var before
             && (isUntouched || (Limiter.MissingOf(before, Now) >= Limiter.Limit && Limiter.IsAtLeastAsStrict(before, _state, Now))))
         {

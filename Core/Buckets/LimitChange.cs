@@ -83,6 +83,7 @@ internal static class LimitChange
         {
             log.Split(now, UseCalendar.Of(bucket.Spec));
             log.ConvertedAt = now;
+            log.FadedAt = bucket.Spec is SlidingWindowSpec ? now : log.FadedAt;
         }
 
         return log;

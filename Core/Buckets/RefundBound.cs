@@ -12,9 +12,13 @@ internal readonly struct RefundBound
     private readonly long _usedLater;
     private readonly long _convertedAt;
 
-    private RefundBound(in UseLog log, long instant)
+    // Fixed periods take over all of a request whose window is open. If they count less, a gift is the cause, which costs no refund.
+    private readonly bool _isWholeInPeriods;
+
+    private RefundBound(in UseLog log, long instant, bool isOfOpenWindow)
     {
-        IsBeforeLog = instant < log.First;
+        _isWholeInPeriods = isOfOpenWindow && instant >= log.FadedAt;
+        IsBeforeLog = instant < log.First && !_isWholeInPeriods;
         _usedLater = log.UsedAfter(instant);
         _convertedAt = log.ConvertedAt;
     }
@@ -29,21 +33,28 @@ internal readonly struct RefundBound
     {
         var at = request.Grant.ValidAt;
         var isOfOpenWindow = request.IsOfWindow && now < request.CountsUntil;
-        return isOfOpenWindow && at >= log.ConvertedAt ? default : new(log, at);
+        return isOfOpenWindow && at >= log.ConvertedAt ? default : new(log, at, isOfOpenWindow);
     }
 
     /// <summary>Returns the bound for a request that the bucket does not know. Its caller may have cut the instant to a second.</summary>
     public static RefundBound Of(RefundOp op, in UseLog log)
     {
         var at = UseLog.SecondOf(op.Grant.ValidAt) + TimeSpan.TicksPerSecond - 1;
-        var isOfOtherLimit = op.Payer is RefundPayer.ClosedWindow or RefundPayer.Level || op.Grant.ValidAt < log.ConvertedAt;
-        return op.IsDated && isOfOtherLimit ? new(log, at) { IsAllOrNothing = op.Payer != RefundPayer.Level } : default;
+        var isOfOpenWindow = op.Payer is not (RefundPayer.ClosedWindow or RefundPayer.Level);
+        if (!op.IsDated || (isOfOpenWindow && op.Grant.ValidAt >= log.ConvertedAt))
+        {
+            return default;
+        }
+
+        return new(log, at, isOfOpenWindow) { IsAllOrNothing = op.Payer != RefundPayer.Level };
     }
 
     /// <summary>Returns a grant as a limit counts it, without permits if it does not.</summary>
     public Grant Fit(in Grant grant, LimiterSpec limit, long used, long now) => Recount.IsWindow(limit) && KeyLimit.IsQuota(limit)
         ? grant with { Permits = CountedOf(grant.Permits, limit, used), ValidAt = DateOf(grant.ValidAt, limit, now) }
         : grant;
+
+    private static bool FollowsUse(LimiterSpec limit) => limit is SlidingLogSpec or FixedWindowSpec { Anchor: WindowAnchor.FirstUse };
 
     private long CountedOf(long permits, LimiterSpec limit, long used)
     {
@@ -53,7 +64,7 @@ internal readonly struct RefundBound
         }
 
         // The use of a sliding window is weighted, so it cannot be compared with the log.
-        if (_usedLater == 0 || limit is SlidingWindowSpec)
+        if (_usedLater == 0 || limit is SlidingWindowSpec || (_isWholeInPeriods && !FollowsUse(limit)))
         {
             return permits;
         }
@@ -65,8 +76,7 @@ internal readonly struct RefundBound
     /// <summary>A sliding log, or a window from first use, has dated what it took over up to a quarter of an hour late.</summary>
     private long DateOf(long at, LimiterSpec limit, long now)
     {
-        var followsUse = limit is SlidingLogSpec or FixedWindowSpec { Anchor: WindowAnchor.FirstUse };
-        var isTakenOver = followsUse && at < _convertedAt && now - at < limit.RefillTicks;
+        var isTakenOver = FollowsUse(limit) && at < _convertedAt && now - at < limit.RefillTicks;
         return isTakenOver ? Math.Min(_convertedAt, at + UseLog.SlotTicks) : at;
     }
 }

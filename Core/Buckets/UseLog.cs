@@ -35,6 +35,9 @@ internal struct UseLog
     /// <summary>The instant of the latest change to a limit that counts in another way; 0 if there was none.</summary>
     public long ConvertedAt { get; set; }
 
+    /// <summary>The instant at which the key left a sliding window, which counts older requests in part; 0 if it has not.</summary>
+    public long FadedAt { get; set; }
+
     /// <summary>The second of the latest use, in ticks.</summary>
     public long Last { get; private set; }
 
@@ -77,7 +80,7 @@ internal struct UseLog
         Last = Math.Max(Last, SecondOf(at));
         if (_newest.Permits == 0 && _earlier is null)
         {
-            this = Of(permits, at, Math.Min(First, at)) with { ConvertedAt = ConvertedAt };
+            this = Of(permits, at, Math.Min(First, at)) with { ConvertedAt = ConvertedAt, FadedAt = FadedAt };
         }
         else if (at < First)
         {

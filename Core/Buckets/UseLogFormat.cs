@@ -21,9 +21,10 @@ internal static class UseLogFormat
     public static byte[] Write(in UseLog log, LogEntry newest, ReadOnlySpan<byte> earlier)
     {
         // Each write of a quota comes here, so this allocates only the result.
-        Span<byte> head = stackalloc byte[(5 * NumberBytes) + EntryBytes];
+        Span<byte> head = stackalloc byte[(6 * NumberBytes) + EntryBytes];
         var rest = head;
         WriteNumber(log.ConvertedAt, ref rest);
+        WriteNumber(log.FadedAt, ref rest);
         WriteNumber(log.Last / TimeSpan.TicksPerSecond, ref rest);
         WriteInstant(log.First, log.Last, ref rest);
         WriteEntry(newest, log.Last, ref rest);
@@ -42,13 +43,15 @@ internal static class UseLogFormat
 
         saved = saved[1..];
         var convertedAt = ReadNumber(ref saved, Ticks.MaxInstant);
+        var fadedAt = ReadNumber(ref saved, Ticks.MaxInstant);
         var last = ReadNumber(ref saved, Ticks.MaxInstant / TimeSpan.TicksPerSecond) * TimeSpan.TicksPerSecond;
         var first = ReadInstant(ref saved, last);
         var newest = ReadEntry(ref saved, last);
         var length = (int)ReadNumber(ref saved, Capacity * EntryBytes);
         var earlier = length <= saved.Length ? saved[..length] : throw Damaged();
         saved = saved[length..];
-        return new UseLog(first, last, Unpack(newest, earlier, stackalloc LogEntry[Capacity])) { ConvertedAt = convertedAt };
+        var entries = Unpack(newest, earlier, stackalloc LogEntry[Capacity]);
+        return new UseLog(first, last, entries) { ConvertedAt = convertedAt, FadedAt = fadedAt };
     }
 
     /// <summary>Returns the entries after the first one, without those that are empty; null if none is left.</summary>

@@ -341,8 +341,10 @@ public abstract partial class EngineContract
         Assert.Equal(limit - 2, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
     }
 
-    [Fact]
-    public async Task Month_ThatAGiftHasFilledMeanwhile_TakesItsOwnRequestBack()
+    [Theory]
+    [InlineData(CalendarUnit.Month)]
+    [InlineData(CalendarUnit.Day)]
+    public async Task Month_ThatAGiftHasFilledMeanwhile_TakesItsOwnRequestBack(CalendarUnit detour)
     {
         await using var engine = await StartOnJuly20Async(PerUser with { Limit = ThousandAMonth });
         var request = new ThrottleRequest(CallerOf(null)) { Cost = 400 };
@@ -350,6 +352,8 @@ public abstract partial class EngineContract
         await engine.Throttle.ReturnAsync(request);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
         await engine.Throttle.AcquireAsync(request);
+        await engine.Rules.ReplaceAsync([PerUser with { Limit = ThousandAMonth with { Calendar = detour } }]);
+        await engine.Rules.ReplaceAsync([PerUser with { Limit = ThousandAMonth }]);
 
         await engine.Throttle.ReturnAsync(paid);
 
