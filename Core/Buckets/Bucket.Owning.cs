@@ -36,7 +36,23 @@ public abstract partial class Bucket
     internal abstract byte[]? SaveLog(long ahead, long now);
 
     /// <summary>Returns the bytes of <see cref="Save"/> with the <see cref="Log"/>. Version 0.3.0 cannot restore them.</summary>
-    internal byte[] Pack() => BucketFormat.WithLog(Save(), Log.Save());
+    internal byte[] Pack()
+    {
+        // Only a known request is compared with the start more exactly than by its second.
+        var log = Log;
+        log.First = Ids is null ? UseLog.SecondOf(log.First) : log.First;
+        var saved = log.Save();
+        var isOfOneSecond = saved is not null && saved.AsSpan().SequenceEqual(LogOfOneSecond().Save());
+        return BucketFormat.WithLog(Save(), isOfOneSecond ? UseLogFormat.OneSecond : saved);
+    }
+
+    /// <summary>Returns the log of a state that was full until its latest second.</summary>
+    internal UseLog LogOfOneSecond()
+    {
+        var log = GuessLog();
+        log.First = log.Last;
+        return log;
+    }
 
     /// <summary>Returns the log for a state that was saved without one: all its use counts as of its latest instant.</summary>
     internal abstract UseLog GuessLog();

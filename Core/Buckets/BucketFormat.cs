@@ -54,7 +54,11 @@ internal static class BucketFormat
         return UseLogFormat.Read(ref rest) is null ? packed : rest.ToArray();
     }
 
-    public static byte[]? LogOf(ReadOnlySpan<byte> packed) => UseLogFormat.Read(ref packed)?.Save();
+    public static byte[]? LogOf(ReadOnlySpan<byte> packed)
+    {
+        var rest = packed;
+        return UseLogFormat.Read(ref rest) is null ? null : packed[..^rest.Length].ToArray();
+    }
 
     public static byte[] WritePage(IReadOnlyCollection<LedgerEntry> entries) => EntryFormat.Write(new(Page), entries).ToArray();
 

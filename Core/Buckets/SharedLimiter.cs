@@ -66,7 +66,7 @@ internal abstract class SharedLimiter
             var log = UseLogFormat.Read(ref saved);
             var ledger = BucketFormat.Split(ref saved, Spec, paged);
             var bucket = new Bucket<TState>(this, Limiter.Restore(saved), null, ledger).RestoredFrom(saved);
-            bucket.KeepLog(log ?? bucket.GuessLog());
+            bucket.KeepLog(log is { IsEmpty: true } ? bucket.LogOfOneSecond() : log ?? bucket.GuessLog());
             return bucket;
         }
     }

@@ -18,6 +18,9 @@ internal static class UseLogFormat
     private static readonly StateKind SixEntries = new(204, "use of a quota in six entries");
     private static readonly StateKind Kind = new(205, "use of a quota");
 
+    /// <summary>Stands for a log that follows from its state, as that of a rare key does. It is read as an empty one.</summary>
+    public static byte[] OneSecond { get; } = [206];
+
     public static byte[] Write(in UseLog log, LogEntry newest, ReadOnlySpan<byte> earlier)
     {
         // Each write of a quota comes here, so this allocates only the result.
@@ -36,6 +39,12 @@ internal static class UseLogFormat
     /// <exception cref="FormatException">The log is damaged.</exception>
     public static UseLog? Read(ref ReadOnlySpan<byte> saved)
     {
+        if (saved.StartsWith(OneSecond))
+        {
+            saved = saved[1..];
+            return default(UseLog);
+        }
+
         if (!saved.StartsWith(Kind.Number))
         {
             return saved.StartsWith(SixEntries.Number) ? ReadSixEntries(ref saved) : null;

@@ -92,6 +92,19 @@ public sealed class UseLogTests
     }
 
     [Fact]
+    public void PackedLog_OfOneRequest_TakesOneByte_AndComesBackWhole()
+    {
+        var bucket = Bucket.Create(Month, NewYear);
+        bucket.Acquire(5, NewYear + 7);
+
+        var packed = bucket.Pack();
+        var sent = BucketFormat.WithLog(BucketFormat.WithoutLog(packed), BucketFormat.LogOf(packed));
+
+        Assert.Equal(bucket.Save().Length + 1, packed.Length);
+        Assert.Equal(ContentOf(bucket.Log), ContentOf(Bucket.Restore(Month, sent).Log));
+    }
+
+    [Fact]
     public void SavedLog_ThatIsCutOff_IsRefused()
     {
         var saved = BusyKey(Month).Last().Bucket.Log.Save()!;
