@@ -54,8 +54,9 @@ internal static class LimitChange
         }
 
         // The ids of a short limit end with its buckets.
-        var isLasting = IsQuota(from) || from is CreditsSpec || !from.HasBuckets || resting is { All.Count: > 0 } || ids is { HasReceipts: true };
-        bucket.Ledger = Ledger.Of(isLasting || (limit.HasBuckets && limit is not QueueSpec) ? ids : null, resting, pause);
+        var isLasting = IsQuota(from) || from is CreditsSpec || !from.HasBuckets || resting is { All.Count: > 0 };
+        var keepsIds = isLasting || (limit.HasBuckets && limit is not QueueSpec) || ids is { HasLasting: true };
+        bucket.Ledger = Ledger.Of(keepsIds ? ids : null, resting, pause);
         bucket.KeepLog(bucket.IsUnused(now) && resting is not { HasQuotas: true } ? default : log);
         Debug.Assert(balance is null || bucket.Balance == balance || bucket.IsUnused(now), "No change of the limit moves a balance.");
         return bucket;
@@ -70,7 +71,7 @@ internal static class LimitChange
         {
             var (ids, resting) = (bucket.Ids, bucket.Resting);
             bucket.Run(new ResetOp(), now);
-            bucket.Ledger = Ledger.Of(resting is null ? ids?.CopyReceipts() : ids, resting, pause: null);
+            bucket.Ledger = Ledger.Of(resting is null ? ids?.CopyLasting() : ids, resting, pause: null);
         }
     }
 

@@ -43,6 +43,9 @@ internal sealed class RememberedIds(long expiredUntil = 0)
 
     public bool HasReceipts => _byId.Count > RequestCount;
 
+    /// <summary>Whether <see cref="CopyLasting"/> would find an entry.</summary>
+    public bool HasLasting => All.Any(IsLasting);
+
     /// <summary>The number of credits and debits.</summary>
     public int TransferCount => _groups[(int)GroupName.Transfers]?.Count ?? 0;
 
@@ -88,14 +91,15 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         return _bySecret.GetValueOrDefault(secret);
     }
 
-    /// <summary>Returns only the receipts of refunds and resets, whose repeats must not change a new count; null for none.</summary>
-    public RememberedIds? CopyReceipts()
+    /// <summary>Returns the entries that outlive a reset of the use; null for none.</summary>
+    /// <remarks>The repeat of a refund or a reset must not change the new count, and a balance is not reset.</remarks>
+    public RememberedIds? CopyLasting()
     {
         RememberedIds? copy = null;
-        foreach (var receipt in All.Where(entry => entry is ReceiptEntry { Kind: ReceiptKind.Refund or ReceiptKind.Reset }))
+        foreach (var entry in All.Where(IsLasting))
         {
             copy ??= new();
-            copy.Set(receipt);
+            copy.Set(entry);
         }
 
         return copy;
@@ -175,6 +179,8 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         ReceiptEntry { Kind: ReceiptKind.Refund } => GroupName.Refunds,
         _ => GroupName.Resets,
     };
+
+    private static bool IsLasting(LedgerEntry entry) => entry is ReceiptEntry or RequestEntry { IsOfBalance: true };
 
     private static long QuotaEndOf(LedgerEntry entry) => entry is RequestEntry { IsOfBalance: false } ? entry.ForgottenAt : 0;
 

@@ -63,6 +63,22 @@ public abstract partial class EngineContract
 
     [Theory]
     [MemberData(nameof(MistakenEdits))]
+    public async Task Balance_AsNewDuringAnEditThatResets_StillKnowsItsCancelledHold(string edit)
+    {
+        var rule = LimitBy.Credits("api", 100_000, 5_000, "user") with { OnChange = OnChange.Reset };
+        await using var engine = await StartAsync(rule);
+        var hold = await HoldAsync(engine, "a", 500);
+        await SettleAsync(engine, hold, 0);
+
+        await engine.Rules.ReplaceAsync([.. Mistakes[edit].Select(each => each with { OnChange = OnChange.Reset })]);
+        await engine.Rules.ReplaceAsync([rule]);
+
+        Assert.Equal(new Settlement(0, 0, false), await SettleAsync(engine, hold, 0));
+        await HoldsAsync(engine, "api", 5_000);
+    }
+
+    [Theory]
+    [MemberData(nameof(MistakenEdits))]
     public async Task Quota_AfterAnEditAndItsRollback_StillCounts(string edit)
     {
         var daily = PaidOrFree with { Plans = null };
