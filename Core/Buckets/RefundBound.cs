@@ -10,16 +10,18 @@ namespace Throttle.Core.Buckets;
 internal readonly struct RefundBound
 {
     private readonly long _usedLater;
+    private readonly long _usedSince;
     private readonly long _convertedAt;
 
-    // Fixed periods take over all of a request whose window is open. If they count less, a gift is the cause, which costs no refund.
-    private readonly bool _isWholeInPeriods;
+    // The window that granted the request is still open, and no sliding window has weighted it since.
+    private readonly bool _isWhole;
 
     private RefundBound(in UseLog log, long instant, bool isOfOpenWindow)
     {
-        _isWholeInPeriods = isOfOpenWindow && instant >= log.FadedAt;
-        IsBeforeLog = instant < log.First && !_isWholeInPeriods;
+        _isWhole = isOfOpenWindow && instant >= log.FadedAt;
+        IsBeforeLog = instant < log.First && !_isWhole;
         _usedLater = log.UsedAfter(instant);
+        _usedSince = instant < log.First ? long.MaxValue : log.UsedSince(instant);
         _convertedAt = log.ConvertedAt;
     }
 
@@ -64,7 +66,7 @@ internal readonly struct RefundBound
         }
 
         // The use of a sliding window is weighted, so it cannot be compared with the log.
-        if (_usedLater == 0 || limit is SlidingWindowSpec || (_isWholeInPeriods && !FollowsUse(limit)))
+        if (_usedLater == 0 || limit is SlidingWindowSpec || HasTakenOverAll(limit, used))
         {
             return permits;
         }
@@ -72,6 +74,10 @@ internal readonly struct RefundBound
         var counted = Math.Clamp(used - _usedLater, 0, permits);
         return IsAllOrNothing && counted > 0 ? permits : counted;
     }
+
+    /// <summary>Whether a window took over the whole request. If it counts less now, a gift is the cause, which costs no refund.</summary>
+    private bool HasTakenOverAll(LimiterSpec limit, long used) =>
+        _isWhole && limit is FixedWindowSpec && (!FollowsUse(limit) || used >= _usedSince);
 
     /// <summary>A sliding log, or a window from first use, has dated what it took over up to a quarter of an hour late.</summary>
     private long DateOf(long at, LimiterSpec limit, long now)

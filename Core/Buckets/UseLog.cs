@@ -90,6 +90,10 @@ internal struct UseLog
         {
             _newest.Permits = Sum(_newest.Permits, permits);
         }
+        else if (at > _newest.At)
+        {
+            AddEntry(new(SlotOf(at), Sum(0, permits)), calendar);
+        }
         else
         {
             Insert(permits, at, calendar);
@@ -114,13 +118,19 @@ internal struct UseLog
         }
 
         var entries = Unpack(stackalloc LogEntry[Capacity]);
-        var used = 0L;
-        foreach (var entry in entries[..PlaceOf(instant, entries)])
+        return Total(entries[..PlaceOf(instant, entries)]);
+    }
+
+    /// <summary>Returns the permits of the entry of an instant and of all later ones.</summary>
+    public readonly long UsedSince(long instant)
+    {
+        if (instant >= _newest.At)
         {
-            used += entry.Permits;
+            return _newest.Permits;
         }
 
-        return used;
+        var entries = Unpack(stackalloc LogEntry[Capacity]);
+        return Total(entries[..(PlaceOf(instant, entries) + 1)]);
     }
 
     /// <summary>Takes returned permits from the entry of their instant, and the rest from earlier entries.</summary>
@@ -165,6 +175,17 @@ internal struct UseLog
     public readonly long DateOf(LogEntry entry) => Math.Min(SlotOf(entry.At) + SlotTicks - 1, Last);
 
     private static long Sum(long logged, long more) => Math.Min(Limits.MaxPermits, logged + Math.Min(Limits.MaxPermits, more));
+
+    private static long Total(ReadOnlySpan<LogEntry> entries)
+    {
+        var total = 0L;
+        foreach (var entry in entries)
+        {
+            total += entry.Permits;
+        }
+
+        return total;
+    }
 
     private static bool Contains(LogEntry entry, long instant) => entry.At <= instant && entry.At >= SlotOf(instant);
 

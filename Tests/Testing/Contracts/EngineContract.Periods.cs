@@ -360,6 +360,33 @@ public abstract partial class EngineContract
         Assert.Equal(999, (await engine.Throttle.AcquireAsync(CallerOf(null))).Remaining);
     }
 
+    [Theory]
+    [InlineData("year", false)]
+    [InlineData("year", true)]
+    [InlineData("trial", false)]
+    [InlineData("trial", true)]
+    [InlineData("log", false)]
+    [InlineData("log", true)]
+    public async Task Refund_AfterAGift_PaysTheSameWithAndWithoutADetour(string limit, bool isGiftLast)
+    {
+        var rule = PerUser with { Limit = EarlierLimits[limit], Plans = new("plan", [new("monthly", ThousandAMonth)]) };
+        await using var engine = await StartOnJuly20Async(rule);
+        async Task<long> LeftAfterRefundAsync(string user, string plan)
+        {
+            var request = new ThrottleRequest([("user", user)]) { Cost = 400 };
+            var paid = await engine.Throttle.AcquireAsync(request with { Id = new("job") });
+            await engine.Throttle.ReturnAsync(request with { Cost = isGiftLast ? 1 : 300 });
+            await engine.AdvanceAsync(TimeSpan.FromSeconds(1));
+            await engine.Throttle.AcquireAsync([("user", user), ("plan", plan)]);
+            await engine.Throttle.AcquireAsync(request);
+            await engine.Throttle.ReturnAsync(request with { Cost = isGiftLast ? 300 : 1 });
+            await engine.Throttle.ReturnAsync(paid);
+            return (await engine.Throttle.AcquireAsync(request)).Remaining;
+        }
+
+        Assert.Equal(await LeftAfterRefundAsync("stays", "none"), await LeftAfterRefundAsync("moves", "monthly"));
+    }
+
     [Fact]
     public async Task Refund_ThatPaidNothing_FreesNothingUnderTheNextLimit()
     {
