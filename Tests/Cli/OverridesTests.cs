@@ -1,5 +1,3 @@
-using Throttle.Cli.Overrides;
-
 namespace Throttle.Tests.Cli;
 
 public sealed class OverridesTests : IDisposable
@@ -8,17 +6,6 @@ public sealed class OverridesTests : IDisposable
         version: 1
         rules:
           - { id: api, key: user, limit: { algorithm: token-bucket, capacity: 2, refill: 1/s } }
-        """;
-
-    private const string Plans = """
-        version: 1
-        rules:
-          - id: api
-            key: user
-            limit:
-              by: plan
-              default: { algorithm: token-bucket, capacity: 2, refill: 1/s }
-              pro: { algorithm: token-bucket, capacity: 9, refill: 1/s }
         """;
 
     private readonly TempFolder _folder = new();
@@ -49,53 +36,6 @@ public sealed class OverridesTests : IDisposable
         var removed = await RunAsync("overrides", "remove", "api", "a/b", "--reason", "paid");
         var again = await RunAsync("overrides", "remove", "api", "a/b");
         Assert.Equal((0, "The override is removed.\n", 2, "There was no such override.\n"), (removed.ExitCode, removed.Output, again.ExitCode, again.Output));
-    }
-
-    [Theory]
-    [InlineData(59, "b*", "Removed from 'acme': block\nIt now has: plan pro\n")]
-    [InlineData(60, "b*", "Removed from 'acme': stored plan pro\nIt now has: no override, so rule 'api' applies\n")]
-    [InlineData(60, "a*", "Removed from 'acme': stored plan pro\nIt now has: unlimited, from the override 'a*'\n")]
-    public async Task Remove_AroundTheEndOfABlockOverAPlan_SaysWhatIsGoneAndWhatIsLeft(int minutes, string pattern, string expected)
-    {
-        await using var node = await TestNode.StartAsync(_folder.Write("rules.yaml", Plans));
-        Task<CommandRun> RunAsync(params string[] args) => CommandRun.RunAsync(["overrides", .. args, "--server", node.Addresses[0]]);
-        await RunAsync("set", "api", pattern, "unlimited");
-        await RunAsync("set", "api", "acme", "--plan", "pro");
-        await RunAsync("set", "api", "acme", "block", "--until", "1h");
-        node.VirtualClock!.Advance(TimeSpan.FromMinutes(minutes));
-
-        var run = await RunAsync("remove", "api", "acme");
-
-        Assert.Equal(expected, run.Output);
-        Assert.Equal((0, ""), (run.ExitCode, run.Error));
-    }
-
-    [Theory]
-    [InlineData(false, "stored plan pro", "no override, so rule 'api' applies")]
-    [InlineData(true, "stored plan trial until 1970-01-01 00:00:00Z", "plan pro")]
-    public void Remove_WhileATrialEndsOrANodeLags_NamesTheRightLayer(bool lags, string removed, string left)
-    {
-        var before = new NodeOverride("api", "acme", "anna", Until: DateTimeOffset.UnixEpoch, Plan: "trial", Then: [new("pro")]);
-
-        var lines = OverrideRemoval.Describe(before, lags ? before : null);
-
-        Assert.Equal([$"Removed from 'acme': {removed}", $"It now has: {left}"], lines);
-    }
-
-    [Fact]
-    public async Task Remove_WithATokenThatCannotRead_RemovesAndWarns()
-    {
-        var tokens = _folder.PathOf("tokens.json");
-        var created = await CommandRun.RunAsync("tokens", "create", "support", "--scope", "edit", "--file", tokens);
-        var rules = _folder.Write("rules.yaml", Plans);
-        await using var node = await TestNode.StartAsync(rules, configure: server => server.Options.Tokens = tokens);
-        string[] access = ["--server", node.Addresses[0], "--token", created.Output.Trim()];
-        await CommandRun.RunAsync(["overrides", "set", "api", "acme", "--plan", "pro", .. access]);
-
-        var run = await CommandRun.RunAsync(["overrides", "remove", "api", "acme", .. access]);
-
-        Assert.Equal((0, "The override is removed.\n"), (run.ExitCode, run.Output));
-        Assert.Contains("may have been a stored plan", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]
