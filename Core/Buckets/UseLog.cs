@@ -5,18 +5,17 @@ namespace Throttle.Core.Buckets;
 /// <summary>Tells when the permits of a quota were used. If the key gets another period, only the use in that period counts.</summary>
 /// <remarks>
 /// An entry starts with a quarter of an hour, at which every time zone starts its hours, or with a change of the limit. If there are too
-/// many, one joins the entry before it, but never across a start that the <see cref="UseCalendar"/> keeps. So old use never moves into a
-/// later period.
+/// many, some join the entry before them, but never across a start that the <see cref="UseCalendar"/> keeps. So old use never moves into
+/// a later period.
 /// </remarks>
 internal struct UseLog
 {
-    /// <summary>The most entries. The calendar keeps up to 35 of them apart.</summary>
-    public const int Capacity = 48;
+    public const int Capacity = 56;
     public const long SlotTicks = 15 * TimeSpan.TicksPerMinute;
 
     private LogEntry _newest;
 
-    // The other entries in their saved form. Copies of the log share the array, so it is only replaced.
+    // The number of the other entries, then their saved form. Copies of the log share the array, so it is only replaced.
     private byte[]? _earlier;
 
     /// <param name="first">See <see cref="First"/>.</param>
@@ -44,6 +43,10 @@ internal struct UseLog
     /// <summary>Whether the log has never noted anything, unlike one whose permits have all come back.</summary>
     public readonly bool IsEmpty => Last == 0;
 
+    private readonly int Count => _earlier is null ? 1 : _earlier[0] + 1;
+
+    private readonly ReadOnlySpan<byte> Earlier => _earlier is null ? [] : _earlier.AsSpan(1);
+
     /// <summary>Returns the log of a quota that knows only its count and its latest instant.</summary>
     public static UseLog Of(long permits, long last, long first = 0) =>
         new() { First = first, Last = SecondOf(last), _newest = new(SlotOf(last), Math.Clamp(permits, 0, Limits.MaxPermits)) };
@@ -53,12 +56,14 @@ internal struct UseLog
 
     public static long SecondOf(long instant) => instant - (instant % TimeSpan.TicksPerSecond);
 
+    public static long Sum(long logged, long more) => Math.Min(Limits.MaxPermits, logged + Math.Min(Limits.MaxPermits, more));
+
     /// <summary>Whether a grant came from a full bucket. That could have been forgotten, so its earlier log must not matter.</summary>
     public static bool StartsAnew(in LimiterDecision decision) =>
         decision.Remaining + decision.Grant.Permits == decision.Limit && decision is { Grant.Permits: > 0, DelayTicks: 0 };
 
     /// <returns>Null if the log is empty.</returns>
-    public readonly byte[]? Save() => IsEmpty ? null : UseLogFormat.Write(this, _newest, _earlier);
+    public readonly byte[]? Save() => IsEmpty ? null : UseLogFormat.Write(this, _newest, Earlier);
 
     public void Add(in LimiterDecision decision, UseCalendar calendar)
     {
@@ -169,12 +174,10 @@ internal struct UseLog
     }
 
     /// <summary>Writes the entries with their starts into a buffer, the newest first, and returns that part of it.</summary>
-    public readonly Span<LogEntry> Unpack(Span<LogEntry> buffer) => UseLogFormat.Unpack(_newest, _earlier, buffer);
+    public readonly Span<LogEntry> Unpack(Span<LogEntry> buffer) => UseLogFormat.Unpack(_newest, Earlier, buffer);
 
     /// <summary>Returns the instant as of which an entry counts: the end of its quarter of an hour, or the latest use.</summary>
     public readonly long DateOf(LogEntry entry) => Math.Min(SlotOf(entry.At) + SlotTicks - 1, Last);
-
-    private static long Sum(long logged, long more) => Math.Min(Limits.MaxPermits, logged + Math.Min(Limits.MaxPermits, more));
 
     private static long Total(ReadOnlySpan<LogEntry> entries)
     {
@@ -203,28 +206,6 @@ internal struct UseLog
     /// <summary>Finds the entry that has the permits of an instant. The oldest one also has those that the log began with.</summary>
     private static int PlaceOf(long instant, ReadOnlySpan<LogEntry> entries) => CountAfter(instant, entries[..^1]);
 
-    /// <summary>Empties the entry that is nearest to the one before it, relative to their age, so recent use stays more exact.</summary>
-    private static void Merge(Span<LogEntry> entries, UseCalendar calendar)
-    {
-        var now = entries[0].At;
-        var starts = calendar.StartsAt(now);
-        var best = 1;
-        var leastError = double.MaxValue;
-        for (var i = 1; i < entries.Length - 1; i++)
-        {
-            var older = entries[i + 1].At;
-            var error = (double)(entries[i].At - older) / (now - older + SlotTicks);
-            if (error < leastError && (error == 0 || !starts.ContainsAnyInRange(older + 1, entries[i].At)))
-            {
-                best = i;
-                leastError = error;
-            }
-        }
-
-        entries[best + 1].Permits = Sum(entries[best + 1].Permits, entries[best].Permits);
-        entries[best].Permits = 0;
-    }
-
     private void AddBeforeFirst(long permits, long at, UseCalendar calendar)
     {
         var entries = Unpack(stackalloc LogEntry[Capacity]);
@@ -251,6 +232,18 @@ internal struct UseLog
 
     private void AddEntry(LogEntry entry, UseCalendar calendar)
     {
+        if (entry.At < _newest.At || _newest.Permits == 0 || Count == Capacity)
+        {
+            RepackWith(entry, calendar);
+            return;
+        }
+
+        _earlier = UseLogFormat.Prepend(_newest, later: entry.At, Earlier, Count);
+        _newest = entry;
+    }
+
+    private void RepackWith(LogEntry entry, UseCalendar calendar)
+    {
         Span<LogEntry> buffer = stackalloc LogEntry[Capacity + 1];
         var entries = Unpack(buffer);
         var place = CountAfter(entry.At, entries);
@@ -259,12 +252,8 @@ internal struct UseLog
 
         // An empty entry is kept only while it is the newest.
         var makesRoom = place == 0 && _newest.Permits == 0;
-        if (entries.Length == Capacity && !makesRoom)
-        {
-            Merge(buffer, calendar);
-        }
-
-        Pack(buffer[..(entries.Length + 1)]);
+        var isOverfull = entries.Length == Capacity && !makesRoom;
+        Pack(isOverfull ? UseLogMerge.Shrink(buffer, calendar) : buffer[..(entries.Length + 1)]);
     }
 
     private void Pack(scoped ReadOnlySpan<LogEntry> entries)

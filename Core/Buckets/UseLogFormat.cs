@@ -63,25 +63,36 @@ internal static class UseLogFormat
         return new UseLog(first, last, entries) { ConvertedAt = convertedAt, FadedAt = fadedAt };
     }
 
-    /// <summary>Returns the entries after the first one, without those that are empty; null if none is left.</summary>
+    /// <summary>Returns the number and the form of the entries after the first one that have permits; null for none.</summary>
     public static byte[]? PackEarlier(ReadOnlySpan<LogEntry> entries)
     {
         Span<byte> packed = stackalloc byte[entries.Length * EntryBytes];
         var rest = packed;
         var later = entries[0].At;
+        byte count = 0;
         foreach (var entry in entries[1..])
         {
             if (entry.Permits > 0)
             {
                 WriteEntry(entry, later, ref rest);
                 later = entry.At;
+                count++;
             }
         }
 
-        return rest.Length == packed.Length ? null : packed[..^rest.Length].ToArray();
+        return count == 0 ? null : [count, .. packed[..^rest.Length]];
     }
 
-    /// <summary>Writes the newest entry and those of <see cref="PackEarlier"/> into a buffer, and returns that part of it.</summary>
+    /// <summary>Returns the result of <see cref="PackEarlier"/> for an entry and the packed ones before it, which stay packed.</summary>
+    public static byte[] Prepend(LogEntry entry, long later, ReadOnlySpan<byte> earlier, int total)
+    {
+        Span<byte> packed = stackalloc byte[EntryBytes];
+        var rest = packed;
+        WriteEntry(entry, later, ref rest);
+        return [(byte)total, .. packed[..^rest.Length], .. earlier];
+    }
+
+    /// <summary>Writes the newest entry and the packed ones into a buffer, and returns that part of it.</summary>
     public static Span<LogEntry> Unpack(LogEntry newest, scoped ReadOnlySpan<byte> earlier, Span<LogEntry> buffer)
     {
         buffer[0] = newest;

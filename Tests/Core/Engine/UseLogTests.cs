@@ -92,6 +92,21 @@ public sealed class UseLogTests
     }
 
     [Fact]
+    public void Log_ThatIsSavedAfterEachGrant_MergesLikeOneInMemory()
+    {
+        var year = Month with { Calendar = CalendarUnit.Year };
+        Bucket? stored = null;
+        foreach (var (bucket, grants, now) in BusyKey(year))
+        {
+            stored = stored?.Copy() ?? Bucket.Create(year, now);
+            stored.Acquire(grants[^1].Permits, now);
+
+            Assert.Equal(ContentOf(bucket.Log), ContentOf(stored.Log));
+            Assert.Equal(UsedSince(0, grants), stored.Log.UsedSince(0));
+        }
+    }
+
+    [Fact]
     public void PackedLog_OfOneRequest_TakesOneByte_AndComesBackWhole()
     {
         var bucket = Bucket.Create(Month, NewYear);
