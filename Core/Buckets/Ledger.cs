@@ -28,6 +28,9 @@ internal sealed class Ledger
             ? ledger
             : null;
 
+    /// <summary>Whether the next use of the bucket, even a read, will end a request or a resting quota.</summary>
+    public bool IsDue(long now) => NextDueAt <= now || Resting?.HasEndedQuota(now) == true;
+
     /// <summary>Forgets the resting quotas and the pause that have ended.</summary>
     public void ForgetEnded(long now)
     {

@@ -14,6 +14,8 @@ internal sealed record RestingLimit(Bucket Bucket, long Since, long Until)
     /// <summary>The permits that a quota owes: it is a level that was empty when they were granted, or they were spent ahead.</summary>
     public long Owed { get; set; }
 
+    public bool HasEnded(long now) => Until <= now && !Bucket.IsBalance;
+
     /// <summary>Returns <see cref="Owed"/> after more permits.</summary>
     public long OwedWith(long permits) => Bucket.IsBalance ? 0 : Math.Min(Limits.MaxPermits, Owed + Math.Min(Limits.MaxPermits, permits));
 

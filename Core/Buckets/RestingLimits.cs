@@ -99,12 +99,25 @@ internal sealed class RestingLimits
         return isReturned;
     }
 
+    public bool HasEndedQuota(long now)
+    {
+        foreach (var limit in _all)
+        {
+            if (limit.HasEnded(now))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Forgets the quotas that have ended by an instant.</summary>
     public void ForgetQuotas(long until)
     {
         for (var i = _all.Count - 1; i >= 0; i--)
         {
-            if (_all[i].Until <= until && !_all[i].Bucket.IsBalance)
+            if (_all[i].HasEnded(until))
             {
                 _all.RemoveAt(i);
                 Touch();

@@ -420,6 +420,12 @@ internal sealed class BucketOwner
     /// <summary>Ends a turn. Only this method sets the timer and the keep-alive, and allows direct calls.</summary>
     private void Exit(long now)
     {
+        // Reading the bucket ends what is due, which a change that it has missed may still need.
+        if (Durable.Bucket?.Ledger?.IsDue(now) == true)
+        {
+            CatchUpWhileIdle(now);
+        }
+
         if (WaitQueue is { IsEmpty: true })
         {
             CloseWaitQueue();

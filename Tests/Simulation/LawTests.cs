@@ -20,6 +20,14 @@ public sealed class LawTests
     }
 
     [Fact]
+    public async Task Timer_WhileOwnershipIsInDoubt_KeepsTheQuotaOfAnEndedOverride()
+    {
+        var output = await SimulatedSeeds.RunAsync("--laws", "--seeds", "1600398", "--no-shrink");
+
+        Assert.True(output.Contains("1 seeds, 0 broken", StringComparison.Ordinal), output);
+    }
+
+    [Fact]
     public async Task Silos_InEachMode_KeepAllLaws()
     {
         var output = await SimulatedSeeds.RunAsync("--laws", "--seeds", "1-6", "--no-shrink");
