@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Core;
 
 /// <summary>
@@ -7,7 +9,7 @@ namespace Throttle.Core;
 /// <remarks>
 /// <para>An id stands for one request. If a bucket gets the same id with another cost or other attributes, that is an error.</para>
 /// <para>A bucket remembers at least its latest <see cref="MaxPerBucket"/> ids, and every open hold. Beyond that, the id that would end first may
-/// be forgotten, and its request would be charged again. A process remembers <see cref="MaxPerProcess"/> ids. Beyond that, a request with a new id
+/// be forgotten, and its request would be charged again. When ids have used up their share of the memory, a request with a new id
 /// is answered as the rule's <see cref="Rules.OnError"/> says.</para>
 /// </remarks>
 /// <param name="Text">The id: 1 to <see cref="MaxLength"/> characters, different for each request, such as a UUID.</param>
@@ -19,7 +21,8 @@ public sealed record RequestId(string Text)
     /// <summary>The number of ids that one bucket remembers at least.</summary>
     public const int MaxPerBucket = 10_000;
 
-    /// <summary>The number of ids that all buckets of a process remember.</summary>
+    /// <summary>The number of ids that a process remembered up to version 0.3.0. The bound follows the memory limit.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public const int MaxPerProcess = 1_000_000;
 
     /// <summary>How long an id is remembered unless you say otherwise: 5 minutes.</summary>

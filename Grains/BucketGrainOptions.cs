@@ -1,3 +1,4 @@
+using Throttle.Core.Budgets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
@@ -88,7 +89,7 @@ public sealed class BucketGrainOptions
     internal TimeSpan MaxClockDifference { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The memory for queued work, in bytes. Writes copy the work, and the queues of a stopping silo must fit beside it.</summary>
-    internal long MaxQueuedBytes { get; set; } = WorkBudget.ProcessBytes / 8;
+    internal long MaxQueuedBytes { get; set; } = MemoryBudget.ForQueues;
 
     /// <summary>The interval at which the cluster looks for queues of work whose silo is gone, in case it missed an event.</summary>
     internal TimeSpan WakeInterval { get; set; } = TimeSpan.FromMinutes(5);
@@ -114,8 +115,11 @@ public sealed class BucketGrainOptions
     /// <summary>Whether no other silo can ever join.</summary>
     internal bool IsAlone { get; set; }
 
-    /// <summary>Whether <see cref="MaxBuckets"/> stands for memory, of which a sleeping bucket takes less.</summary>
+    /// <summary>Whether <see cref="MemoryBytes"/> replaces <see cref="MaxBuckets"/>, so that a sleeping bucket counts less.</summary>
     internal bool AreRowsLight { get; set; }
+
+    /// <summary>The bytes of the <see cref="BucketMemory"/>.</summary>
+    internal long MemoryBytes { get; set; } = MemoryBudget.ForBuckets;
 
     /// <summary>The longest time that callers and stopping silos wait for storage.</summary>
     internal TimeSpan StorageTimeout { get; set; } = TimeSpan.FromSeconds(5);
@@ -126,5 +130,5 @@ public sealed class BucketGrainOptions
     /// <summary>The time without a call after which any further activation ends.</summary>
     internal TimeSpan IdleTime { get; set; } = TimeSpan.FromSeconds(5);
 
-    private static long FittingActivations => Math.Max(1, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2 / BytesPerBucket);
+    private static long FittingActivations => Math.Max(1, MemoryBudget.Total / 2 / BytesPerBucket);
 }

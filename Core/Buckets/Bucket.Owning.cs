@@ -29,6 +29,15 @@ public abstract partial class Bucket
     /// <summary>The instants of the key's use; empty unless it has a quota.</summary>
     internal abstract UseLog Log { get; }
 
+    /// <summary>An estimate of the memory of the parts that grow; see <see cref="Budgets.MemoryShare"/>.</summary>
+    internal abstract long ContentBytes { get; }
+
+    /// <summary>Whether the state refers to an array, so that a plain grant can change <see cref="ContentBytes"/>.</summary>
+    internal abstract bool HasArray { get; }
+
+    /// <summary>Whether a call would raise <see cref="ContentBytes"/>.</summary>
+    internal abstract bool NeedsRoom(in Demand demand, long now);
+
     /// <summary>Replaces the <see cref="Log"/>. The bucket keeps it only if its limit is a quota, or if one rests.</summary>
     internal abstract void KeepLog(in UseLog log);
 

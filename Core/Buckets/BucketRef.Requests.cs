@@ -21,11 +21,6 @@ public ref partial struct BucketRef<TState>
                 return new(OnceOutcome.Late, Peek(0));
         }
 
-        if (Context.IsOutOfIds)
-        {
-            return new(OnceOutcome.NoRoom, Peek(0));
-        }
-
         if (op.PassOn == PassOn.Always)
         {
             return Pass(op);
@@ -45,6 +40,18 @@ public ref partial struct BucketRef<TState>
         }
 
         return new(OnceOutcome.New, decision) { Secret = request.Secret };
+    }
+
+    /// <summary>Whether <see cref="AcquireOnce"/> would add a request.</summary>
+    internal readonly bool WouldRemember(AcquireOnceOp op)
+    {
+        var isLook = op.Request is { Units: 0, IsHold: false };
+        if (isLook || FindRequest(op.Request.Id) is not null)
+        {
+            return false;
+        }
+
+        return op.PassOn != PassOn.Never || op.Given is not null || Peek(op.Permits, op.MaxWaitTicks).IsAllowed;
     }
 
     /// <summary>Runs a <see cref="SettleOp"/>.</summary>

@@ -7,6 +7,9 @@ namespace Throttle.Core.Buckets;
 internal sealed class Bucket<TState> : Bucket
     where TState : struct
 {
+    // The stored and the pending state each exist as bytes and as a value.
+    private const int CopiesIfStored = 5;
+
     private SharedLimiter.With<TState> _shared;
     private TState _state;
 
@@ -42,6 +45,18 @@ internal sealed class Bucket<TState> : Bucket
     public ILimiter<TState> Limiter => _shared.Limiter;
 
     internal override bool HasWaiting => Waiting is not null;
+
+    internal override bool HasArray => RuntimeHelpers.IsReferenceOrContainsReferences<TState>();
+
+    internal override long ContentBytes
+    {
+        get
+        {
+            var array = HasArray ? Limiter.ArrayBytesOf(_state) : 0;
+            var copies = _stored is null ? 1 : CopiesIfStored;
+            return (array * copies) + (_waiting?.Bytes ?? 0) + (Ledger?.Bytes ?? 0);
+        }
+    }
 
     internal override UseLog Log
     {
@@ -181,6 +196,8 @@ internal sealed class Bucket<TState> : Bucket
             Time.Ticks.Never => Time.Ticks.Never,
             var until => until - now,
         });
+
+    internal override bool NeedsRoom(in Demand demand, long now) => demand.NeedsRoom(ToRead(now));
 
     internal override bool IsUnused(long now) => ToRead(now).IsUnused;
 

@@ -5,6 +5,10 @@ namespace Throttle.Core.Buckets;
 /// <summary>The records of a key beside the state of its limiter: its ids, the limits that it has left, and its pause. Most keys have none.</summary>
 internal sealed class Ledger
 {
+    // This object, the empty tables of its ids, and the owner's timer.
+    private const int OwnBytes = 900;
+    private const int RestingBytes = 400;
+
     /// <summary>The requests and receipts; null if there are none.</summary>
     public RememberedIds? Ids { get => field is { IsEmpty: false } ? field : null; set; }
 
@@ -15,6 +19,16 @@ internal sealed class Ledger
     public Pause? Pause { get; set; }
 
     public bool IsEmpty => Ids is null && Resting is null && Pause is null;
+
+    /// <summary>An estimate of the ledger's memory.</summary>
+    public long Bytes
+    {
+        get
+        {
+            var resting = Resting?.All.Sum(limit => RestingBytes + limit.Bucket.ContentBytes) ?? 0;
+            return IsEmpty ? 0 : OwnBytes + (Ids?.Bytes ?? 0) + resting;
+        }
+    }
 
     /// <summary>The next instant at which the bucket must look at its ids, in ticks.</summary>
     public long NextDueAt => Ids?.WakeAt ?? Ticks.Never;

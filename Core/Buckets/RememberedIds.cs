@@ -11,6 +11,12 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     /// <summary>The most requests of a bucket that are neither settled nor declared as holds, while the process has plenty of room.</summary>
     public const int MaxOpen = 10 * RequestId.MaxPerBucket;
 
+    /// <summary>The memory of a stored entry, whose earlier forms stay on their pages for a while.</summary>
+    public const int PagedEntryBytes = 500;
+
+    // An entry with its places in the tables.
+    private const int EntryBytes = 320;
+
     private readonly Dictionary<Guid, LedgerEntry> _byId = [];
 
     // Each group has a bound of its own, so that a flood of one kind pushes out no other.
@@ -40,6 +46,9 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     public bool IsEmpty => _byId.Count == 0;
 
     public int RequestCount { get; private set; }
+
+    /// <summary>An estimate of the memory of all entries.</summary>
+    public long Bytes => (long)_byId.Count * (Unpaged is null ? EntryBytes : PagedEntryBytes);
 
     public bool HasReceipts => _byId.Count > RequestCount;
 
@@ -74,6 +83,14 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     /// owner stores no pages.
     /// </summary>
     public Dictionary<Guid, LedgerEntry>? Unpaged { get; set; }
+
+    /// <summary>Returns an instant by which at least half of the entries are due, and every open request.</summary>
+    public long HalfDueAt()
+    {
+        var median = All.Select(entry => entry.DueAt).Order().ElementAt(All.Count / 2);
+        var lastOpen = All.Max(entry => entry is RequestEntry { State: RequestState.Open } ? entry.DueAt : 0);
+        return Math.Max(median, lastOpen);
+    }
 
     public LedgerEntry? Find(Guid id) => _byId.GetValueOrDefault(id);
 
@@ -157,6 +174,7 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         }
 
         _dueAt = dueAt;
+        Trim();
         return null;
     }
 
@@ -220,6 +238,22 @@ internal sealed class RememberedIds(long expiredUntil = 0)
             {
                 Remove(first);
             }
+        }
+    }
+
+    /// <summary>Frees the tables of a burst, which a single lasting receipt would otherwise keep for weeks.</summary>
+    private void Trim()
+    {
+        if (_byId.Capacity <= 4 * (_byId.Count + 2))
+        {
+            return;
+        }
+
+        _byId.TrimExcess();
+        _bySecret?.TrimExcess();
+        foreach (var group in _groups)
+        {
+            group?.ByTime.TrimExcess();
         }
     }
 

@@ -9,6 +9,9 @@ namespace Throttle.Core.Buckets;
 internal sealed class Waiting<TState>
     where TState : struct
 {
+    private const int OwnBytes = 500;
+    private const int ReservationBytes = 150;
+
     private ReservationList<TState>? _reservations;
     private WaiterQueue? _detached;
     private LeaseLine? _line;
@@ -43,6 +46,9 @@ internal sealed class Waiting<TState>
     }
 
     public bool IsEmpty => Detached is null && Reservations is null && Line is null && Prefetched is null;
+
+    /// <summary>An estimate of the memory, without the waiting callers, which the number of open calls bounds.</summary>
+    public long Bytes => IsEmpty ? 0 : OwnBytes + ((Reservations?.Count ?? 0) * ReservationBytes);
 
     /// <summary>The number of waiting callers.</summary>
     public int Count => (Detached?.Count ?? 0) + (Reservations?.WaiterCount ?? 0) + (Line?.Count ?? 0);

@@ -13,7 +13,12 @@ namespace Throttle.Core.Inline;
 internal sealed class InlineSpace(string name, TableContext context, CheckedLimits<LimiterSpec> limits)
     : StripedTable<InlineSpace.Entry>(context, StripeCount)
 {
+    private const int LimitBytes = 100;
+
     public string Name { get; } = name;
+
+    // Each key may bring a limit of its own, and that may be a quota.
+    protected override int OuterBytes => BucketObjectBytes + LimitBytes + LogBytes;
 
     /// <summary>Calls one bucket.</summary>
     /// <returns>The reason why there is no answer, or null. With a reason, no permits were taken.</returns>
@@ -38,25 +43,41 @@ internal sealed class InlineSpace(string name, TableContext context, CheckedLimi
                 entry.Bucket = bucket = ChangeTo(bucket, call, now);
             }
 
-            if (call.Action == InlineAction.Take)
+            if (call.Action == InlineAction.Take && !bucket.HasArray)
             {
                 decision = bucket.Acquire(call.Permits, now);
                 return null;
             }
 
-            decision = bucket.Run(new InlineOp(call.Action, call.Permits), now);
+            var failure = Run(bucket, call, now, out decision);
+            Weigh(stripe, call.Key, ref entry);
             if (bucket.IsFresh(now))
             {
                 Remove(stripe, call.Key, hash);
             }
 
-            return null;
+            return failure;
         }
     }
 
     protected override bool IsFresh(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Bucket.IsFresh(now);
 
     protected override LimiterDecision Show(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Bucket.Peek(0, now);
+
+    protected override long ContentOf(Stripe<Entry> stripe, string key, in Entry entry) => entry.Bucket.ContentBytes;
+
+    private Failure? Run(Bucket bucket, in InlineCall call, long now, out LimiterDecision decision)
+    {
+        var op = new InlineOp(call.Action, call.Permits);
+        if (!Context.Memory.MayGrow(bucket.ContentBytes) && bucket.NeedsRoom(new(Op: op), now))
+        {
+            decision = default;
+            return Context.Refuse();
+        }
+
+        decision = bucket.Run(op, now);
+        return null;
+    }
 
     /// <summary>Calls a bucket that does not exist yet, and stores it if it is not fresh afterwards.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -71,7 +92,11 @@ internal sealed class InlineSpace(string name, TableContext context, CheckedLimi
 
         var now = Context.Clock.Now;
         var bucket = Bucket.Create(limits.Of(call.Limit), now);
-        decision = bucket.Run(new InlineOp(call.Action, call.Permits), now);
+        if (Run(bucket, call, now, out decision) is { } failure)
+        {
+            return failure;
+        }
+
         if (bucket.IsFresh(now) || TryAdd(stripe, call.Key, hash, new() { Bucket = bucket }, now))
         {
             return null;

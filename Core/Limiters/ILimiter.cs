@@ -167,4 +167,10 @@ public interface ILimiter<TState>
     /// <summary>Restores the state that <see cref="Save"/> wrote.</summary>
     /// <exception cref="FormatException">The bytes are not a state of this algorithm.</exception>
     TState Restore(ReadOnlySpan<byte> saved);
+
+    /// <summary>Returns the bytes of the arrays to which a state refers.</summary>
+    internal long ArrayBytesOf(in TState state) => 0;
+
+    /// <summary>Whether one more grant would need a larger array.</summary>
+    internal bool WouldGrow(in TState state, long now) => false;
 }

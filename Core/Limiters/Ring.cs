@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Throttle.Core.Budgets;
 
 namespace Throttle.Core.Limiters;
 
@@ -11,6 +12,11 @@ internal struct Ring<T>
 
     public int Count { get; private set; }
 
+    /// <summary>Whether another item needs a larger array.</summary>
+    public readonly bool IsFull => Count == (_items?.Length ?? 0);
+
+    public readonly long Bytes => MemoryBudget.BytesOf(_items);
+
     public readonly ref T this[int index]
     {
         get
@@ -22,7 +28,7 @@ internal struct Ring<T>
 
     public void Add(T item)
     {
-        if (_items is null || Count == _items.Length)
+        if (IsFull)
         {
             Resize(_items is null ? Smallest : checked(_items.Length * 2));
         }

@@ -46,10 +46,9 @@ internal sealed partial class BucketMap<TState>
             var typed = (Bucket<TState>)bucket;
             if (!typed.IsFresh(now))
             {
-                stripe.Table.Add(key, hash, typed.State);
+                MoveIn(stripe, key, hash, typed.State);
                 stripe.SetLog(ref stripe.Table.Find(key, hash), typed.Log);
                 stripe.SetOwn(key, OwnLimitOf(key, typed, now));
-                Context.Share.Move();
                 KeepWaiting(stripe, key, null, null, typed.Ledger);
             }
         }
@@ -149,8 +148,7 @@ internal sealed partial class BucketMap<TState>
     private void Retire(MapStripe stripe)
     {
         stripe.IsRetired = true;
-        Context.Share.Remove(stripe.Table.Count);
-        stripe.Table.Clear();
+        Clear(stripe);
         stripe.Own.Clear();
         var left = stripe.Waiting.ToArray();
         stripe.Waiting.Clear();

@@ -21,11 +21,14 @@ internal sealed partial class BucketMap<TState>
             stripe.Waiting.Remove(key);
         }
 
-        if (timed is not null)
+        timed?.Waiting = waiting;
+        timed?.Ledger = ledger;
+        if (timed is not null || HasArray)
         {
-            (timed.Waiting, timed.Ledger) = (waiting, ledger);
-            timed.Arm();
+            Weigh(stripe, key);
         }
+
+        timed?.Arm();
     }
 
     /// <summary>The waiting callers and the ledger of one bucket, and the timer that serves them. The lock of the stripe guards this object.</summary>
@@ -50,6 +53,7 @@ internal sealed partial class BucketMap<TState>
 
         protected override void Serve()
         {
+            NoteRoom(Ledger?.Ids);
             var gone = default(TState);
             var bucket = At(ref gone);
             bucket.Serve();

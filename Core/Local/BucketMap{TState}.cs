@@ -48,6 +48,11 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         }
     }
 
+    protected override int OuterBytes => _shared.IsQuota ? LogBytes : 0;
+
+    /// <inheritdoc cref="Bucket.HasArray"/>
+    private static bool HasArray => RuntimeHelpers.IsReferenceOrContainsReferences<TState>();
+
     public ReentrantSpinLock LockOf(string key) => StripeOf(BucketTable<TState>.HashOf(key)).Lock;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -59,7 +64,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         using (stripe.Lock.Hold())
         {
             ref var state = ref stripe.Table.Find(key, hash);
-            if (!Unsafe.IsNullRef(ref state) && IsPlain(stripe, key, now))
+            if (!Unsafe.IsNullRef(ref state) && IsPlain(stripe, key, now) && !WouldGrow(stripe.Limiter, state, now))
             {
                 decision = stripe.Limiter.Acquire(ref state, permits, now);
                 stripe.Note(ref state, decision);
@@ -76,7 +81,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         var stripe = MapStripeOf(hash);
         using (stripe.Lock.Hold())
         {
-            if (maxWaitTicks != 0 || !IsPlain(stripe, call.Key, now))
+            if (maxWaitTicks != 0 || HasArray || !IsPlain(stripe, call.Key, now))
             {
                 return Run<AcquireCall, LimiterDecision>(stripe, call.Key, hash, new(call.Permits, maxWaitTicks), now);
             }
@@ -151,6 +156,10 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         }
     }
 
+    /// <summary>Whether a grant needs room, which only the general path checks and counts.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool WouldGrow(ILimiter<TState> limiter, in TState state, long now) => HasArray && limiter.WouldGrow(state, now);
+
     /// <summary>Whether the state and the limiter of the map are all that a key has.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool IsPlain(MapStripe stripe, string key, long now) =>
@@ -160,14 +169,14 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool TryAcquireOther(MapStripe stripe, ref TState state, in BucketCall call, int hash, long now, out LimiterDecision decision)
     {
-        if (!Unsafe.IsNullRef(ref state) && OwnLimiterOf(stripe, call, now) is { } own)
+        if (!Unsafe.IsNullRef(ref state) && OwnLimiterOf(stripe, call, now) is { } own && !WouldGrow(own.Limiter, state, now))
         {
             decision = own.Limiter.Acquire(ref state, call.Permits, now);
             stripe.Note(ref state, decision, own);
             return true;
         }
 
-        return Unsafe.IsNullRef(ref state) && !stripe.IsRetired && !HasOverrides(stripe, call.Key, now)
+        return Unsafe.IsNullRef(ref state) && !HasArray && !stripe.IsRetired && !HasOverrides(stripe, call.Key, now)
             ? TryAcquireFirst(stripe, call.Key, hash, call.Permits, now, out decision)
             : TryAcquireAmongWaiters(stripe, call.Key, hash, call.Permits, now, out decision);
     }
@@ -211,15 +220,21 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
             return Answer<TResult>.Stale;
         }
 
+        var isFull = call.Demand.MayNeedRoom(HasArray) && !MayGrow(stripe, key, hash, now);
         var own = Follow(stripe, key, hash, now);
         ref var state = ref stripe.Table.Find(key, hash);
         if (Unsafe.IsNullRef(ref state))
         {
-            return RunFirst<TCall, TResult>(stripe, own, key, hash, call, now);
+            return RunFirst<TCall, TResult>(stripe, own, key, hash, call, isFull, now);
         }
 
         var timed = stripe.TimedOf(key);
-        var bucket = stripe.At(ref state, own.Shared ?? stripe.Shared, timed, now, new(Context.Ids.IsFull));
+        var bucket = stripe.At(ref state, own.Shared ?? stripe.Shared, timed, now, new(isFull));
+        if (isFull && call.Demand.NeedsRoom(bucket))
+        {
+            return Answer<TResult>.Failed(Context.Refuse());
+        }
+
         var result = call.Run(ref bucket);
         var waiting = bucket.Waiting;
         if (TCall.MayMakeNew && bucket.IsFresh)
@@ -238,14 +253,19 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     /// capacity as a debt. The clock is read again, because the bucket may have been forgotten after the caller read it.
     /// </summary>
     private Answer<TResult> RunFirst<TCall, TResult>(
-        MapStripe stripe, OwnLimit own, string key, int hash, TCall call, long now)
+        MapStripe stripe, OwnLimit own, string key, int hash, TCall call, bool isFull, long now)
         where TCall : struct, ICall<TResult>
     {
         now = Math.Max(now, Context.Clock.Now);
         var shared = own.Shared ?? stripe.Shared;
         var state = shared.Limiter.Create(now);
         var log = default(UseLog);
-        var bucket = new BucketRef<TState>(ref state, ref log, shared, null, null, now) { Context = new(Context.Ids.IsFull) };
+        var bucket = new BucketRef<TState>(ref state, ref log, shared, null, null, now) { Context = new(isFull) };
+        if (isFull && call.Demand.NeedsRoom(bucket))
+        {
+            return Answer<TResult>.Failed(Context.Refuse());
+        }
+
         var result = call.Run(ref bucket);
         if (!call.LeavesNew(result) && !bucket.IsFresh)
         {
@@ -278,6 +298,13 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     protected override LimiterDecision Show(Stripe<TState> stripe, string key, in TState entry, long now) =>
         Unsafe.As<MapStripe>(stripe).LimiterOf(key).Peek(entry, 0, now);
 
+    protected override long ContentOf(Stripe<TState> stripe, string key, in TState entry)
+    {
+        var mapStripe = Unsafe.As<MapStripe>(stripe);
+        var timed = mapStripe.TimedOf(key);
+        return mapStripe.Limiter.ArrayBytesOf(entry) + (timed?.Waiting?.Bytes ?? 0) + (timed?.Ledger?.Bytes ?? 0);
+    }
+
     protected override void OnSweep(Stripe<TState> stripe, long now)
     {
         var mapStripe = Unsafe.As<MapStripe>(stripe);
@@ -301,6 +328,8 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         /// <summary>Whether the bucket may equal a fresh one afterwards, so that it must be checked and forgotten.</summary>
         static abstract bool MayMakeNew { get; }
 
+        Demand Demand { get; }
+
         /// <summary>Whether this result proves that an unused bucket is still fresh.</summary>
         bool LeavesNew(in TResult result);
 
@@ -311,6 +340,8 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     {
         public static bool MayMakeNew => false;
 
+        public Demand Demand => new(permits, maxWaitTicks);
+
         public bool LeavesNew(in LimiterDecision result) => !result.IsAllowed || permits == 0;
 
         public LimiterDecision Run(ref BucketRef<TState> bucket) => bucket.Acquire(permits, maxWaitTicks);
@@ -320,6 +351,8 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     {
         public static bool MayMakeNew => false;
 
+        public Demand Demand => new(permits, maxWaitTicks);
+
         public bool LeavesNew(in BucketWaiter result) => false;
 
         public BucketWaiter Run(ref BucketRef<TState> bucket) => bucket.Wait(permits, maxWaitTicks);
@@ -328,6 +361,8 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
     private readonly struct OpCall<TResult>(IBucketOp<TResult> op) : ICall<TResult>
     {
         public static bool MayMakeNew => true;
+
+        public Demand Demand => new(Op: op);
 
         public bool LeavesNew(in TResult result) => false;
 

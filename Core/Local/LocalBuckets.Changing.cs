@@ -69,7 +69,7 @@ internal sealed partial class LocalBuckets
 
         return map is not null && left.Remove(map)
             ? Change(map, placed, now)
-            : RuleBuckets.Create(placed, _context with { Share = ShareOf(rule.Id) }, _sequence++);
+            : RuleBuckets.Create(placed, _context with { Share = ShareOf(rule.Id), Memory = new(Memory) }, _sequence++);
     }
 
     private IRuleBuckets Change(IRuleBuckets map, PlacedRule next, long now)

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
@@ -17,7 +18,7 @@ namespace Throttle.Core.Local;
 /// <summary>Buckets in the memory of this process.</summary>
 /// <remarks>
 /// <para>A bucket that equals a fresh one is forgotten. A few are checked whenever a key is added, and all of them by a timer that runs
-/// less often while nothing is added. So memory is bounded by the live debts and by the maximum number of buckets. At the maximum, a new
+/// less often while nothing is added. So memory is bounded by the live debts and by <see cref="Memory"/>. At the maximum, a new
 /// key is answered as the rule's <see cref="Rule.OnError"/> says.</para>
 /// <para>Waiting callers are served in order. When one cancels, those behind it move up, so that no permit is lost.</para>
 /// </remarks>
@@ -38,7 +39,7 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
     // Answers for keys that an override allows or blocks. It stores nothing.
     private readonly MixedBucketMap _bucketless;
     private readonly BucketBudget _budget;
-    private readonly Action<string> _onNoRoom;
+    private readonly Action<string>? _onNoRoom;
     private readonly TableContext _context;
     private readonly Lock _applying = new();
     private readonly Lock _sweeping = new();
@@ -50,11 +51,17 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
     private int _searches;
     private TimeSpan _sweepDelay = FirstSweep;
 
-    public LocalBuckets(IRules rules, TimeProvider time, long maxBuckets, Action<string> onNoRoom, Func<Guid>? newLeaseId = null)
+    public LocalBuckets(IRules rules, LocalThrottleOptions options)
     {
-        (_rules, _onNoRoom) = (rules, onNoRoom);
-        _budget = new(maxBuckets, SetSweep);
-        _context = new(time, new(time), ShareOf(InlineCall.CountedAs("")), TryForget, rules.Overrides, newLeaseId);
+        var time = options.TimeProvider;
+        _rules = rules;
+        _onNoRoom = options.OnNoRoom;
+        _budget = new(options.MaxBuckets, SetSweep);
+        Memory = new(options.MemoryBytes, countsKeys: options.ChosenMaxBuckets is null);
+        _context = new(time, new(time), ShareOf(InlineCall.CountedAs("")), TryForget, rules.Overrides, options.NewLeaseId)
+        {
+            Memory = new(Memory),
+        };
         Inline = new(_context, _budget);
         _bucketless = new(PlacedRule.Removed("unlimited"), _context, _sequence++);
         _sweepTimer = time.CreateTimer(_ => SweepAll(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -75,11 +82,10 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
 
     public long Count => _budget.Count;
 
-    /// <summary>The number of requests that the buckets remember by their ids.</summary>
-    public long IdCount => _context.Ids.Count;
+    public BucketMemory Memory { get; }
 
     /// <summary>The maximum number of buckets.</summary>
-    public long Max => _budget.Max;
+    public long Max => Memory.CountsKeys ? Math.Min(_budget.Max, Memory.Fitting(Count)) : _budget.Max;
 
     public int WaiterCount => _map.Maps.Sum(s => s.WaiterCount);
 
@@ -240,7 +246,11 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
         return index >= 0 && map.Set.Rules[index].AcrossRegions ? map.Maps[index].Run(new BucketCall(map.Set, index, key, 0), op, Clock.Now) : null;
     }
 
-    private BucketShare ShareOf(string name) => new(_budget, () => _onNoRoom(name));
+    private BucketShare ShareOf(string name) => new(_budget, () =>
+    {
+        SetSweep();
+        _onNoRoom?.Invoke(name);
+    });
 
     private void SetSweep()
     {

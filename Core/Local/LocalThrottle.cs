@@ -64,7 +64,7 @@ public sealed class LocalThrottle : DelegatingThrottle, IClockedThrottle, IBucke
         }
 
         (Rules, Time) = (rules, options.TimeProvider);
-        _buckets = new(rules, options.TimeProvider, options.MaxBuckets, options.OnNoRoom ?? (static _ => { }), options.NewLeaseId);
+        _buckets = new(rules, options);
         _instruments = new(scope: this);
         if (options.MonitoredKeys > 0)
         {
@@ -80,7 +80,7 @@ public sealed class LocalThrottle : DelegatingThrottle, IClockedThrottle, IBucke
         _instruments.MeasureBuckets(
             () => _buckets.Counts().Select(c => (c.Rule.Id, (long)c.Count)).Concat(_buckets.Inline.Counts().Select(c => (c.Name, (long)c.Count))),
             _buckets.Refusals,
-            _buckets.Max);
+            () => _buckets.Max);
         _instruments.Meter.CreateObservableGauge("throttle.waiters", () => WaiterCount, "{caller}", "Callers that wait for their turn.");
     }
 

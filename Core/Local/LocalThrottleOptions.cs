@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Throttle.Core.Budgets;
 
 namespace Throttle.Core.Local;
 
@@ -9,7 +10,8 @@ public sealed record LocalThrottleOptions
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
     /// <summary>
-    /// The maximum number of buckets in memory, 1 or more; 10 million by default. At the maximum, a bucket that equals a fresh one is
+    /// The maximum number of buckets in memory, 1 or more. Unless you set it, there are as many as fit into half of the memory that the
+    /// process may use, up to 10 million. At the maximum, a bucket that equals a fresh one is
     /// forgotten for each new key. If there is none, the new key is answered as the rule's <see cref="Rules.Rule.OnError"/> says. Buckets
     /// that hold debts are never forgotten.
     /// </summary>
@@ -17,7 +19,7 @@ public sealed record LocalThrottleOptions
     /// A rule may add a bucket while it has no more buckets than would then be free. So the first rule that fills up leaves half of the
     /// maximum to others, and the next one half of that. Inline limits together count as one rule. A single rule can use the whole maximum.
     /// </remarks>
-    public long MaxBuckets { get; init; } = 10_000_000;
+    public long MaxBuckets { get => ChosenMaxBuckets ?? 10_000_000; init => ChosenMaxBuckets = value; }
 
     /// <summary>
     /// Creates the ids of leases, for reproducible simulations. Ids must be unique and not <see cref="Guid.Empty"/>, and several threads
@@ -26,8 +28,8 @@ public sealed record LocalThrottleOptions
     public Func<Guid>? NewLeaseId { get; init; }
 
     /// <summary>
-    /// Called each time that there is no room for another bucket, with the id of the rule, or <c>inline/</c> for inline limits. It is
-    /// called under a lock: it must be quick and must not call the throttle. Null for no call.
+    /// Called each time that there is no room for a bucket, an id or a lease, with the id of the rule, or <c>inline/</c> for inline limits.
+    /// It is called under a lock: it must be quick and must not call the throttle. Null for no call.
     /// </summary>
     public Action<string>? OnNoRoom { get; init; }
 
@@ -56,4 +58,10 @@ public sealed record LocalThrottleOptions
     /// <summary>The name of <see cref="RegionCounts"/> before version 0.1.0.</summary>
     [Obsolete("Use RegionCounts."), EditorBrowsable(EditorBrowsableState.Never)]
     public Regions.RegionCounts? Replicator { get => RegionCounts; init => RegionCounts = value; }
+
+    /// <summary>The <see cref="MaxBuckets"/> that the user has set; null to follow the memory.</summary>
+    internal long? ChosenMaxBuckets { get; init; }
+
+    /// <summary>The bytes of the <see cref="BucketMemory"/>.</summary>
+    internal long MemoryBytes { get; init; } = MemoryBudget.ForBuckets;
 }

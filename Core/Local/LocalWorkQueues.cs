@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Throttle.Core.Budgets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
@@ -70,7 +71,7 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
     internal Action<string, string>? OnSlow { get; init; }
 
     /// <summary>The bound on the memory of queues with work or dead letters.</summary>
-    internal WorkBudget Budget { get; init; } = new(WorkBudget.ProcessBytes / 4);
+    internal WorkBudget Budget { get; init; } = new(MemoryBudget.ForQueues);
 
     /// <summary>The number of queues with a timer.</summary>
     internal int TimerCount => _queues.Values.Count(queue => queue.Timer is not null);

@@ -53,8 +53,7 @@ internal sealed partial class MixedBucketMap
                     Caller = KeyLimit.PlanOf(Rule, bucket),
                     OverridesAt = _rule.LastChange(key, now),
                 };
-                stripe.Table.Add(key, hash, new(own));
-                Context.Share.Move();
+                MoveIn(stripe, key, hash, new(own));
                 own.Arm();
             }
         }
@@ -92,8 +91,7 @@ internal sealed partial class MixedBucketMap
                     own.Arm();
                 }
 
-                Context.Share.Remove(stripe.Table.Count);
-                stripe.Table.Clear();
+                Clear(stripe);
             }
         }
     }

@@ -17,6 +17,9 @@ namespace Throttle.Core.Local;
 /// <remarks>Each bucket is an object, so it needs more memory than in a <see cref="BucketMap{TState}"/>.</remarks>
 internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry>, IRuleBuckets
 {
+    // An OwnBucket, and the name of its plan.
+    private const int OwnBytes = 140;
+
     private volatile MapRule _rule;
     private int _waiterCount;
     private volatile bool _isRetired;
@@ -35,6 +38,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
 
     public int WaiterCount => Volatile.Read(ref _waiterCount);
 
+    protected override int OuterBytes => OwnBytes + BucketObjectBytes + LogBytes;
+
     public ReentrantSpinLock LockOf(string key) => StripeOf(BucketTable<Entry>.HashOf(key)).Lock;
 
     public bool TryAcquire(in BucketCall call, long now, out LimiterDecision decision)
@@ -48,9 +53,12 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             {
                 var own = entry.Own;
                 Follow(own, call, now);
-                decision = own.Bucket.Acquire(call.Permits, now);
-                Keep(stripe, own, now, isUsed: decision.Grant.Permits > 0);
-                return true;
+                if (!own.Bucket.HasArray || Context.Memory.MayGrow(own.ContentBytes))
+                {
+                    decision = own.Bucket.Acquire(call.Permits, now);
+                    Keep(stripe, own, now, isUsed: decision.Grant.Permits > 0);
+                    return true;
+                }
             }
         }
 
@@ -113,7 +121,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             followed == named ? call : call.By(followed),
             now,
             maxWaitTicks: 0,
-            (OwnBucket own, in BucketCall _, long now, long _) => own.Bucket.Run(op, now, ContextOf(own, named, now), out var _));
+            (OwnBucket own, in BucketCall _, long now, long _) => own.Bucket.Run(op, now, ContextOf(own, named, now), out var _),
+            op);
     }
 
     protected override bool IsFresh(Stripe<Entry> stripe, string key, in Entry entry, long now)
@@ -123,6 +132,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     }
 
     protected override LimiterDecision Show(Stripe<Entry> stripe, string key, in Entry entry, long now) => entry.Own.Bucket.Peek(0, now);
+
+    protected override long ContentOf(Stripe<Entry> stripe, string key, in Entry entry) => entry.Own.Reweigh();
 
     /// <summary>Gives a bucket the limit that its key has for a call.</summary>
     private void Follow(OwnBucket own, in BucketCall call, long now)
@@ -145,7 +156,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     private OpContext ContextOf(OwnBucket own, string? named, long now)
     {
         var planned = _rule.Placed.For(own.Key, KeyLimit.Recall(Rule, named, own.Caller));
-        return new(Context.Ids.IsFull, KeyLimit.PlanOfOp(_rule.Choose(own.Key, own.Caller, now), planned)) { LastCaller = own.Caller };
+        var isFull = !Context.Memory.MayGrow(own.ContentBytes);
+        return new(isFull, KeyLimit.PlanOfOp(_rule.Choose(own.Key, own.Caller, now), planned)) { LastCaller = own.Caller };
     }
 
     /// <summary>Returns the limit of a bucket. Most calls have chosen it already, but an operation by rule and key does not bring the override along.</summary>
@@ -155,7 +167,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             : _rule.Choose(call.Key, caller, now).Limit;
 
     /// <summary>Uses a bucket, which is stored only if it is not fresh afterwards.</summary>
-    private Answer<TResult> Run<TResult>(in BucketCall call, long now, long maxWaitTicks, Use<TResult> use)
+    private Answer<TResult> Run<TResult>(in BucketCall call, long now, long maxWaitTicks, Use<TResult> use, object? op = null)
     {
         var hash = BucketTable<Entry>.HashOf(call.Key);
         var stripe = StripeOf(hash);
@@ -166,14 +178,22 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
                 return Answer<TResult>.Stale;
             }
 
+            var demand = new Demand(call.Permits, maxWaitTicks, op);
+            var isFull = call.Rule.Limit.HasBuckets && !MayGrow(stripe, call.Key, hash, now);
             ref var entry = ref stripe.Table.Find(call.Key, hash);
             if (Unsafe.IsNullRef(ref entry) || !call.Rule.Limit.HasBuckets)
             {
-                return RunFirst(stripe, call, hash, maxWaitTicks, use);
+                return RunFirst(stripe, call, hash, demand, isFull, use);
             }
 
             var own = entry.Own;
             Follow(own, call, now);
+            if (isFull && own.Bucket.NeedsRoom(demand, now))
+            {
+                Keep(stripe, own, now);
+                return Answer<TResult>.Failed(Context.Refuse());
+            }
+
             var result = use(own, call, now, maxWaitTicks);
             Keep(stripe, own, now);
             return new(result);
@@ -184,7 +204,8 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     /// Uses a bucket that does not exist yet, or that needs no state. The clock is read again, because the bucket may have been forgotten after
     /// the caller read it.
     /// </summary>
-    private Answer<TResult> RunFirst<TResult>(Stripe<Entry> stripe, in BucketCall call, int hash, long maxWaitTicks, Use<TResult> use)
+    private Answer<TResult> RunFirst<TResult>(
+        Stripe<Entry> stripe, in BucketCall call, int hash, in Demand demand, bool isFull, Use<TResult> use)
     {
         var now = Context.Clock.Now;
         var caller = KeyLimit.Recall(Rule, call.Caller, null);
@@ -194,7 +215,12 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             Caller = caller,
             OverridesAt = _rule.LastChange(call.Key, now),
         };
-        var result = use(own, call, now, maxWaitTicks);
+        if (isFull && own.Bucket.NeedsRoom(demand, now))
+        {
+            return Answer<TResult>.Failed(Context.Refuse());
+        }
+
+        var result = use(own, call, now, demand.MaxWaitTicks);
         if (!call.Rule.Limit.HasBuckets)
         {
             return new(result);
@@ -239,6 +265,15 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
         /// <inheritdoc cref="Followed.OverridesAt"/>
         public long OverridesAt { get; set; }
 
+        /// <summary>The contents that the table has counted. The copy saves most calls a second search for their key.</summary>
+        public long ContentBytes { get; private set; }
+
+        public long Reweigh()
+        {
+            ContentBytes = Bucket.ContentBytes;
+            return ContentBytes;
+        }
+
         /// <summary>Waits for a caller's answer. On cancellation the caller leaves, and those behind it move up.</summary>
         public async Task<Answer<LimiterDecision>> WaitAsync(BucketWaiter waiter, CancellationToken cancellationToken)
         {
@@ -246,7 +281,7 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
             return await waiter.Task.ConfigureAwait(false);
         }
 
-        /// <summary>Counts the waiting callers, and sets the timer for the next one.</summary>
+        /// <summary>Counts the waiting callers and the contents, and sets the timer.</summary>
         public void Arm()
         {
             var count = Bucket.WaiterCount;
@@ -256,11 +291,17 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
                 _waiterCount = count;
             }
 
+            if (Bucket.ContentBytes != ContentBytes)
+            {
+                map.Weigh(stripe, key);
+            }
+
             Arm(Bucket.NextDueAt, Bucket.Ids);
         }
 
         protected override void Serve()
         {
+            NoteRoom(Bucket.Ids);
             var now = map.Context.Clock.Now;
             map.FollowOverrides(this, now);
             Bucket.Serve(now);

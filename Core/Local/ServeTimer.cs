@@ -11,7 +11,6 @@ internal abstract class ServeTimer(TableContext context, ReentrantSpinLock gate)
 {
     private ITimer? _timer;
     private long _armedFor = Ticks.Never;
-    private int _countedIds;
 
     public void Dispose()
     {
@@ -22,10 +21,10 @@ internal abstract class ServeTimer(TableContext context, ReentrantSpinLock gate)
     /// <summary>Serves the callers that are due, and sets the timer for the next one. The lock is held.</summary>
     protected abstract void Serve();
 
-    /// <summary>Counts the ids of the bucket, and sets the timer. Call this last, because the timer may fire at once.</summary>
+    /// <summary>Sets the timer. Call this last, because the timer may fire at once.</summary>
     protected void Arm(long at, RememberedIds? ids)
     {
-        context.Ids.Update(ref _countedIds, ids);
+        NoteRoom(ids);
         if (at == _armedFor)
         {
             return;
@@ -41,6 +40,9 @@ internal abstract class ServeTimer(TableContext context, ReentrantSpinLock gate)
         _timer ??= context.Time.CreateTimer(static timer => ((ServeTimer)timer!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         TimerDelay.Set(_timer, context.Time, context.Clock, at);
     }
+
+    /// <summary>Tells the ids whether room is short. Call it before any of them expire.</summary>
+    protected void NoteRoom(RememberedIds? ids) => ids?.IsCrowded = context.Memory.IsCrowded(ids.Bytes);
 
     private void OnTimer()
     {

@@ -18,9 +18,6 @@ internal sealed class WorkBudget(long maxBytes)
     private readonly Dictionary<string, long> _rules = new(StringComparer.Ordinal);
     private long _bytes;
 
-    /// <summary>The memory that the process may use, in bytes.</summary>
-    public static long ProcessBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-
     public long MaxBytes => maxBytes;
 
     /// <summary>Whether even the room for rules with little work is taken.</summary>

@@ -8,7 +8,7 @@ namespace Throttle.Core.Tables;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BucketBudget(long max, Action onAdded)
 {
-    /// <summary>The warning of a server that has no room for a bucket, with the places Rule and Max.</summary>
+    /// <summary>A warning about the maximum number of buckets, with the places Rule and Max.</summary>
     public const string NoRoomWarning =
         "There is no room for a new bucket of {Rule}, so the rule's on-error decides. The limit is {Max} buckets; beside other rules, a rule can use at "
         + "most half of the free room. Raise the limit with --max-buckets. This warning appears at most once a minute; /metrics counts each case in "
@@ -42,15 +42,12 @@ public sealed class BucketBudget(long max, Action onAdded)
 
     /// <summary>Adds a bucket, if its share allows it.</summary>
     /// <param name="own">The number of buckets that the share already has.</param>
-    public bool TryAdd(long own) => TryAdd(own, 1);
-
-    /// <summary>The same for a budget in other units than buckets.</summary>
-    internal bool TryAdd(long own, int size)
+    public bool TryAdd(long own)
     {
-        var count = Interlocked.Add(ref _count, size);
+        var count = Interlocked.Increment(ref _count);
         if (count > max || (own > max - count && !IsOneAlone))
         {
-            Remove(size);
+            Remove(1);
             return false;
         }
 

@@ -17,10 +17,17 @@ internal sealed class BucketTable<TState>
 
     // One for each entry; null until a key needs it.
     private UseLog[]? _logs;
+    private long[]? _contents;
     private int _used;
     private int _free = -1;
 
     public int Count { get; private set; }
+
+    /// <summary>The characters of all keys together.</summary>
+    public long KeyLength { get; private set; }
+
+    /// <summary>The sum of <see cref="ContentOf"/>.</summary>
+    public long ContentBytes { get; private set; }
 
     /// <summary>The number of places in use or free, for iterating over them.</summary>
     public int Places => _used;
@@ -63,11 +70,26 @@ internal sealed class BucketTable<TState>
         return ref _logs[place];
     }
 
+    /// <summary>Returns the bytes of contents that are noted for a state of this table.</summary>
+    public long ContentOf(ref TState state) => _contents?[PlaceOf(ref state)] ?? 0;
+
+    /// <summary>Notes the bytes of a bucket's contents, until its key is removed.</summary>
+    public void SetContent(ref TState state, long bytes)
+    {
+        var change = bytes - ContentOf(ref state);
+        if (change != 0)
+        {
+            _contents ??= new long[_entries.Length];
+            _contents[PlaceOf(ref state)] = bytes;
+            ContentBytes += change;
+        }
+    }
+
     /// <summary>Whether adding a key needs larger arrays. That is the moment to look for buckets that can be forgotten.</summary>
     public bool IsFull => _free < 0 && _used == _entries.Length;
 
-    /// <summary>Adds a key that is not in the table.</summary>
-    public void Add(string key, int hash, in TState state)
+    /// <summary>Adds a key that is not in the table, and returns its state there.</summary>
+    public ref TState Add(string key, int hash, in TState state)
     {
         if (IsFull)
         {
@@ -88,6 +110,8 @@ internal sealed class BucketTable<TState>
         _entries[place] = new Entry { Key = key, Hash = hash, Next = head - 1, State = state };
         head = place + 1;
         Count++;
+        KeyLength += key.Length;
+        return ref _entries[place].State;
     }
 
     /// <summary>Returns the key and the state at a place, from 0 to <see cref="Places"/>. The key is null when the place is free.</summary>
@@ -124,6 +148,8 @@ internal sealed class BucketTable<TState>
                 _entries[previous].Next = _entries[i].Next;
             }
 
+            SetContent(ref _entries[i].State, 0);
+            KeyLength -= key.Length;
             _entries[i] = new Entry { Next = _free };
             _logs?[i] = default;
             _free = i;
@@ -139,6 +165,9 @@ internal sealed class BucketTable<TState>
     {
         (_heads, _entries) = ([], []);
         _logs = null;
+        _contents = null;
+        KeyLength = 0;
+        ContentBytes = 0;
         (_used, _free, Count) = (0, -1, 0);
     }
 
@@ -162,6 +191,7 @@ internal sealed class BucketTable<TState>
         Debug.Assert(length >= Count, "Nothing is dropped.");
         var old = _entries;
         var oldLogs = _logs;
+        var oldContents = _contents;
         var places = _used;
         var heads = 1;
         while (heads < length)
@@ -172,6 +202,7 @@ internal sealed class BucketTable<TState>
         _heads = new int[heads];
         _entries = new Entry[length];
         _logs = oldLogs is null ? null : new UseLog[length];
+        _contents = oldContents is null ? null : new long[length];
         (_used, _free) = (0, -1);
         for (var i = 0; i < places; i++)
         {
@@ -180,6 +211,7 @@ internal sealed class BucketTable<TState>
                 ref var head = ref _heads[old[i].Hash & (heads - 1)];
                 _entries[_used] = old[i] with { Next = head - 1 };
                 _logs?[_used] = oldLogs![i];
+                _contents?[_used] = oldContents![i];
                 head = ++_used;
             }
         }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Tables;
@@ -13,6 +15,16 @@ internal abstract class StripedTable<TEntry>(TableContext context, int count)
     where TEntry : struct
 {
     protected const int StripeCount = 16;
+
+    /// <summary>The bytes of a <see cref="Bucket"/> object.</summary>
+    protected const int BucketObjectBytes = 120;
+
+    /// <summary>The bytes of a quota's <see cref="UseLog"/>. They count from the start, because its growth cannot be refused.</summary>
+    protected const int LogBytes = 160;
+
+    // The header of a key's text, and its places in arrays of which up to a third is free.
+    private static readonly int PlaceBytes = 24 + ((36 + Unsafe.SizeOf<TEntry>()) * 3 / 2);
+
     private readonly Stripe<TEntry>?[] _stripes = new Stripe<TEntry>?[count];
 
     public int Count => Stripes().Sum(s => s.Table.Count);
@@ -21,6 +33,9 @@ internal abstract class StripedTable<TEntry>(TableContext context, int count)
 
     /// <summary>The maximum number of stripes.</summary>
     protected int MaxStripes => _stripes.Length;
+
+    /// <summary>The bytes that each bucket has outside the table, apart from its contents.</summary>
+    protected abstract int OuterBytes { get; }
 
     /// <summary>Forgets all buckets that equal fresh ones.</summary>
     /// <returns>The number of buckets left.</returns>
@@ -107,6 +122,9 @@ internal abstract class StripedTable<TEntry>(TableContext context, int count)
     /// <summary>Returns the state of a bucket, as the answer to a request for 0 permits.</summary>
     protected abstract LimiterDecision Show(Stripe<TEntry> stripe, string key, in TEntry entry, long now);
 
+    /// <summary>See <see cref="Bucket.ContentBytes"/>.</summary>
+    protected abstract long ContentOf(Stripe<TEntry> stripe, string key, in TEntry entry);
+
     /// <summary>Called before a stripe is swept.</summary>
     protected virtual void OnSweep(Stripe<TEntry> stripe, long now)
     {
@@ -161,16 +179,68 @@ internal abstract class StripedTable<TEntry>(TableContext context, int count)
             stripe.Table.Grow();
         }
 
-        stripe.Table.Add(key, hash, entry);
+        Weigh(stripe, key, ref stripe.Table.Add(key, hash, entry));
         return true;
     }
+
+    /// <summary>Adds a bucket from another table, even if there is no room.</summary>
+    protected void MoveIn(Stripe<TEntry> stripe, string key, int hash, in TEntry entry)
+    {
+        context.Share.Move();
+        Weigh(stripe, key, ref stripe.Table.Add(key, hash, entry));
+    }
+
+    protected void Clear(Stripe<TEntry> stripe)
+    {
+        context.Share.Remove(stripe.Table.Count);
+        stripe.Table.Clear();
+        Recount(stripe);
+    }
+
+    /// <summary>Whether a bucket's contents may grow. This may forget fresh buckets, so call it before you find the entry.</summary>
+    protected bool MayGrow(Stripe<TEntry> stripe, string key, int hash, long now)
+    {
+        if (context.Memory.HasPlenty)
+        {
+            return true;
+        }
+
+        ref var entry = ref stripe.Table.Find(key, hash);
+        var bytes = Unsafe.IsNullRef(ref entry) ? 0 : stripe.Table.ContentOf(ref entry);
+        return context.TryGrow(bytes, now);
+    }
+
+    /// <summary>Counts the present contents of a bucket, unless the entry is a null reference.</summary>
+    protected void Weigh(Stripe<TEntry> stripe, string key, ref TEntry entry)
+    {
+        if (!Unsafe.IsNullRef(ref entry))
+        {
+            stripe.Table.SetContent(ref entry, ContentOf(stripe, key, entry));
+            Recount(stripe);
+        }
+    }
+
+    /// <summary>Counts the present contents of a key's bucket, if it has one.</summary>
+    protected void Weigh(Stripe<TEntry> stripe, string key) =>
+        Weigh(stripe, key, ref stripe.Table.Find(key, BucketTable<TEntry>.HashOf(key)));
 
     protected virtual void Remove(Stripe<TEntry> stripe, string key, int hash)
     {
         if (stripe.Table.Remove(key, hash))
         {
             context.Share.Remove();
+            Recount(stripe);
         }
+    }
+
+    private void Recount(Stripe<TEntry> stripe)
+    {
+        var table = stripe.Table;
+        var keys = ((long)table.Count * (PlaceBytes + OuterBytes)) + (sizeof(char) * table.KeyLength);
+        context.Memory.AddKeys(keys - stripe.CountedKeys);
+        context.Memory.AddContents(table.ContentBytes - stripe.CountedContents);
+        stripe.CountedKeys = keys;
+        stripe.CountedContents = table.ContentBytes;
     }
 
     /// <summary>Checks the next few places, in a circle, and forgets the buckets that equal fresh ones.</summary>
@@ -185,6 +255,11 @@ internal abstract class StripedTable<TEntry>(TableContext context, int count)
             {
                 Remove(stripe, key, BucketTable<TEntry>.HashOf(key));
                 forgotten++;
+            }
+            else if (key is not null && stripe.Table.ContentOf(ref entry) > 0)
+            {
+                // Pauses and resting limits end without a timer.
+                Weigh(stripe, key, ref entry);
             }
         }
 

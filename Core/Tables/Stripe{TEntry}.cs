@@ -10,4 +10,10 @@ internal class Stripe<TEntry>
 
     /// <summary>The place at which the next partial sweep starts.</summary>
     public int Hand { get; set; }
+
+    /// <summary>The bytes of keys that the rule's share has counted for this stripe.</summary>
+    public long CountedKeys { get; set; }
+
+    /// <summary>The same for contents.</summary>
+    public long CountedContents { get; set; }
 }

@@ -1,4 +1,5 @@
-using Throttle.Core.Buckets;
+using Throttle.Core.Budgets;
+using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -17,13 +18,13 @@ internal sealed record TableContext(
     // Several buckets may have to be forgotten before a share can grow.
     private const int MostForgotten = 8;
 
-    /// <summary>Counts the requests with an id in all tables.</summary>
-    public IdBudget Ids { get; } = new();
+    /// <summary>Counts the bytes of the buckets that <see cref="Share"/> counts.</summary>
+    public required MemoryShare Memory { get; init; }
 
     /// <summary>Adds a bucket, and forgets others if that makes room for it.</summary>
     public bool TryAdd(long now)
     {
-        for (var forgotten = 0; !Share.TryAdd(); forgotten++)
+        for (var forgotten = 0; !Memory.HasRoomForKey || !Share.TryAdd(); forgotten++)
         {
             if (forgotten == MostForgotten || !TryForget(now))
             {
@@ -33,5 +34,26 @@ internal sealed record TableContext(
         }
 
         return true;
+    }
+
+    /// <summary>Whether contents of this size may grow, after forgetting buckets if that makes room.</summary>
+    public bool TryGrow(long bytes, long now)
+    {
+        for (var forgotten = 0; !Memory.MayGrow(bytes); forgotten++)
+        {
+            if (forgotten == MostForgotten || !TryForget(now))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Counts a call for whose contents there is no room, and returns its failure.</summary>
+    public Failure Refuse()
+    {
+        Share.Refuse();
+        return Failure.Of(FailureReason.NoRoom);
     }
 }

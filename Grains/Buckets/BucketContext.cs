@@ -51,9 +51,6 @@ internal sealed class BucketContext(
     /// <summary>Ends those that are idle.</summary>
     public IdleBuckets Idle { get; } = services.GetRequiredService<IdleBuckets>();
 
-    /// <summary>Counts the requests with an id that the buckets of the silo remember.</summary>
-    public IdBudget Ids { get; } = new();
-
     /// <summary>The buckets in the store; null if it cannot be read without their grains.</summary>
     public IStoredBuckets? Stored { get; } = services.GetService<IStoredBuckets>();
 

@@ -89,6 +89,7 @@ internal static partial class BucketLoader
     /// <summary>Continues with the bucket of a record that was read, or creates one if there is none.</summary>
     private static async ValueTask RestoreAsync(BucketOwner owner, LimiterSpec limit, BucketRecord? record)
     {
+        owner.Contents.Reserve(record);
         var stored = await owner.Durable.OpenStorage().RestoreAsync(record, limit);
 
         using var turn = owner.Enter();

@@ -56,11 +56,16 @@ internal static class BucketOps
                 return OpReply.Of(peek, transaction.WithEndOfBlock(transaction.Bucket.Run(peek, transaction.Now)), owner.Key.Version);
             }
 
-            var result = new PackWriter();
+            if (transaction.CheckRoom(new(Op: op.Op)) is { } noRoom)
+            {
+                // With an answer, the caller withdraws any other copy of its message.
+                return op.Op is AcquireOnceOp once
+                    ? OpReply.Of(once, new OnceAnswer(OnceOutcome.NoRoom, transaction.Bucket.Peek(0, transaction.Now)), owner.Key.Version)
+                    : OpReply.FromUnasked(noRoom);
+            }
 
-            // The first id keeps a bucket in memory from sleeping.
-            var hasNoRoomForId = owner.Context.Ids.IsFull || (owner.Durable is { Storage: null, Bucket.Ids: null } && owner.Context.Owned.Room.IsOverdrawn);
-            var context = new OpContext(hasNoRoomForId, owner.Key.PlanOfOp(caller), owner.Durable.PresumedAt)
+            var result = new PackWriter();
+            var context = new OpContext(owner.Contents.IsFull, owner.Key.PlanOfOp(caller), owner.Durable.PresumedAt)
             {
                 LastCaller = owner.Key.Followed.Caller,
                 HasOverride = owner.Key.Rule?.Override is not null,

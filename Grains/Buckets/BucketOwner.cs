@@ -19,7 +19,6 @@ internal sealed class BucketOwner
 {
     private Task<Failure?>? _loading;
     private KeepAlive _keepAlive;
-    private int _countedIds;
     private bool _isFollowing;
 
     public BucketOwner(BucketContext context, IActivation activation, Func<BucketOwner, IAttachedWork>? attach = null)
@@ -46,6 +45,8 @@ internal sealed class BucketOwner
 
     /// <summary>Takes and leaves that entry.</summary>
     public Tenancy Tenancy { get; }
+
+    public ContentRoom Contents => new(this);
 
     /// <summary>The queued work; null unless the grain is a queue.</summary>
     public IAttachedWork? Work { get; }
@@ -152,6 +153,7 @@ internal sealed class BucketOwner
             return false;
         }
 
+        Contents.Weigh();
         CatchUpWithRules();
         CatchUpWhileIdle(turn.Now);
         Durable.Bucket?.Serve(turn.Now);
@@ -331,6 +333,7 @@ internal sealed class BucketOwner
         {
             using var turn = Enter();
             _loading = null;
+            Direct.ReservedBytes = 0;
         }
     }
 
@@ -420,9 +423,10 @@ internal sealed class BucketOwner
     /// <summary>Ends a turn. Only this method sets the timer and the keep-alive, and allows direct calls.</summary>
     private void Exit(long now)
     {
-        // Reading the bucket ends what is due, which a change that it has missed may still need.
+        // Reading the bucket ends its due ids and resting quotas. A missed change of the limit may need them, so it comes first.
         if (Durable.Bucket?.Ledger?.IsDue(now) == true)
         {
+            Contents.Weigh();
             CatchUpWhileIdle(now);
         }
 
@@ -435,7 +439,7 @@ internal sealed class BucketOwner
         State = NextState();
         Durable.CheckPresumption(now);
         var level = bucket?.Peek(0, now) ?? default;
-        Context.Ids.Update(ref _countedIds, hasEnded ? null : bucket?.Ids);
+        Contents.Weigh();
         FollowRulesAtOnce(!hasEnded && (WaitQueue is not null || HasWork));
 
         // The end of a write is another turn. A timer that was removed now would only have to be created again then.

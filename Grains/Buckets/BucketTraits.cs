@@ -27,7 +27,7 @@ internal enum BucketTraits
     /// <summary>It has reservations or prefetched permits, which are neither stored nor packed.</summary>
     Reserved = 1 << 6,
 
-    /// <summary>It has ids, a pause or resting limits.</summary>
+    /// <summary>It has many ids, a pause or resting limits.</summary>
     WithLedger = 1 << 7,
 
     /// <summary>Other regions charge it.</summary>

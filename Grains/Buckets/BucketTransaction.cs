@@ -26,6 +26,13 @@ internal sealed class BucketTransaction(BucketOwner owner, Bucket bucket, long n
 
     public void Record(PendingChange change) => (Changes ??= new(1)).Add(change);
 
+    /// <returns>The reply to a call for whose id, lease or reservation there is no room; otherwise null.</returns>
+    public BucketReply? CheckRoom(in Demand demand)
+    {
+        var failure = bucketless is null ? owner.Contents.Check(owner.Durable.Bucket!, demand, now) : null;
+        return failure is null ? null : BucketReply.Failed(failure, owner.Key.Version);
+    }
+
     /// <summary>Records the permits of a decision. A refusal has none, and is answered at once.</summary>
     public void StoreBeforeAnswer(in Grant grant)
     {

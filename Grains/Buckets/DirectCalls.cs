@@ -22,6 +22,7 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     private long _cost = 1;
     private bool _isUsed;
     private bool _isPresumed;
+    private bool _hasArray;
 
     public IActivation Activation => owner.Activation;
 
@@ -32,6 +33,11 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     public override long OverridesAt => owner.Durable.OverridesAt;
 
     public override long LastRemaining => _remaining;
+
+    public override long ContentBytes => Math.Max(ReservedBytes, owner.Durable.Bucket?.ContentBytes ?? 0);
+
+    /// <summary>The expected contents of a bucket that is being read; otherwise 0.</summary>
+    public long ReservedBytes { get; set; }
 
     /// <summary>The instant of the last call, or a later one if the owner cannot leave before. Any thread may read it.</summary>
     public long BusyUntil { get; set; }
@@ -49,6 +55,7 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
         _bucket = owner.Durable.Bucket;
         _storage = owner.Durable.Storage;
         _isPresumed = owner.Durable.PresumedAt > 0;
+        _hasArray = _bucket?.HasArray ?? false;
         _until = until;
         _remaining = remaining;
         NeedsTurn = false;
@@ -96,6 +103,11 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     public override LimiterDecision TakeLocked(long permits, long now)
     {
         var decision = permits == 0 && _storage is not null ? _bucket!.Peek(0, now) : _bucket!.Acquire(permits, now);
+        if (_hasArray)
+        {
+            owner.Contents.Weigh();
+        }
+
         if (decision.Grant.Permits == 0)
         {
             if (_isPresumed && !decision.IsAllowed)
@@ -151,6 +163,9 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     private bool Allows(object terms, long now)
     {
         BusyUntil = now;
-        return now <= _until && (ReferenceEquals(_terms, terms) || (terms is LimiterSpec && terms.Equals(_terms)));
+        var hasTerms = ReferenceEquals(_terms, terms) || (terms is LimiterSpec && terms.Equals(_terms));
+
+        // Only the grain can answer that there is no room.
+        return now <= _until && hasTerms && !(_hasArray && owner.Contents.IsFull && _bucket!.NeedsRoom(new(Permits: 1), now));
     }
 }

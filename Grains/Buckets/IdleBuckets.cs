@@ -1,4 +1,5 @@
 using Throttle.Client.Buckets;
+using Throttle.Core.Budgets;
 using Throttle.Grains.Ownership;
 
 namespace Throttle.Grains.Buckets;
@@ -68,9 +69,12 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
     public void Sweep()
     {
         var idleSince = silo.Clock.Now - silo.Options.IdleTime.Ticks;
-        for (var (left, excess) = (Math.Min(_owners.Count, MostChecked), Excess); left > 0 && excess > 0 && Next() is { } owner; left--)
+        var excess = Excess;
+        var isShort = owned.Room.Memory.IsShort;
+        for (var left = Math.Min(_owners.Count, MostChecked); left > 0 && (excess > 0 || isShort) && Next() is { } owner; left--)
         {
-            if (owner.Direct.BusyUntil <= idleSince)
+            var isWanted = excess > 0 || owner.Direct.CountedContent > MemoryShare.SmallBucket;
+            if (isWanted && owner.Direct.BusyUntil <= idleSince)
             {
                 owner.Activation.Post(owner.LeaveIfIdle);
                 excess--;

@@ -116,6 +116,11 @@ internal static class InlineCalls
             Follow(owner, RuleOf(owner, call.Limit)!, now);
         }
 
+        if (transaction.CheckRoom(new(Op: call.Op)) is { } noRoom)
+        {
+            return (noRoom, false);
+        }
+
         // A refused drain also takes the remaining permits.
         var bucket = owner.Durable.Bucket!;
         var before = action == InlineAction.Drain ? bucket.Peek(0, now).Remaining : 0;

@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets;
 using Throttle.Core.Rules;
 using static Throttle.Grains.Buckets.BucketTraits;
 
@@ -6,6 +7,9 @@ namespace Throttle.Grains.Buckets;
 /// <summary>Decides whether a bucket leaves its owner, and as what. By leaving, a key must lose nothing and gain nothing.</summary>
 internal static class LeavePolicy
 {
+    // Each call to a row reads and writes all of its ids. Beside more of them, an activation adds little memory.
+    private const int MostIdsInRow = 64;
+
     /// <summary>Decides about an owner. Call it in a turn of the owner, or after its end.</summary>
     public static Departure Decide(LeaveReason reason, BucketOwner owner, long now) =>
         Decide(reason, TraitsOfOwner(owner) | TraitsOfBucket(owner, now));
@@ -58,7 +62,6 @@ internal static class LeavePolicy
 
         if (!traits.HasAny(Stored))
         {
-            // Ids would make a row large.
             return traits.HasAny(Reserved | WithLedger) || !traits.HasAny(InOpenShard);
         }
 
@@ -67,6 +70,8 @@ internal static class LeavePolicy
     }
 
     private static bool IsReplaceable(BucketTraits traits) => traits.HasAny(Full | Durable) && !traits.HasAny(Awaited);
+
+    private static bool FitsRow(Ledger? ledger) => ledger is null or { Resting: null, Pause: null, Ids.All.Count: <= MostIdsInRow };
 
     private static bool KeepsPlanInRow(BucketTraits traits) => traits.HasFlag(Planned | InOpenShard) && !traits.HasAny(Stored);
 
@@ -93,7 +98,7 @@ internal static class LeavePolicy
         var traits = Loaded
             | Full.If(bucket.IsFresh(now) && TimeToKeep.IfFull(owner, now) == 0)
             | Reserved.If(bucket.HasWaiting)
-            | WithLedger.If(bucket.Ledger is not null)
+            | WithLedger.If(!FitsRow(bucket.Ledger))
             | AcrossRegions.If(owner.Key.Rule is { AcrossRegions: true });
         if (owner.Durable.Storage is not { } storage)
         {

@@ -77,7 +77,7 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
     private bool TryAdd(Shard shard, BucketTable table, string key, BucketRow row)
     {
         // The caller may lock other buckets, so none is dropped here.
-        if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(key, row.StateBytes)) && shard.TryAdd(table, key, row))
+        if (owned.Room.TryAdd(table.Share, row, owned.Room.OfRowWith(key)) && shard.TryAdd(table, key, row))
         {
             return true;
         }

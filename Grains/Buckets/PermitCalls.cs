@@ -43,6 +43,12 @@ internal static class PermitCalls
         var replies = new BucketReply[permits.Length];
         for (var i = 0; i < replies.Length; i++)
         {
+            if (transaction.CheckRoom(new(permits[i], maxWait.Ticks)) is { } noRoom)
+            {
+                replies[i] = noRoom;
+                continue;
+            }
+
             var decision = transaction.Bucket.Acquire(permits[i], transaction.Now, maxWait.Ticks);
             transaction.StoreBeforeAnswer(decision.Grant);
             replies[i] = transaction.Reply(decision);

@@ -141,7 +141,7 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
             var isPacked = row.Bucket is BucketRow { Room: > 0 } sleeping && sleeping.TryPack();
             if (isPacked)
             {
-                row.Table.Share.Resize(row.Bucket, owned.Room.OfRowWith(row.Key, row.Bucket.StateBytes));
+                row.Table.Share.Weigh(row.Bucket);
             }
 
             return isPacked;

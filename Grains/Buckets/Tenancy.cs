@@ -28,6 +28,9 @@ internal sealed class Tenancy(BucketOwner owner)
     /// <summary>Whether the key's rule has so few rows that each stored bucket can have one.</summary>
     public bool HasFewRows => _table?.Asleep < Context.Silo.Options.FewActivations;
 
+    /// <summary>The table of the key's rule; null if the grain's key names no bucket.</summary>
+    public BucketTable? Table => _table;
+
     private BucketContext Context => owner.Context;
 
     private string Key => owner.Key.Name.Key;
@@ -75,10 +78,10 @@ internal sealed class Tenancy(BucketOwner owner)
 
     /// <summary>Finds room for the bucket before it is loaded. Call it outside a turn.</summary>
     /// <returns>The reason why there is no room, or null.</returns>
-    public Failure? FindRoom() => Context.Owned.FindRoom(_table!, owner.Direct);
+    public Failure? FindRoom() => Context.Owned.FindRoom(_table!, owner.Direct, Context.Owned.Room.OfActivationWith(Key));
 
     /// <summary>Takes room for a bucket that exists already, even if there is none.</summary>
-    public void TakeRoom() => _table!.Share.TryAdd(owner.Direct, BucketRoom.OfActivation, isForced: true);
+    public void TakeRoom() => _table!.Share.TryAdd(owner.Direct, Context.Owned.Room.OfActivationWith(Key), isForced: true);
 
     /// <summary>Frees the room of a bucket that is gone, which also removes it from lists.</summary>
     public void FreeRoom() => _table?.Vacate(owner.Direct);
@@ -186,18 +189,30 @@ internal sealed class Tenancy(BucketOwner owner)
             return new StoredRow(bucket.Peek(0, now).Remaining, Ticks.Add(now, kept), needsGrain);
         }
 
-        var mustWrite = durable.Storage?.IsExact(bucket, now) == false;
+        return CaptureRow(reason, Ticks.Add(now, kept), needsGrain, now);
+    }
+
+    private BucketRow CaptureRow(LeaveReason reason, long endsAt, bool needsGrain, long now)
+    {
+        var durable = owner.Durable;
+        var mustWrite = durable.Storage?.IsExact(durable.Bucket!, now) == false;
+        var idsDueAt = durable.Bucket!.Ids?.HalfDueAt() ?? Ticks.Never;
         var snapshot = durable.Capture(now);
-        return mustWrite || (snapshot.Facts.Own is not null && reason != LeaveReason.Left)
-            ? new BucketRow(snapshot, now, needsGrain: true)
-            : new BucketRow(snapshot, Ticks.Add(now, kept), needsGrain);
+        if (mustWrite || (snapshot.Facts.Own is not null && reason != LeaveReason.Left))
+        {
+            return new(snapshot, now, needsGrain: true);
+        }
+
+        // Otherwise a row that lasts for a month would keep the memory of its ids for as long.
+        var outlastsIds = endsAt - idsDueAt > OwnedBucket.CollectionAge;
+        return outlastsIds ? new(snapshot, idsDueAt, needsGrain: true) : new(snapshot, endsAt, needsGrain);
     }
 
     private void Leave(OwnedBucket row)
     {
         lock (row)
         {
-            _table!.Share.TryAdd(row, Context.Owned.Room.OfRowWith(Key, row.StateBytes), isForced: true);
+            _table!.Share.TryAdd(row, Context.Owned.Room.OfRowWith(Key), isForced: true);
             if (!_table.Entries.TryUpdate(Key, row, owner.Direct))
             {
                 _table.Vacate(row);

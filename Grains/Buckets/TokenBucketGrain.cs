@@ -23,6 +23,11 @@ internal sealed class TokenBucketGrain(BucketContext context)
             PermitCalls.Request(Owner, maxWait, rulesVersion, caller),
             transaction =>
             {
+                if (transaction.CheckRoom(new(permits, maxWait.Ticks)) is { } noRoom)
+                {
+                    return noRoom;
+                }
+
                 // Refill and decide. A token bucket is a level and the instant at which it had that level. No timer adds permits: the level is
                 // min(capacity, level + rate × the time since then), as SteadyRate.TryTake computes it. Nothing is awaited here, so no other call
                 // comes between refill and take.

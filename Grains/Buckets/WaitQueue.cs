@@ -31,6 +31,11 @@ internal sealed class WaitQueue(BucketOwner owner)
         // A second call with the same ticket may have arrived while the bucket was loaded.
         if (owner.WaitQueue?.Find(ticket) is not { } place)
         {
+            if (transaction.CheckRoom(new(permits, maxWaitTicks)) is { } noRoom)
+            {
+                return Task.FromResult(new WaitReply(WaitStatus.Answered, noRoom));
+            }
+
             var waiter = transaction.Bucket.Wait(permits, transaction.Now, maxWaitTicks);
             if (waiter is { IsInLine: false, Decision: not { IsAllowed: true, DelayTicks: > 0 } })
             {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Throttle.Client.Rules;
+using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
@@ -15,8 +16,8 @@ internal sealed partial class BucketRoom
 {
     public const int OfActivation = BucketGrainOptions.BytesPerBucket;
 
-    // A row without its key and its state, with a margin for the collector and for the growth of its table.
-    private const int OfRow = 300;
+    // A row without its key and its contents, with a margin for the collector and for the growth of its table.
+    private const int OfRow = 340;
 
     // Several buckets may have to be dropped before a rule's share can grow.
     private const int MostDropped = 8 * OfActivation;
@@ -27,13 +28,12 @@ internal sealed partial class BucketRoom
     private readonly ConcurrentDictionary<string, RoomShare> _shares = new(StringComparer.Ordinal);
     private readonly ClusterRules _rules;
     private readonly FailureLog _failures;
-    private readonly long _max;
-    private readonly bool _areRowsLight;
 
     public BucketRoom(ClusterRules rules, ThrottleInstruments instruments, IOptions<BucketGrainOptions> options, ILogger<BucketRoom> log)
     {
-        (_rules, _max, _areRowsLight) = (rules, options.Value.MaxBuckets, options.Value.AreRowsLight);
-        _budget = new(Math.Min(_max, long.MaxValue / OfActivation) * OfActivation, static () => { });
+        _rules = rules;
+        Memory = new(options.Value.MemoryBytes, countsKeys: options.Value.AreRowsLight);
+        _budget = new(Memory.CountsKeys ? long.MaxValue : options.Value.MaxBuckets, static () => { });
         _failures = new((_, owner, _) => LogNoRoom(log, owner, Max), TimeProvider.System);
         instruments.MeasureBuckets(() => Each(share => share.Count), () => Each(share => share.Refused), () => Max);
         instruments.MeasureSleepingBuckets(() => Each(share => share.Asleep));
@@ -47,17 +47,19 @@ internal sealed partial class BucketRoom
     /// <summary>The number of rows.</summary>
     public long Asleep => _shares.Sum(share => share.Value.Asleep);
 
-    /// <summary>Whether so many rows have woken, which needs no free room, that no further one should have to stay awake.</summary>
-    public bool IsOverdrawn => _areRowsLight && _budget.Count - _budget.Max > _budget.Max / 4;
+    public BucketMemory Memory { get; }
 
-    /// <summary>The number of buckets that fit, at the present proportion of rows.</summary>
-    private long Max => _areRowsLight && _budget.Count is > 0 and var used ? Math.Max(_max, (long)((Int128)_budget.Max * Count / used)) : _max;
+    /// <summary>The number of buckets that fit, at their present mean size.</summary>
+    private long Max => Memory.CountsKeys ? Memory.Fitting(Count) : _budget.Max;
 
     /// <summary>Whether this many activations take a third of the room that the rows leave, and would take less as rows.</summary>
-    public bool IsCrowdedBy(long activations) => _areRowsLight && 2 * activations * OfActivation > _budget.Max - _budget.Count;
+    public bool IsCrowdedBy(long activations) => Memory.CountsKeys && 2 * activations * OfActivation > Memory.Free;
 
-    /// <summary>Returns the room that a row needs.</summary>
-    public int OfRowWith(string key, int stateBytes) => _areRowsLight ? OfRow + (sizeof(char) * key.Length) + stateBytes : OfActivation;
+    /// <summary>Returns the room that a row needs, without its contents.</summary>
+    public int OfRowWith(string key) => Memory.CountsKeys ? OfRow + (sizeof(char) * key.Length) : OfActivation;
+
+    /// <summary>The same for an activation, whose key is also in its grain's id.</summary>
+    public int OfActivationWith(string key) => Memory.CountsKeys ? OfActivation + (2 * sizeof(char) * key.Length) : OfActivation;
 
     /// <summary>Gives a bucket room, if there is some without dropping another.</summary>
     public bool TryAdd(RoomShare share, OwnedBucket bucket, int bytes)
@@ -69,36 +71,43 @@ internal sealed partial class BucketRoom
     /// <summary>Drops other buckets until an activation has room.</summary>
     /// <param name="share">The share of the bucket.</param>
     /// <param name="bucket">The bucket.</param>
+    /// <param name="bytes">The room that it needs.</param>
     /// <param name="dropOwn">Drops a bucket of the same share, whose room the new one takes, and returns its bytes; 0 if it finds none.</param>
     /// <param name="dropAny">The same for a bucket of any share.</param>
     /// <returns>The reason why there is no room, or null.</returns>
-    public Failure? MakeRoom(RoomShare share, OwnedBucket bucket, Func<int> dropOwn, Func<int> dropAny)
+    public Failure? MakeRoom(RoomShare share, OwnedBucket bucket, int bytes, Func<int> dropOwn, Func<int> dropAny)
     {
         var replaced = 0;
-        while (replaced < OfActivation && dropOwn() is > 0 and var freed)
+        while (replaced < bytes && dropOwn() is > 0 and var freed)
         {
             replaced += freed;
         }
 
-        for (int dropped = 0, freed; !share.TryAdd(bucket, OfActivation, isForced: replaced >= OfActivation); dropped += freed)
+        for (int dropped = 0, freed; !share.TryAdd(bucket, bytes, isForced: replaced >= bytes); dropped += freed)
         {
             if (dropped >= MostDropped || (freed = dropAny()) == 0)
             {
-                share.Refuse();
-                return _failures.Tell(FailureReason.NoRoom, share.Name, NoRoom);
+                return Refuse(share);
             }
         }
 
         return null;
     }
 
+    /// <summary>Counts and logs a call that has found no room, and returns its failure.</summary>
+    public Failure Refuse(RoomShare share)
+    {
+        share.Refuse();
+        return _failures.Tell(FailureReason.NoRoom, share.Name, NoRoom);
+    }
+
     /// <param name="owner">The rule, or <see cref="InlineCall.CountedAs"/> for limits that come with the calls.</param>
     public RoomShare ShareOf(string owner)
     {
         _budget.IsShared |= owner == InlineCall.CountedAs("");
-        return _shares.GetOrAdd(owner, static (owner, budget) => new(owner, budget), _budget);
+        return _shares.GetOrAdd(owner, static (owner, room) => new(owner, room._budget, new(room.Memory)), this);
     }
 
-    [LoggerMessage(1, LogLevel.Warning, BucketBudget.NoRoomWarning)]
+    [LoggerMessage(1, LogLevel.Warning, BucketMemory.NoRoomWarning)]
     private static partial void LogNoRoom(ILogger log, string rule, long max);
 }

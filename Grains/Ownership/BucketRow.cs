@@ -11,10 +11,13 @@ namespace Throttle.Grains.Ownership;
 /// </summary>
 /// <param name="snapshot">The bucket.</param>
 /// <param name="endsAt">See <see cref="EndsAt"/>.</param>
-/// <param name="needsGrain">Whether it must then be woken, to store it, to report to other regions, or to delete its record.</param>
+/// <param name="needsGrain">Whether it must then be woken, for its record, for other regions, or to forget its ids.</param>
 internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needsGrain) : OwnedBucket
 {
     private const int OwnFactsBytes = 200;
+
+    // The room of every row includes a state of this size.
+    private const int UsualStateBytes = 40;
 
     private bool _hasAnswered;
 
@@ -36,7 +39,21 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
 
     public override long WakeAt => needsGrain ? EndsAt : base.WakeAt;
 
-    public override int StateBytes => ((Snapshot.State as byte[])?.Length ?? UsualStateBytes) + (Facts.AreCommon ? 0 : OwnFactsBytes);
+    public override long ContentBytes
+    {
+        get
+        {
+            var facts = Facts.AreCommon ? 0 : OwnFactsBytes;
+            if (Snapshot.State is Bucket bucket)
+            {
+                return facts + bucket.ContentBytes;
+            }
+
+            // Contents are twice as large once the row wakes, and waking needs no free room.
+            var packed = ((byte[])Snapshot.State).Length - UsualStateBytes;
+            return facts + (2L * Math.Max(0, packed));
+        }
+    }
 
     public override long LastRemaining
     {
@@ -68,7 +85,7 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
     {
         lock (this)
         {
-            var answers = Answers(terms);
+            var answers = Answers(terms, permits, now);
             decision = answers ? TakeLocked(permits, now) : default;
             return answers;
         }
@@ -78,7 +95,7 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
     {
         decision = default;
         RepeatedAt = _hasAnswered ? now : 0;
-        return Answers(terms) && Unpack().TryPeek(permits, now, mustBeDurable: false, out decision);
+        return Answers(terms, permits, now) && Unpack().TryPeek(permits, now, mustBeDurable: false, out decision);
     }
 
     public override LimiterDecision TakeLocked(long permits, long now)
@@ -159,5 +176,14 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
         return bucket;
     }
 
-    private bool Answers(object terms) => Room > 0 && Facts.Allow(terms) && Unpack() is { HasWaiting: false, Ledger: null };
+    private bool Answers(object terms, long permits, long now)
+    {
+        if (Room == 0 || !Facts.Allow(terms) || Unpack() is not { HasWaiting: false, Ledger: null } bucket)
+        {
+            return false;
+        }
+
+        // Only an owner finds room for a larger array. The first one is small, and the sweep counts it.
+        return bucket.ContentBytes == 0 || !bucket.NeedsRoom(new(permits), now);
+    }
 }

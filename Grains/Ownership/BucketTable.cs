@@ -63,7 +63,7 @@ internal sealed class BucketTable(string owner, BucketRoom room)
     /// <summary>Adds a row that has come from another silo, even if there is no room.</summary>
     public void AddRow(string key, OwnedBucket row)
     {
-        Share.TryAdd(row, room.OfRowWith(key, row.StateBytes), isForced: true);
+        Share.TryAdd(row, room.OfRowWith(key), isForced: true);
         if (!Entries.TryAdd(key, row))
         {
             Vacate(row);

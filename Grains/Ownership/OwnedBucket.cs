@@ -11,11 +11,11 @@ internal abstract class OwnedBucket
     /// <summary>The time after which Orleans would have collected the activation of a full bucket.</summary>
     public const long CollectionAge = 2 * TimeSpan.TicksPerMinute;
 
-    /// <summary>The size of most states. Many rows end within a second, so only the sweep packs a row and learns its size.</summary>
-    public const int UsualStateBytes = 40;
-
     /// <summary>The bytes of the <see cref="BucketRoom"/> that the bucket has; 0 before it is loaded and once it leaves. Lock this object to set it.</summary>
     public int Room { get; set; }
+
+    /// <summary>The <see cref="ContentBytes"/> that its <see cref="RoomShare"/> has counted.</summary>
+    public int CountedContent { get; set; }
 
     /// <summary>Whether the bucket is a row, without an activation.</summary>
     public abstract bool IsAsleep { get; }
@@ -23,8 +23,8 @@ internal abstract class OwnedBucket
     /// <summary>The instant at which a row needs its grain.</summary>
     public virtual long WakeAt => Ticks.Never;
 
-    /// <summary>The size of a new row's state.</summary>
-    public virtual int StateBytes => UsualStateBytes;
+    /// <summary>See <see cref="Core.Buckets.Bucket.ContentBytes"/>. The caller locks this object.</summary>
+    public virtual long ContentBytes => 0;
 
     /// <summary>The permits that were left after the last call; 0 before the first one. Any thread may read it, so it can be out of date.</summary>
     public abstract long LastRemaining { get; }

@@ -112,8 +112,8 @@ internal sealed partial class OwnedBuckets(
 
     /// <summary>Finds room for the bucket of an activation, and drops others if necessary. The caller must not lock any bucket.</summary>
     /// <returns>The reason why there is no room, or null.</returns>
-    public Failure? FindRoom(BucketTable table, OwnedBucket bucket) =>
-        room.TryAdd(table.Share, bucket, BucketRoom.OfActivation) ? null : MakeRoom(table, bucket);
+    public Failure? FindRoom(BucketTable table, OwnedBucket bucket, int bytes) =>
+        room.TryAdd(table.Share, bucket, bytes) ? null : MakeRoom(table, bucket, bytes);
 
     /// <inheritdoc cref="IsOpen"/>
     public bool IsOpenAt(long now) => !_isClosed && now <= OpenUntil;
@@ -210,6 +210,10 @@ internal sealed partial class OwnedBuckets(
         return key;
     }
 
-    private Failure? MakeRoom(BucketTable table, OwnedBucket bucket) => room.MakeRoom(
-        table.Share, bucket, () => table.DropOne(clock.Now), () => Tables.Select(any => any.DropOne(clock.Now)).FirstOrDefault(freed => freed > 0));
+    private Failure? MakeRoom(BucketTable table, OwnedBucket bucket, int bytes) => room.MakeRoom(
+        table.Share,
+        bucket,
+        bytes,
+        () => table.DropOne(clock.Now),
+        () => Tables.Select(any => any.DropOne(clock.Now)).FirstOrDefault(freed => freed > 0));
 }

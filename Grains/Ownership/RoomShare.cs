@@ -1,18 +1,21 @@
+using Throttle.Core.Budgets;
 using Throttle.Core.Tables;
 
 namespace Throttle.Grains.Ownership;
 
 /// <summary>The part of the <see cref="BucketRoom"/> that one rule has, or all limits that come with calls. Safe for concurrent use.</summary>
 /// <param name="name">The name in metrics and logs.</param>
-/// <param name="budget">The bytes of all shares; see <see cref="BucketShare"/> for their division.</param>
-internal sealed class RoomShare(string name, BucketBudget budget)
+/// <param name="budget">The buckets of all shares; see <see cref="BucketShare"/> for their division.</param>
+/// <param name="memory">The bytes of this share.</param>
+internal sealed class RoomShare(string name, BucketBudget budget, MemoryShare memory)
 {
-    private long _bytes;
     private long _awake;
     private long _asleep;
     private long _refused;
 
     public string Name => name;
+
+    public MemoryShare Memory => memory;
 
     /// <summary>The number of buckets, asleep or not.</summary>
     public long Count => Volatile.Read(ref _awake) + Asleep;
@@ -34,9 +37,9 @@ internal sealed class RoomShare(string name, BucketBudget budget)
 
             if (isForced)
             {
-                budget.Remove(-bytes);
+                budget.Move();
             }
-            else if (!budget.TryAdd(Volatile.Read(ref _bytes), bytes))
+            else if (!memory.HasRoomForKey || !budget.TryAdd(Count))
             {
                 return false;
             }
@@ -55,7 +58,7 @@ internal sealed class RoomShare(string name, BucketBudget budget)
             var bytes = bucket.Room;
             if (bytes > 0)
             {
-                budget.Remove(bytes);
+                budget.Remove(1);
                 Set(bucket, 0);
             }
 
@@ -63,19 +66,21 @@ internal sealed class RoomShare(string name, BucketBudget budget)
         }
     }
 
-    /// <summary>Changes the room of a bucket that has some. The caller locks the bucket.</summary>
-    public void Resize(OwnedBucket bucket, int bytes)
+    /// <summary>Counts the present contents of a bucket, if it has room. The caller locks the bucket.</summary>
+    public void Weigh(OwnedBucket bucket)
     {
-        budget.Remove(bucket.Room - bytes);
-        Set(bucket, bytes);
+        var bytes = bucket.Room > 0 ? int.CreateSaturating(bucket.ContentBytes) : 0;
+        memory.AddContents(bytes - bucket.CountedContent);
+        bucket.CountedContent = bytes;
     }
 
     public void Refuse() => Interlocked.Increment(ref _refused);
 
     private void Set(OwnedBucket bucket, int bytes)
     {
-        Interlocked.Add(ref _bytes, bytes - bucket.Room);
+        memory.AddKeys(bytes - bucket.Room);
         Interlocked.Add(ref bucket.IsAsleep ? ref _asleep : ref _awake, Math.Sign(bytes) - Math.Sign(bucket.Room));
         bucket.Room = bytes;
+        Weigh(bucket);
     }
 }

@@ -5,13 +5,13 @@ using Microsoft.Extensions.Logging;
 using Throttle.AspNetCore.Configuration;
 using Throttle.Core;
 using Throttle.Core.Audit;
+using Throttle.Core.Budgets;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Queues;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
-using Throttle.Core.Tables;
 using Throttle.Core.Usage;
 using Throttle.Server.Audit;
 using Throttle.Server.Hosting;
@@ -87,25 +87,26 @@ public sealed partial class LocalEngine : IEngine
     private LocalThrottle Create(IServiceProvider services, EngineContext context)
     {
         var log = services.GetRequiredService<ILoggerFactory>().CreateLogger("Throttle.Buckets");
-        var maxBuckets = context.Options.MaxBuckets ?? new LocalThrottleOptions().MaxBuckets;
-        var failures = new FailureLog((_, rule, _) => LogNoRoom(log, rule, maxBuckets), TimeProvider.System);
+        LocalThrottle? throttle = null;
+        var failures = new FailureLog((_, rule, _) => LogNoRoom(log, rule, throttle!.Buckets.Max), TimeProvider.System);
         var regionCounts = services.GetService<RegionCounts>();
         var rules = new LocalRules(
             context.FirstRules.Rules, services.GetRequiredService<RuleHistory>(), services.GetRequiredService<KeyOverrides>(), context.Clock);
-        return new LocalThrottle(rules, new LocalThrottleOptions
+        throttle = new LocalThrottle(rules, new LocalThrottleOptions
         {
             OnNoRoom = rule => failures.Tell(FailureReason.NoRoom, rule, NoRoom),
             TimeProvider = context.Clock,
-            MaxBuckets = maxBuckets,
+            ChosenMaxBuckets = context.Options.MaxBuckets,
             MonitoredKeys = context.Options.TopKeys,
             Unmatched = context.Options.Unmatched,
             OnUnmatched = sentence => LogUnmatched(log, sentence),
             NodeName = regionCounts?.Region ?? "local",
             RegionCounts = regionCounts,
         });
+        return throttle;
     }
 
-    [LoggerMessage(1, LogLevel.Warning, BucketBudget.NoRoomWarning)]
+    [LoggerMessage(1, LogLevel.Warning, BucketMemory.NoRoomWarning)]
     private static partial void LogNoRoom(ILogger log, string rule, long max);
 
     [LoggerMessage(2, LogLevel.Warning, "{Sentence}")]

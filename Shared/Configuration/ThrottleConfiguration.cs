@@ -27,7 +27,7 @@ internal static class ThrottleConfiguration
 
         var options = new LocalThrottleOptions
         {
-            MaxBuckets = ReadMaxBuckets(section, prefix, faults),
+            ChosenMaxBuckets = ReadMaxBuckets(section, prefix, faults),
             Unmatched = ReadUnmatched(section, prefix, faults),
         };
         var rules = ReadRules(section.GetSection(RulesKey), prefix, faults);
@@ -60,12 +60,12 @@ internal static class ThrottleConfiguration
         return parts.Length == 1 ? rule : $"{rule}:{parts[1].Replace("]", "", StringComparison.Ordinal).Replace('[', ':').Replace('.', ':')}";
     }
 
-    private static long ReadMaxBuckets(IConfiguration section, string prefix, List<RuleFault> faults)
+    private static long? ReadMaxBuckets(IConfiguration section, string prefix, List<RuleFault> faults)
     {
         const string key = nameof(LocalThrottleOptions.MaxBuckets);
         if (section[key] is not { Length: > 0 } text)
         {
-            return new LocalThrottleOptions().MaxBuckets;
+            return null;
         }
 
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1)

@@ -1,3 +1,4 @@
+using Throttle.Core.Budgets;
 using Throttle.Server.Replay;
 
 namespace Throttle.Silo.Backups;
@@ -11,7 +12,7 @@ internal sealed class LineLimit(Stream inner, long mostBytes) : ForwardStream(Nu
     private long _taken;
 
     /// <summary>The limit of this process. A line needs up to eight times its size while the reader's buffer grows.</summary>
-    public static long OfProcess => Math.Min(256 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32);
+    public static long OfProcess => Math.Min(256 << 20, MemoryBudget.Heap / 32);
 
     /// <summary>Notes that the reader has finished a line.</summary>
     public void EndLine() => (_lines, _taken) = (_lines + 1, 0);

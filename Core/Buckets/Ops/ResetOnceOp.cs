@@ -8,8 +8,10 @@ internal sealed record ResetOnceOp(string Id) : IBucketOp<(bool WasUsed, bool Is
 
     public bool IsRepeatable => true;
 
+    public Guid ReceiptId => RequestNote.ReceiptId("reset", Id);
+
     public (bool WasUsed, bool IsRepeated) Run<TState>(ref BucketRef<TState> bucket)
-        where TState : struct => bucket.ResetOnce(RequestNote.ReceiptId("reset", Id), Call);
+        where TState : struct => bucket.ResetOnce(ReceiptId, Call);
 
     public OpEffect EffectOf((bool WasUsed, bool IsRepeated) result) => OpEffect.SaveExactlyFirst;
 }

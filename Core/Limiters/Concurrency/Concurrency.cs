@@ -52,6 +52,10 @@ internal sealed class Concurrency : ILeaseLimiter<ConcurrencyState>
     public long Limit { get; }
 
     /// <inheritdoc/>
+    public long ArrayBytesOf(in ConcurrencyState state) => state.Leases.Bytes;
+
+    public bool WouldGrow(in ConcurrencyState state, long now) => state.Leases.IsFull && FirstHeld(state, Math.Max(now, state.Last)) == 0;
+
     public ConcurrencyState Create(long now) => new() { Last = now };
 
     /// <inheritdoc/>

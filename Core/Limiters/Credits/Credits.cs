@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Throttle.Core.Budgets;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Limiters;
@@ -55,6 +56,8 @@ internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<Credits
     public CreditsState Earlier(in CreditsState state, long ticks) => state with { Last = Math.Max(0, state.Last - ticks) };
 
     /// <inheritdoc/>
+    public long ArrayBytesOf(in CreditsState state) => MemoryBudget.BytesOf(state.Ids);
+
     public CreditsState Create(long now) => new() { Balance = _initial, Funded = _initial, Last = now };
 
     /// <inheritdoc/>

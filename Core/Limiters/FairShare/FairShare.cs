@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Security.Cryptography;
 using System.Text;
+using Throttle.Core.Budgets;
 
 namespace Throttle.Core.Limiters;
 
@@ -57,6 +58,14 @@ internal sealed partial class FairShare : ILimiter<FairShareState>, ILevelLimite
     public long Limit => _rate.Capacity;
 
     /// <inheritdoc/>
+    public long ArrayBytesOf(in FairShareState state) => MemoryBudget.BytesOf(state.Members);
+
+    public bool WouldGrow(in FairShareState state, long now)
+    {
+        Decide(state, 1, now, out var next);
+        return ArrayBytesOf(next) > ArrayBytesOf(state);
+    }
+
     public FairShareState Create(long now) => new() { Budget = _budget.Create(now) };
 
     /// <inheritdoc/>

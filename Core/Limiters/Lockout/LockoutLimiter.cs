@@ -24,6 +24,10 @@ internal sealed class LockoutLimiter<TState>(ILimiter<TState> inner, long lockou
 
     public bool HasLevel => _inner is ILevelLimiter<TState>;
 
+    public long ArrayBytesOf(in LockoutState<TState> state) => _inner.ArrayBytesOf(state.Inner);
+
+    public bool WouldGrow(in LockoutState<TState> state, long now) => _inner.WouldGrow(state.Inner, now);
+
     public LockoutState<TState> Create(long now) => new(default, _inner.Create(now));
 
     /// <remarks>A bucket that is only presumed to be spent, after the loss of a silo, locks nobody out.</remarks>

@@ -36,6 +36,11 @@ internal sealed class SlidingLog : ILimiter<SlidingLogState>, ICountingLimiter<S
     public long Limit { get; }
 
     /// <inheritdoc/>
+    public long ArrayBytesOf(in SlidingLogState state) => state.Entries.Bytes;
+
+    public bool WouldGrow(in SlidingLogState state, long now) =>
+        state.Entries.IsFull && FirstInWindow(state, Math.Max(now, state.Last)) == 0;
+
     public SlidingLogState Create(long now) => new() { Last = now };
 
     /// <inheritdoc/>

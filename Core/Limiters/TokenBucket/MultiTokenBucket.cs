@@ -1,3 +1,4 @@
+using Throttle.Core.Budgets;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Limiters;
@@ -113,6 +114,8 @@ internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>, ILevel
     }
 
     /// <inheritdoc/>
+    public long ArrayBytesOf(in MultiTokenBucketState state) => MemoryBudget.BytesOf(state.Levels);
+
     public MultiTokenBucketState Copy(in MultiTokenBucketState state) =>
         new() { Last = state.Last, Levels = (Int128[])state.Levels.Clone() };
 

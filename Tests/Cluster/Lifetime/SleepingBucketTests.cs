@@ -106,7 +106,7 @@ public class SleepingBucketTests
     [InlineData(3)]
     public async Task Acquire_FloodOfTenTimesTheActivationsThatFit_CountsEveryKey(int callsOfKey)
     {
-        await using var cluster = await StartAsync(options => (options.MaxBuckets, options.AreRowsLight) = (200, true));
+        await using var cluster = await StartAsync(options => FitActivations(options, 200));
         var room = cluster.Silos[0].Owned().Room;
 
         for (var call = 0; call < 2_000 * callsOfKey; call++)
@@ -120,20 +120,52 @@ public class SleepingBucketTests
     }
 
     [Fact]
-    public async Task Acquire_ManyRowsReturnWithIds_KeepsNoMoreActivationsThanFit()
+    public async Task Acquire_ManyRowsReturnWithIds_SleepAgainAndKnowTheirIds()
     {
-        await using var cluster = await StartAsync(options => (options.MaxBuckets, options.AreRowsLight) = (100, true));
+        await using var cluster = await StartAsync(options => FitActivations(options, 100));
+        var room = cluster.Silos[0].Owned().Room;
         await FallAsleepAsync(cluster, 400);
-        var remembered = 0;
 
-        for (var key = 0; key < 400; key++)
+        foreach (var isRepeat in new[] { false, true })
         {
-            var request = new ThrottleRequest(new Attributes("user", $"{key}")) { Id = new($"order-{key}") };
-            remembered += (await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync(request)).IsAllowed ? 1 : 0;
+            await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+            for (var key = 0; key < 400; key++)
+            {
+                await Eventually.IsTrueAsync(() => !room.IsCrowdedBy(activations: 15), "the evicted activations have freed their room");
+                var decision = await cluster.Throttle.AcquireAsync(new([("user", $"{key}")]) { Id = new("order") });
+                Assert.Equal((null, 6, isRepeat), (decision.Error, decision.Remaining, decision.IsRepeated));
+            }
         }
+    }
 
-        Assert.InRange(remembered, 50, 125);
-        Assert.Equal(6, await cluster.TakeAsync("399"));
+    [Theory]
+    [InlineData(OnExpiry.Keep, 5)]
+    [InlineData(OnExpiry.Return, 9)]
+    public async Task Hold_EndsWhileItsBucketSleeps_CountsAsIfAwake(OnExpiry onExpiry, long remaining)
+    {
+        await using var cluster = await StartAsync();
+        await cluster.Throttle.AcquireAsync(new([("user", "1")], 4) { Id = new("job") { IsHold = true, OnExpiry = onExpiry } });
+        await cluster.SweepUntilAsync();
+        Assert.Equal(1, cluster.Silos[0].Sleeping());
+
+        await cluster.AdvanceAsync(RequestId.DefaultLifetime);
+
+        Assert.Equal(remaining, await cluster.TakeAsync("1"));
+    }
+
+    [Fact]
+    public async Task Sweep_RowOutlastsItsId_FreesTheMemoryOfTheId()
+    {
+        await using var cluster = await StartAsync();
+        var memory = cluster.Silos[0].Owned().Room.Memory;
+        await cluster.Throttle.AcquireAsync(new([("user", "1")]) { Id = new("order") });
+        await cluster.SweepUntilAsync();
+        Assert.InRange(memory.Used, 300, 500);
+
+        await cluster.AdvanceAsync(RequestId.DefaultLifetime);
+
+        await Eventually.IsTrueAsync(() => memory.Used < 100, "the id is forgotten");
+        Assert.Equal(8, await cluster.TakeAsync("1"));
     }
 
     [Fact]
@@ -232,6 +264,13 @@ public class SleepingBucketTests
     }
 
     protected virtual Task<ThrottleCluster> StartAsync(Action<BucketGrainOptions>? configure = null) => CrowdedCluster.StartAsync(1, [Slow], configure);
+
+    private static void FitActivations(BucketGrainOptions options, int count)
+    {
+        // The keys of one rule get three quarters.
+        options.MemoryBytes = count * BucketGrainOptions.BytesPerBucket * 4 / 3;
+        options.AreRowsLight = true;
+    }
 
     private static async Task FallAsleepAsync(ThrottleCluster cluster, int keys)
     {

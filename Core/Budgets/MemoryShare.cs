@@ -1,0 +1,67 @@
+namespace Throttle.Core.Budgets;
+
+/// <summary>The part of the <see cref="BucketMemory"/> that one rule has, or all inline limits. Safe for concurrent use.</summary>
+/// <remarks>
+/// Keys are counted apart from contents, which are the parts of a bucket that grow: ids, leases, log entries and reservations. Each may
+/// grow until it is some multiple of the free bytes. So a flood leaves room for the other kind, and for other rules.
+/// </remarks>
+internal sealed class MemoryShare(BucketMemory all)
+{
+    /// <summary>The contents of a small bucket, in bytes: about 20 ids.</summary>
+    public const int SmallBucket = 8 * 1024;
+
+    /// <summary>The multiple of the free bytes at which no further bucket enters memory.</summary>
+    public const int KeyFactor = 3;
+
+    // Large buckets stop growing first, so that a few clients cannot take the room of all others.
+    private const int LargeFactor = 2;
+    private const int SmallFactor = 4;
+
+    private long _keys;
+    private long _contents;
+
+    public bool HasRoomForKey => !all.CountsKeys || HasRoom(Volatile.Read(ref _keys), KeyFactor);
+
+    /// <summary>Whether a stored bucket with large contents may be read.</summary>
+    public bool HasRoomToLoad => HasRoom(Contents, KeyFactor);
+
+    /// <summary>Whether <see cref="MayGrow"/> is true for every bucket of the rule.</summary>
+    public bool HasPlenty => MayGrow(Contents);
+
+    private long Contents => Volatile.Read(ref _contents);
+
+    // Saving or moving a bucket copies it as a whole.
+    private long LargestBucket => all.Max / 4;
+
+    /// <summary>Whether a bucket with this many bytes of contents may get more.</summary>
+    public bool MayGrow(long bytes) => bytes < LargestBucket && HasRoom(Contents, bytes > SmallBucket ? LargeFactor : SmallFactor);
+
+    /// <summary>Whether a bucket with this many bytes of contents should keep only the ids that it must.</summary>
+    public bool IsCrowded(long bytes) => bytes >= LargestBucket / 2 || Contents >= all.Free / 4;
+
+    public void AddKeys(long bytes)
+    {
+        if (bytes != 0 && all.CountsKeys)
+        {
+            Interlocked.Add(ref _keys, bytes);
+            all.Add(bytes);
+        }
+    }
+
+    public void AddContents(long bytes)
+    {
+        if (bytes != 0)
+        {
+            Interlocked.Add(ref _contents, bytes);
+            all.Add(bytes);
+        }
+    }
+
+    private bool HasRoom(long own, int factor)
+    {
+        // Several floods in a row leave next to nothing, so a rule that has little may overdraw.
+        var hasLittle = own < all.Max / 64;
+        var overdraft = hasLittle ? all.Max / 8 : 0;
+        return own < factor * (all.Free + overdraft);
+    }
+}
