@@ -1,5 +1,6 @@
 using Throttle.Client.Rules;
 using Throttle.Core;
+using Throttle.Core.Budgets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
@@ -22,10 +23,10 @@ public sealed class ThrottleClientOptions
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The maximum number of cached grain references: 2 to 100 million, 100,000 by default. Each needs about 400 bytes. A call to a bucket
-    /// that is not cached costs about twice as much.
+    /// The maximum number of cached grain references: 2 to 100 million, 100,000 by default, or fewer if memory is small. Each needs about
+    /// 400 bytes. A call to a bucket that is not cached costs about twice as much.
     /// </summary>
-    public int MaxCachedGrains { get; set; } = 100_000;
+    public int MaxCachedGrains { get; set; } = MemoryBudget.FitCache(100_000, bytesEach: 400);
 
     /// <summary>
     /// The most permits that this process takes ahead from one bucket: 0 to <see cref="Limits.MaxPermits"/>, 1 million by default. With 0, it

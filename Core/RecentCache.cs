@@ -22,6 +22,9 @@ public sealed class RecentCache<TKey, TValue>(int maxCount)
     /// <summary>The number of cached values.</summary>
     public int Count => _young.Count + _old.Count;
 
+    /// <summary>Returns the number of values that a large key counts as; null if all count as one.</summary>
+    internal Func<TKey, int>? PlacesOf { get; init; }
+
     /// <summary>Returns the value of a key, or null when it is not cached.</summary>
     public TValue? Find(in TKey key)
     {
@@ -46,7 +49,7 @@ public sealed class RecentCache<TKey, TValue>(int maxCount)
 
             if (_young.TryAdd(key, value))
             {
-                _youngCount++;
+                _youngCount += PlacesOf?.Invoke(key) ?? 1;
                 return value;
             }
 

@@ -1,10 +1,13 @@
+using Throttle.Core.Budgets;
+
 namespace Throttle.Server.Audit;
 
 /// <summary>Repeats steps that must outlast their request, with a backoff from 1 second to 1 minute, for about an hour.</summary>
 internal sealed class BackgroundRetries(TimeProvider clock) : IDisposable
 {
-    private const int MaxPending = 10_000;
     private const int MaxAttempts = 65;
+
+    private static readonly int MaxPending = MemoryBudget.FitCache(10_000, bytesEach: 2_000);
 
     private readonly CancellationTokenSource _stopping = new();
     private int _pending;

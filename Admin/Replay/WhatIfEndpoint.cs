@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core.Budgets;
 using Throttle.Core.Rules;
 using Throttle.Server.Http;
 using Throttle.Server.RuleFiles;
@@ -23,7 +24,7 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
     /// <summary>The most bytes of a compressed log when it is unpacked: 2 GiB. So a small file cannot fill the disk.</summary>
     private const long MaxUnpackedBytes = 2L << 30;
 
-    private const long MemoryBytes = 32L << 20;
+    private static readonly long MemoryBytes = MemoryBudget.FitCache(32 << 20, bytesEach: 1);
     private readonly SemaphoreSlim _turn = new(1);
 
     /// <summary>Adds the endpoint to the routes of a host that has it as a service.</summary>
@@ -90,10 +91,8 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
                 throw new FormatException(lines.FirstUnread is { } first ? $"No line can be read. Line {first.Number}: {first.Fault}." : "The log is empty.");
             }
 
-            var now = await TrafficReplay.RunAsync(before, lines, progress: count => Tell(0.2 + (0.4 * count / lines.Sorted.Count)), cancellationToken: cancellationToken)
-                .ConfigureAwait(false);
-            var then = await TrafficReplay.RunAsync(after, lines, progress: count => Tell(0.6 + (0.4 * count / lines.Sorted.Count)), cancellationToken: cancellationToken)
-                .ConfigureAwait(false);
+            var now = await RunAsync(before, lines, done: 0.2).ConfigureAwait(false);
+            var then = await RunAsync(after, lines, done: 0.6).ConfigureAwait(false);
             steps.TryWrite(new(1, WhatIfComparison.Of(lines, now, then)));
             steps.Complete();
         }
@@ -108,5 +107,11 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
         }
 
         void Tell(double done) => steps.TryWrite(new(done));
+
+        Task<ReplayTotals> RunAsync(RuleSet set, ReplayLines lines, double done)
+        {
+            Action<long> progress = count => Tell(done + (0.4 * count / lines.Sorted.Count));
+            return TrafficReplay.RunWithinAsync(MemoryBudget.ForTable, set, lines, progress: progress, cancellationToken: cancellationToken);
+        }
     }
 }

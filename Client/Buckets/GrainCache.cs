@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Throttle.Core;
+using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
@@ -12,7 +13,7 @@ namespace Throttle.Client.Buckets;
 /// <summary>Caches the grain references of recently used buckets, because creating a reference costs about as much as a call.</summary>
 internal sealed class GrainCache(IGrainFactory factory, int maxCount, ILocalSilo? silo = null)
 {
-    private readonly RecentCache<Name, KnownBucket> _recent = new(maxCount);
+    private readonly RecentCache<Name, KnownBucket> _recent = new(maxCount) { PlacesOf = name => MemoryBudget.PlacesOf(name.Key) };
     private readonly ConditionalWeakTable<RuleSet, Family[]> _familiesOfSets = [];
     private readonly ConcurrentDictionary<string, Family> _spaces = new(StringComparer.Ordinal);
     private readonly TokenBucketReferences _references = new(factory);

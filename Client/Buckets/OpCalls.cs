@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client.Rules;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
@@ -14,7 +15,7 @@ internal sealed class OpCalls(
     ClusterRules rules, GrainCalls calls, ClusterFormat format, [FromKeyedServices(TimeProviderNames.Grains)] TimeProvider time)
 {
     // Bounds the memory and the messages that an outage causes.
-    private const int MaxRepeating = 10_000;
+    private static readonly int MaxRepeating = MemoryBudget.FitCache(10_000, bytesEach: 2_000);
 
     private int _repeating;
 

@@ -6,6 +6,7 @@ namespace Throttle.Core.Budgets;
 internal static class MemoryBudget
 {
     private const int ArrayHeader = 24;
+    private const int UsualKeyLength = 128;
 
     // The runtime, Orleans and the web server need this much before the first request.
     private const long Reserved = 32 << 20;
@@ -21,6 +22,24 @@ internal static class MemoryBudget
 
     /// <summary>The bytes for queued work.</summary>
     public static long ForQueues => Total / 8;
+
+    /// <summary>The bytes for each table whose bound makes calls fail, such as connections or overrides.</summary>
+    public static long ForTable => Total / 8;
+
+    /// <summary>The bytes for each table that can forget entries instead.</summary>
+    public static long ForCache => Total / 32;
+
+    /// <summary>The default for the connections of a protocol, and for open requests.</summary>
+    public static int Clients => FitTable(10_000, bytesEach: 8 * 1024);
+
+    /// <summary>Returns how many entries fit into <see cref="ForTable"/>, up to a maximum.</summary>
+    public static int FitTable(int most, int bytesEach) => (int)Math.Min(most, ForTable / bytesEach);
+
+    /// <summary>Returns how many entries fit into <see cref="ForCache"/>, up to a maximum.</summary>
+    public static int FitCache(int most, int bytesEach) => (int)Math.Min(most, ForCache / bytesEach);
+
+    /// <summary>Returns the number of usual entries that one with this key counts as.</summary>
+    public static int PlacesOf(string key) => 1 + (key.Length / UsualKeyLength);
 
     /// <summary>Returns the size of an array on the heap; 0 for null.</summary>
     public static long BytesOf<T>(T[]? array) => array is null ? 0 : ArrayHeader + (array.LongLength * Unsafe.SizeOf<T>());

@@ -1,3 +1,4 @@
+using Throttle.Core.Budgets;
 using Throttle.Core.Rules;
 
 namespace Throttle.Core.Idempotency;
@@ -7,11 +8,12 @@ namespace Throttle.Core.Idempotency;
 internal sealed class AnswerTable(bool isForEdits)
 {
     public const int MaxEdits = 1_000;
-    public const int MaxOthers = 100_000;
-    public const long MaxBytes = 64 * 1024 * 1024;
 
     /// <summary>The time after which a call without an answer counts as lost with its server, so that a repeat may run.</summary>
     public const long MaxRunTicks = TimeSpan.TicksPerMinute;
+
+    private static readonly int MaxOthers = MemoryBudget.FitCache(100_000, bytesEach: 200);
+    private static readonly int MaxBytes = MemoryBudget.FitCache(64 << 20, bytesEach: 1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Guid, LinkedListNode<StoredAnswer>> _byName = [];

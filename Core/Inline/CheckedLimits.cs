@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Throttle.Core.Budgets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 
@@ -14,7 +15,7 @@ public sealed class CheckedLimits<T>(Func<LimiterSpec, T> make)
 {
     // Most endpoints use few different limits. If callers choose more, the additional ones are validated again.
     private const int MaxCount = 10_000;
-    private readonly RecentCache<LimiterSpec, T> _known = new(MaxCount);
+    private readonly RecentCache<LimiterSpec, T> _known = new(MemoryBudget.FitCache(MaxCount, bytesEach: 600));
 
     /// <summary>Returns the object for a limit.</summary>
     /// <exception cref="ArgumentException">The limit has numbers out of range; the message lists all of them.</exception>

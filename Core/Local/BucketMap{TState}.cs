@@ -48,7 +48,7 @@ internal sealed partial class BucketMap<TState> : StripedTable<TState>, IRuleBuc
         }
     }
 
-    protected override int OuterBytes => _shared.IsQuota ? LogBytes : 0;
+    protected override int OuterBytes => (_shared.IsQuota ? LogBytes : 0) + (Rule.AcrossRegions ? Regions.EarlySweep.BytesOfKey : 0);
 
     /// <inheritdoc cref="Bucket.HasArray"/>
     private static bool HasArray => RuntimeHelpers.IsReferenceOrContainsReferences<TState>();

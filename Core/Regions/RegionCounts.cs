@@ -24,6 +24,7 @@ public class RegionCounts : IRegionLog, IRegionInbox
     private readonly OwnCounts _own = new();
     private readonly Dictionary<string, PeerCounts> _peers = new(StringComparer.Ordinal);
     private readonly Lock _receiving = new();
+    private readonly EarlySweep _early;
     private ISharedBuckets? _buckets;
 
     /// <summary>Creates one node's part in the exchange.</summary>
@@ -39,6 +40,7 @@ public class RegionCounts : IRegionLog, IRegionInbox
 
         ArgumentOutOfRangeException.ThrowIfLessThan(incarnation, 1);
         (Region, Incarnation) = (region, incarnation);
+        _early = new(() => OwnCount + PeerCount, Sweep);
     }
 
     /// <summary>The name of this node.</summary>
@@ -93,6 +95,7 @@ public class RegionCounts : IRegionLog, IRegionInbox
     {
         ArgumentNullException.ThrowIfNull(page);
         var buckets = _buckets ?? throw new InvalidOperationException("The regionCounts belongs to no throttle yet.");
+        _early.OnChange(page.Entries.Count);
         lock (_receiving)
         {
             var peer = PeerOf(page);
@@ -133,7 +136,11 @@ public class RegionCounts : IRegionLog, IRegionInbox
         Sweep();
     }
 
-    internal void Count(string rule, string key, long consumed, long returned) => _own.Add(rule, key, consumed, returned);
+    internal void Count(string rule, string key, long consumed, long returned)
+    {
+        _own.Add(rule, key, consumed, returned);
+        _early.OnChange();
+    }
 
     private bool IsFresh(string rule, string key) => (_buckets?.MissingOf(rule, key) ?? 0) == 0;
 

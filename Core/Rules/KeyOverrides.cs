@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
+using Throttle.Core.Budgets;
 
 namespace Throttle.Core.Rules;
 
@@ -14,6 +15,8 @@ public sealed class KeyOverrides
 {
     /// <summary>The most overrides of all rules together.</summary>
     public const int MaxCount = 100_000;
+
+    private static readonly int Fitting = MemoryBudget.FitTable(MaxCount, bytesEach: 900);
 
     private readonly Lock _changing = new();
     private readonly ConcurrentDictionary<string, RuleOverrides> _rules = new(StringComparer.Ordinal);
@@ -94,7 +97,7 @@ public sealed class KeyOverrides
     public void MakeRoomFor(KeyOverride value, long now)
     {
         ArgumentNullException.ThrowIfNull(value);
-        if (_count < MaxCount || Get(value.Rule, value.Key, now) is not null)
+        if (_count < Fitting || Get(value.Rule, value.Key, now) is not null)
         {
             return;
         }
@@ -104,9 +107,10 @@ public sealed class KeyOverrides
             Remove(ended.Rule, ended.Key);
         }
 
-        if (_count >= MaxCount)
+        if (_count >= Fitting)
         {
-            throw new InvalidRulesException([new("", $"There are {_count} overrides, and no more are allowed; remove some, or use a pattern.")]);
+            var reason = Fitting < MaxCount ? "fit into the memory" : "are allowed";
+            throw new InvalidRulesException([new("", $"There are {_count} overrides, and no more {reason}; remove some, or use a pattern.")]);
         }
     }
 
@@ -240,9 +244,9 @@ public sealed class KeyOverrides
             return null;
         }
 
-        if (_pastCount >= MaxCount)
+        if (_pastCount >= Fitting)
         {
-            var median = AllPast().Select(one => one.RemovedAt).Order().ElementAt(MaxCount / 2);
+            var median = AllPast().Select(one => one.RemovedAt).Order().ElementAt(Fitting / 2);
             ForgetPast(one => one.RemovedAt <= median);
         }
 

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Throttle.Core.Budgets;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Rules;
@@ -6,7 +7,7 @@ namespace Throttle.Core.Rules;
 /// <summary>A rule with each of its limits, and as a shadow rule for the keys for which it is not enforced.</summary>
 internal sealed class RuleVariants
 {
-    private const int MaxMembers = 10_000;
+    private static readonly int MaxMembers = MemoryBudget.FitCache(10_000, bytesEach: 1_000);
     private readonly int _percent;
     private readonly Variant _own;
     private readonly Variant _unknown;
@@ -21,7 +22,7 @@ internal sealed class RuleVariants
         _own = new(rule, rule.Limit);
         _unknown = new(rule, rule.LimitFor(null));
         _plans = (rule.Plans?.All ?? []).ToFrozenDictionary(plan => plan.Value, plan => new Variant(rule, plan.Limit), StringComparer.Ordinal);
-        _members = rule.Limit is FairShareSpec ? new(MaxMembers) : null;
+        _members = rule.Limit is FairShareSpec ? new(MaxMembers) { PlacesOf = MemoryBudget.PlacesOf } : null;
         Billed = Billing.Of(rule);
     }
 

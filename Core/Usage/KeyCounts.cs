@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Throttle.Core.Budgets;
 
 namespace Throttle.Core.Usage;
 
@@ -15,7 +16,13 @@ internal sealed class KeyCounts
     // With a probability of 99.9 %, a sampled count differs from the true one by no more than these bounds: ln(2 / 0.001).
     private const double Doubt = 7.6;
 
+    // So many keys stay, however long they are.
+    private const int FewKeys = 16;
+
     private readonly Dictionary<string, Entry> _keys = new(StringComparer.Ordinal);
+
+    // A long key takes several places of the table.
+    private int _places;
 
     // No key outside the table has a larger count.
     private long _missing;
@@ -36,6 +43,7 @@ internal sealed class KeyCounts
         if (!isKnown)
         {
             entry.Error = _missing;
+            _places += MemoryBudget.PlacesOf(key);
         }
 
         if (weight == 1)
@@ -48,9 +56,9 @@ internal sealed class KeyCounts
             _weight = Math.Max(_weight, weight);
         }
 
-        if (_keys.Count > maxKeys)
+        if (_places > maxKeys && _keys.Count > Math.Min(maxKeys, FewKeys))
         {
-            Shrink(maxKeys / 2);
+            Shrink(Math.Min(maxKeys, _keys.Count) / 2);
         }
     }
 
@@ -68,8 +76,14 @@ internal sealed class KeyCounts
     {
         foreach (var key in _keys.Keys.Where(isRemoved))
         {
-            _keys.Remove(key);
+            Forget(key);
         }
+    }
+
+    private void Forget(string key)
+    {
+        _keys.Remove(key);
+        _places -= MemoryBudget.PlacesOf(key);
     }
 
     private void Shrink(int size)
@@ -89,7 +103,7 @@ internal sealed class KeyCounts
         {
             if (entry.Total <= _missing)
             {
-                _keys.Remove(key);
+                Forget(key);
             }
         }
     }

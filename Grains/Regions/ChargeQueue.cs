@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Throttle.Core.Budgets;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Regions;
@@ -10,7 +11,7 @@ namespace Throttle.Grains.Regions;
 internal sealed partial class ChargeQueue(SiloContext context, RegionLog own, TimeProvider time)
 {
     /// <summary>The number of waiting buckets at which the region refuses further pages.</summary>
-    public const int MaxBuckets = 100_000;
+    public static readonly int MaxBuckets = MemoryBudget.FitTable(100_000, bytesEach: 500);
 
     private const int AtOnce = 64;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);

@@ -13,6 +13,7 @@ internal sealed class RegionLog(string region, ClusterRules rules, MonotonicCloc
 
     // The instants at which buckets will be full again, as far as this silo knows, in ticks of its clock.
     private readonly ConcurrentDictionary<(string Rule, string Key), long> _newAt = new();
+    private EarlySweep? _early;
 
     public string Region => region;
 
@@ -40,6 +41,8 @@ internal sealed class RegionLog(string region, ClusterRules rules, MonotonicCloc
     /// <summary>Records how many permits a bucket currently lacks.</summary>
     public void Note(string rule, string key, long outstanding)
     {
+        _early ??= new(() => _newAt.Count, Sweep);
+        _early.OnChange();
         if (SharedRules.RateOf(rules.Current, rule) is { } rate)
         {
             _newAt[(rule, key)] = Ticks.Add(clock.Now, rate.TicksFor(outstanding));

@@ -36,6 +36,7 @@ internal sealed partial class RegionReporter(
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly long _incarnation = 1 + RandomNumberGenerator.GetInt32(int.MaxValue);
     private bool _isStarted;
+    private EarlySweep? _early;
     private long _through;
     private long _sent;
 
@@ -55,7 +56,12 @@ internal sealed partial class RegionReporter(
     }
 
     /// <summary>Counts permits that a bucket granted or took back. Never blocks.</summary>
-    public void Count(string rule, string key, long consumed, long returned, long newAt) => _counts.Add(rule, key, consumed, returned, newAt);
+    public void Count(string rule, string key, long consumed, long returned, long newAt)
+    {
+        _counts.Add(rule, key, consumed, returned, newAt);
+        _early ??= new(() => _counts.Count, Sweep);
+        _early.OnChange();
+    }
 
     /// <summary>Records that a charge has changed the instant at which a bucket will be full again.</summary>
     public void Note(string rule, string key, long newAt) => _counts.Note(rule, key, newAt);

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
+using Throttle.Core.Budgets;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -25,7 +26,7 @@ internal sealed class Callers(Func<string?> adminToken, TokenSource? source, Tim
     private const int MaxGuesses = 10;
 
     // The guesses of further addresses are not counted, so that an attacker with many addresses cannot use up the memory.
-    private const int MaxAddresses = 200_000;
+    private static readonly int MaxAddresses = MemoryBudget.FitCache(200_000, bytesEach: 150);
 
     private readonly LocalThrottle _wrong = new(
         [LimitBy.TokenBucket(WrongTokens, MaxGuesses, "10/m", "ip")], new LocalThrottleOptions { TimeProvider = time });

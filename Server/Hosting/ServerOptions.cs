@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
+using Throttle.Core.Budgets;
 
 namespace Throttle.Server.Hosting;
 
@@ -98,8 +99,8 @@ public sealed class ServerOptions : IValidatableObject
     [Option(
         "--max-buckets",
         "N",
-        "The most buckets that the server keeps in memory. If there is no room for a new bucket, the rule's on-error decides. A rule can use at most half of the room that other rules leave free.",
-        Default = "10000000; in a cluster, as many as fit into half of the memory")]
+        "The most buckets that the server keeps in memory. If there is no room for a new bucket, the rule's on-error decides. Each rule leaves room for the others.",
+        Default = "as many as fit into half of the memory; without a store, at most 10000000")]
     [Range(typeof(long), "1", "9223372036854775807")]
     public long? MaxBuckets { get; set; }
 
@@ -114,7 +115,7 @@ public sealed class ServerOptions : IValidatableObject
     /// <summary>The most open connections to the HTTP server.</summary>
     [Option("--max-connections", "N", "The most open connections to the HTTP server. Any further connection gets the status 503, and is closed.")]
     [Range(1, 1_000_000)]
-    public int MaxConnections { get; set; } = 10_000;
+    public int MaxConnections { get; set; } = MemoryBudget.Clients;
 
     /// <summary>The most HTTP requests at once.</summary>
     [Option(
@@ -122,7 +123,7 @@ public sealed class ServerOptions : IValidatableObject
         "N",
         "The most HTTP requests that the server handles at once, including those that wait for permits. Any further request gets the status 503. Health checks and metrics are always answered.")]
     [Range(1, 1_000_000)]
-    public int MaxRequests { get; set; } = 10_000;
+    public int MaxRequests { get; set; } = MemoryBudget.Clients;
 
     /// <summary>The most bytes in the bodies of all HTTP requests at once.</summary>
     [Option(
@@ -130,7 +131,7 @@ public sealed class ServerOptions : IValidatableObject
         "BYTES",
         "The most bytes in the bodies of all HTTP requests that the server handles at once. Any further request with a body gets the status 503.")]
     [Range(typeof(long), "16777216", "9223372036854775807")]
-    public long MaxBodyMemory { get; set; } = 256 * 1024 * 1024;
+    public long MaxBodyMemory { get; set; } = Math.Clamp(MemoryBudget.ForTable, 16 << 20, 256 << 20);
 
     /// <summary>The longest time that a stop may take. Unless it is set, a silo adds time for the buckets that it has.</summary>
     [Option("--drain-timeout", "DURATION", "The longest time that a stop may take. Requests in flight get two thirds of it, and the handover of buckets gets the rest. Unless this is set, a silo adds 1s for every 2,000 buckets.")]

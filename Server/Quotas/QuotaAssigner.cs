@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Throttle.Core.Budgets;
 using Throttle.Core.Rules;
 using Throttle.Server.Http;
 using Throttle.Server.Quotas.Protocol;
@@ -28,6 +29,9 @@ internal sealed class QuotaAssigner : IDisposable
         _timer = _clock.CreateTimer(_ => Tick(), null, QuotaRounds.Period, QuotaRounds.Period);
         _rules.Changed += OnChanged;
     }
+
+    /// <summary>The memory for the buckets of all streams.</summary>
+    public BucketMemory Memory { get; } = new(2 * MemoryBudget.ForTable, countsKeys: true);
 
     private long Now => _clock.GetUtcNow().UtcTicks;
 

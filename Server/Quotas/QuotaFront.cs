@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core.Budgets;
 using Throttle.Server.Grpc;
 using Throttle.Server.Hosting;
 
@@ -10,5 +11,6 @@ internal sealed class QuotaFront : IFront
 {
     public void AddServices(IServiceCollection services) => services.AddSingleton<QuotaRounds>().AddSingleton<QuotaAssigner>().AddSingleton<QuotaGrpc>();
 
-    public void MapEndpoints(IEndpointRouteBuilder routes) => routes.MapGrpc<QuotaGrpc>(checksRules: true, QuotaGrpc.MaxMessageBytes);
+    public void MapEndpoints(IEndpointRouteBuilder routes) =>
+        routes.MapGrpc<QuotaGrpc>(checksRules: true, MemoryBudget.FitTable(QuotaGrpc.MaxMessageBytes, bytesEach: 4));
 }

@@ -28,7 +28,7 @@ internal sealed class QuotaGrpc(QuotaAssigner assigner, IHostApplicationLifetime
     public override async Task StreamRateLimitQuotas(
         IAsyncStreamReader<RateLimitQuotaUsageReports> requestStream, IServerStreamWriter<RateLimitQuotaResponse> responseStream, ServerCallContext context)
     {
-        var stream = new QuotaStream(context.GetHttpContext().User.Identity as CallerIdentity);
+        var stream = new QuotaStream(context.GetHttpContext().User.Identity as CallerIdentity, assigner.Memory);
         assigner.Add(stream);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         var reading = ReadAsync(requestStream, stream, ended.Token);

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Throttle.Core.Budgets;
 using Throttle.Core.Time;
 using Throttle.Server.Http;
 using Throttle.Server.Quotas.Protocol;
@@ -21,7 +22,7 @@ internal sealed class QuotaOutbox
 
     private const long RenewalTicks = 6 * Ticks.PerSecond;
     private const int MessageBytes = 1024 * 1024;
-    private const long MaxUnreadBytes = 2L * QuotaGrpc.MaxMessageBytes;
+    private static readonly long MaxUnreadBytes = MemoryBudget.FitTable(2 * QuotaGrpc.MaxMessageBytes, bytesEach: 1);
 
     private static readonly BucketAction.Types.QuotaAssignmentAction DenyAll = AssignmentOf(new() { BlanketRule = BlanketRule.DenyAll });
     private static readonly BucketAction.Types.QuotaAssignmentAction AllowAll = AssignmentOf(new() { BlanketRule = BlanketRule.AllowAll });

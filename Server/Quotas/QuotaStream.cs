@@ -1,5 +1,6 @@
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
+using Throttle.Core.Budgets;
 using Throttle.Server.Access;
 using Throttle.Server.Envoy;
 using Throttle.Server.Quotas.Protocol;
@@ -8,11 +9,16 @@ namespace Throttle.Server.Quotas;
 
 /// <summary>The connection of one proxy, with the buckets for which it wants quotas. Only the assigner's turn uses the buckets.</summary>
 /// <param name="caller">The proxy's identity; null if it has none.</param>
+/// <param name="all">The memory for the buckets of all streams.</param>
 /// <param name="maxBytes">The room for buckets. Each counts as the size of its id, and <see cref="BucketBytes"/>.</param>
-internal sealed class QuotaStream(CallerIdentity? caller, long maxBytes = QuotaGrpc.MaxMessageBytes / 2)
+internal sealed class QuotaStream(CallerIdentity? caller, BucketMemory all, long maxBytes = QuotaGrpc.MaxMessageBytes / 2)
 {
     private const int BucketBytes = 256;
 
+    // A subscription keeps its id in several forms, as UTF-16.
+    private const int HeapFactor = 6;
+
+    private readonly MemoryShare _memory = new(all);
     private readonly Dictionary<string, QuotaSubscription> _subscriptions = new(StringComparer.Ordinal);
     private long _bytes;
 
@@ -26,7 +32,7 @@ internal sealed class QuotaStream(CallerIdentity? caller, long maxBytes = QuotaG
     public IReadOnlyCollection<QuotaSubscription> Subscriptions => _subscriptions.Values;
 
     /// <summary>Whether unused buckets should go at once, to leave room for new ones.</summary>
-    public bool IsCrowded => _bytes > maxBytes / 2;
+    public bool IsCrowded => _bytes > maxBytes / 2 || all.IsShort;
 
     /// <summary>Counts a report. A bucket that is too large or finds no room is denied while it is in use, and then abandoned.</summary>
     /// <returns>The bucket's subscription; null if it has none.</returns>
@@ -59,11 +65,17 @@ internal sealed class QuotaStream(CallerIdentity? caller, long maxBytes = QuotaG
     public void Abandon(QuotaSubscription subscription)
     {
         _subscriptions.Remove(subscription.Key);
-        _bytes -= SizeOf(subscription.Bucket);
+        Count(-SizeOf(subscription.Bucket));
         Outbox.Abandon(subscription.Bucket);
     }
 
     private static long SizeOf(BucketId id) => id.CalculateSize() + BucketBytes;
+
+    private void Count(long bytes)
+    {
+        _bytes += bytes;
+        _memory.AddKeys(HeapFactor * bytes);
+    }
 
     private QuotaSubscription? Subscribe(BucketId id, long now)
     {
@@ -74,9 +86,9 @@ internal sealed class QuotaStream(CallerIdentity? caller, long maxBytes = QuotaG
 
         EnvoyEntry[] entries = [.. id.Bucket.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => new EnvoyEntry(pair.Key, pair.Value))];
         var key = BucketKey.Of([.. entries.SelectMany(entry => new[] { entry.Key, entry.Value })]);
-        if (!_subscriptions.TryGetValue(key, out var subscription) && _bytes + SizeOf(id) <= maxBytes)
+        if (!_subscriptions.TryGetValue(key, out var subscription) && _bytes + SizeOf(id) <= maxBytes && _memory.HasRoomForKey)
         {
-            _bytes += SizeOf(id);
+            Count(SizeOf(id));
             _subscriptions.Add(key, subscription = new(this, id, new(entries), key, now));
         }
 

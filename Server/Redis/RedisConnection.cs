@@ -11,6 +11,9 @@ namespace Throttle.Server.Redis;
 /// </summary>
 internal sealed class RedisConnection : IDisposable
 {
+    // Ordinary commands need no reservation, so they pass while other clients have used up the memory.
+    private const int FreeBytes = 16 * 1024;
+
     private readonly RedisState _front;
     private readonly ConnectionContext _connection;
     private readonly RespParser _parser = new();
@@ -24,6 +27,7 @@ internal sealed class RedisConnection : IDisposable
 
     // The time since which the client has not read its answers, or 0.
     private long _unreadSince;
+    private int _reserved;
     private bool _isGone;
     private bool _isAborted;
 
@@ -51,6 +55,7 @@ internal sealed class RedisConnection : IDisposable
             await DoAllAsync(read.Buffer).ConfigureAwait(false);
             input.AdvanceTo(read.Buffer.End);
             _session.Release();
+            ReserveKeptBytes();
             await FlushAsync().ConfigureAwait(false);
             if (read.IsCompleted || read.IsCanceled || _session.IsClosing)
             {
@@ -65,7 +70,27 @@ internal sealed class RedisConnection : IDisposable
     {
         // Discard commands that the client queued before it disconnected.
         _session.EndTransaction();
+        _front.LetGo(_reserved);
+        _reserved = 0;
         _stop.Dispose();
+    }
+
+    private void ReserveKeptBytes()
+    {
+        var more = Math.Max(0, _session.KeptBytes - FreeBytes) - _reserved;
+        if (more < 0)
+        {
+            _front.LetGo(-more);
+        }
+        else if (more > 0 && !_front.TryHold(more))
+        {
+            _front.Reject();
+            _writer.Error("ERR large commands and watched keys of all clients have used up their memory; try again later.");
+            _session.IsClosing = true;
+            return;
+        }
+
+        _reserved += more;
     }
 
     private async ValueTask DoAllAsync(ReadOnlySequence<byte> buffer)

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Net;
+using Throttle.Core.Budgets;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Server.Redis;
@@ -29,11 +30,12 @@ public sealed class RedisOptions : IValidatableObject
     }
 
     /// <summary>
-    /// The most concurrent connections, 1 or more; 10,000 by default, as in Redis. Any further connection gets an error and is closed.
+    /// The most concurrent connections, 1 or more; 10,000 by default, as in Redis, or fewer if memory is small. Any further connection
+    /// gets an error and is closed.
     /// </summary>
     [Option("--redis-max-connections", "N", "The most open connections for the Redis protocol. Any further connection gets an error, and is closed.")]
     [Range(1, 1_000_000)]
-    public int MaxConnections { get; set; } = 10_000;
+    public int MaxConnections { get; set; } = MemoryBudget.Clients;
 
     /// <summary>
     /// The longest time for which a client may leave a command unfinished or its answers unread; a minute by default. The server then

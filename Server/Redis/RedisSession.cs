@@ -144,6 +144,9 @@ internal sealed class RedisSession(
     /// <summary>The size of the session's buffers.</summary>
     public int Capacity => _received.Capacity + (_transaction?.Commands.Length ?? 0) + (_pending.Capacity * Unsafe.SizeOf<PendingRate>());
 
+    /// <summary>The bytes that stay between two reads, apart from a transaction, which reserves its own.</summary>
+    public int KeptBytes => _received.Capacity + (_watch?.Bytes ?? 0);
+
     /// <summary>Frees large buffers after all received commands have finished.</summary>
     public void Release()
     {

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
+using Throttle.Core.Budgets;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
 using Throttle.Core.Rules;
@@ -94,11 +95,14 @@ internal sealed partial class RedisState(
         return 0;
     }
 
-    /// <summary>Reserves memory for the commands of a transaction, until <see cref="LetGo"/>.</summary>
+    /// <summary>The bytes for <see cref="TryHold"/>, for all clients together.</summary>
+    public static int MaxHeldBytes { get; } = MemoryBudget.FitTable(RespLimits.MaxHeldBytes, bytesEach: 1);
+
+    /// <summary>Reserves memory for a transaction, watched keys or an unfinished command, until <see cref="LetGo"/>.</summary>
     /// <returns>Whether enough memory was left.</returns>
     public bool TryHold(int bytes)
     {
-        if (Interlocked.Add(ref _held, bytes) <= RespLimits.MaxHeldBytes)
+        if (Interlocked.Add(ref _held, bytes) <= MaxHeldBytes)
         {
             return true;
         }

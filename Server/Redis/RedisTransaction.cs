@@ -53,7 +53,7 @@ internal sealed class RedisTransaction(RedisState front)
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"ERR the transactions of all clients have reached their limit of {RespLimits.MaxHeldBytes} bytes; try again later.");
+                $"ERR the transactions of all clients have reached their limit of {RedisState.MaxHeldBytes} bytes; try again later.");
         }
 
         _held += size;

@@ -11,10 +11,15 @@ internal sealed class RedisWatch
     /// <summary>The most keys that one connection can watch.</summary>
     public const int MaxKeys = RespLimits.MaxArguments;
 
+    private const int KeyBytes = 100;
+
     private readonly Dictionary<string, State> _keys = new(StringComparer.Ordinal);
 
     /// <summary>The number of watched keys.</summary>
     public int Count => _keys.Count;
+
+    /// <summary>An estimate of the memory of the keys.</summary>
+    public int Bytes { get; private set; }
 
     /// <summary>Watches additional keys. A key that is already watched keeps its first state.</summary>
     /// <exception cref="RedisException">There would be too many keys, or a bucket does not answer.</exception>
@@ -31,6 +36,7 @@ internal sealed class RedisWatch
         for (var i = 0; i < added.Length; i++)
         {
             _keys.Add(added[i], states[i]);
+            Bytes += KeyBytes + (sizeof(char) * added[i].Length);
         }
     }
 

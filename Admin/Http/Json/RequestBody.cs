@@ -49,6 +49,7 @@ internal static class RequestBody
     private static async ValueTask<T> ReadAllAsync<T>(HttpContext context, int maxBytes, Parser<T> parse)
     {
         var reader = context.Request.BodyReader;
+        var room = context.Request.ContentLength is null ? context.Features.Get<IBodyRoom>() : null;
         while (true)
         {
             var result = await reader.ReadAsync(context.RequestAborted).ConfigureAwait(false);
@@ -56,6 +57,12 @@ internal static class RequestBody
             {
                 reader.AdvanceTo(result.Buffer.End);
                 throw TooLarge(maxBytes);
+            }
+
+            if (room?.Reserve(result.Buffer.Length) is { } refusal)
+            {
+                reader.AdvanceTo(result.Buffer.End);
+                throw new ApiProblemException(refusal);
             }
 
             if (result.IsCompleted)

@@ -98,6 +98,7 @@ internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
         var answering = requests > options.MaxRequests && !IsForOperators(context) ? RefuseAsync(context, ref _refusedRequests)
             : bodyBytes > options.MaxBodyMemory ? RefuseAsync(context, ref _refusedBodies)
             : requests > FewRequests && isBehind() && !IsForOperators(context) ? RefuseAsync(context, ref _refusedByDelay)
+            : HasUnknownSize(context) ? CountBodyAsync(context, next)
             : next(context);
         if (!answering.IsCompletedSuccessfully)
         {
@@ -108,12 +109,24 @@ internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
         return Task.CompletedTask;
     }
 
-    /// <summary>Returns the size of the body. If the client does not tell it, the largest one counts.</summary>
+    /// <summary>Returns the size of the body. If the client does not tell it, <see cref="CountBodyAsync"/> counts it.</summary>
     private static long BodyBytesOf(HttpContext context) =>
         context.Request.ContentLength is { } length ? Math.Min(length, ApiLimits.MaxRulesBodyBytes)
             : GrpcAnswer.IsCall(context.Request.ContentType) ? MessageBytes
-            : context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true } ? ApiLimits.MaxBodyBytes
             : 0;
+
+    private static bool HasUnknownSize(HttpContext context) =>
+        context.Request.ContentLength is null
+        && context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true }
+        && !GrpcAnswer.IsCall(context.Request.ContentType);
+
+    /// <summary>.NET clients send JSON in chunks. If each such body counted as the largest one, a small server would take only 16.</summary>
+    private async Task CountBodyAsync(HttpContext context, RequestDelegate next)
+    {
+        using var body = new ChunkedBody(this, options.MaxBodyMemory);
+        context.Features.Set<IBodyRoom>(body);
+        await next(context).ConfigureAwait(false);
+    }
 
     /// <summary>Whether a request is a health check or asks for the metrics.</summary>
     public static bool IsForOperators(HttpContext context) =>
@@ -126,11 +139,14 @@ internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
     {
         Interlocked.Increment(ref refused);
         var status = GrpcAnswer.IsCall(context.Request.ContentType) ? StatusCodes.Status429TooManyRequests : StatusCodes.Status503ServiceUnavailable;
-        return ProblemJson.WriteAsync(context, new ApiProblem(status, "overloaded", "The server has too many requests at the moment; try again later.")
+        return ProblemJson.WriteAsync(context, Overloaded(status));
+    }
+
+    private static ApiProblem Overloaded(int status) =>
+        new(status, "overloaded", "The server has too many requests at the moment; try again later.")
         {
             RetryAfterTicks = Failure.RetryAfter.Ticks,
-        });
-    }
+        };
 
     /// <summary>Answers the first request of a connection, and lets the server close it.</summary>
     private static async Task RefuseAsync(IDuplexPipe client)
@@ -169,5 +185,25 @@ internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
         {
             Interlocked.Add(ref _bodyBytes, -bytes);
         }
+    }
+
+    private sealed class ChunkedBody(HttpRoom room, long maxBytes) : IBodyRoom, IDisposable
+    {
+        private long _bytes;
+
+        public ApiProblem? Reserve(long bytes)
+        {
+            var more = Math.Max(0, bytes - _bytes);
+            _bytes += more;
+            if (Interlocked.Add(ref room._bodyBytes, more) <= maxBytes)
+            {
+                return null;
+            }
+
+            Interlocked.Increment(ref room._refusedBodies);
+            return Overloaded(StatusCodes.Status503ServiceUnavailable);
+        }
+
+        public void Dispose() => Interlocked.Add(ref room._bodyBytes, -_bytes);
     }
 }

@@ -127,6 +127,25 @@ public sealed class HttpRoomTests
         Assert.Equal(HttpStatusCode.OK, rules.StatusCode);
     }
 
+    [Theory]
+    [InlineData(100, 200)]
+    [InlineData(900_000, 503)]
+    public async Task Bodies_InChunks_CountAsLargeAsTheyAre(int bytes, int status)
+    {
+        await using var node = await TestNode.StartAsync(configure: server => server.Options.MaxBodyMemory = 16 * 1024 * 1024);
+        using var large = await ConnectAsync(node);
+        await SendAsync(large, "PUT /v1/rules HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 16000000\r\nExpect: 100-continue\r\n\r\n");
+        await ReadAsync(large);
+        await SendAsync(large, new string(' ', 60_000));
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/acquire") { Content = new StringContent(Ask.PadRight(bytes)) };
+        request.Headers.TransferEncodingChunked = true;
+
+        using var answer = await node.Client.SendAsync(request);
+
+        Assert.Equal(status, (int)answer.StatusCode);
+        await Eventually.IsTrueAsync(async () => (await node.AskAsync(Ask)).Status == 200, "the room is free again");
+    }
+
     private static string Post(string body) =>
         $"POST /v1/acquire HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n{body}";
 

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Throttle.Core.Budgets;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Server.Envoy;
@@ -248,7 +249,7 @@ public sealed class QuotaTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task Stream_WithoutRoom_DeniesNewBucketsUntilOthersGo()
     {
-        var stream = new QuotaStream(null, maxBytes: 300);
+        var stream = new QuotaStream(null, new(1 << 20, countsKeys: true), maxBytes: 300);
         var first = stream.Report(UsageOf("ann", 1), 0)!;
         Assert.Null(stream.Report(UsageOf("bob", 1), 0));
         Assert.Null(stream.Report(UsageOf("bob", 0), 0));
@@ -258,6 +259,17 @@ public sealed class QuotaTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.NotNull(actions[1].AbandonAction);
         stream.Abandon(first);
         Assert.NotNull(stream.Report(UsageOf("bob", 1), 0));
+    }
+
+    [Fact]
+    public void Streams_WithMoreBucketsThanFit_LeaveRoomForOneAnother()
+    {
+        var memory = new BucketMemory(1 << 20, countsKeys: true);
+        int Fill(QuotaStream stream) => Enumerable.Range(0, 1_000).Count(user => stream.Report(UsageOf($"{user}", 1), 0) is not null);
+
+        Assert.InRange(Fill(new(null, memory)), 400, 500);
+        Assert.InRange(Fill(new(null, memory)), 100, 125);
+        Assert.InRange(memory.Used, 0, memory.Max);
     }
 
     [Fact]
