@@ -8,6 +8,7 @@ using Orleans.Metadata;
 using Orleans.Serialization;
 using Orleans.Storage;
 using Throttle.Client.Connections;
+using Throttle.Core.Budgets;
 using Throttle.Core.Certificates;
 using Throttle.Core.Time;
 using Throttle.Grains;
@@ -46,6 +47,7 @@ internal sealed class SiloSetup(
         silo.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (member.ClusterId, member.ServiceId));
         silo.Configure<EndpointOptions>(Configure);
         silo.Configure<ClusterMembershipOptions>(Configure);
+        silo.Configure<GrainDirectoryOptions>(grains => grains.CacheSize = MemoryBudget.FitTable(grains.CacheSize, bytesEach: 1_000));
         AddCertificate(silo);
         silo.Services.AddSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>();
         if (!orleans.GetSection("Clustering").Exists())

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry.Metrics;
 using Throttle.Core;
+using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
 
 namespace Throttle.Server.Metrics;
@@ -12,13 +13,16 @@ namespace Throttle.Server.Metrics;
 /// </summary>
 internal static class MetricsServices
 {
-    /// <summary>The most rules that one metric distinguishes. Further rules are counted under <c>otel_metric_overflow</c>.</summary>
-    private const int MaxRules = 10_000;
-
     private const string RuntimeMeter = "System.Runtime";
     private const string ThreadPoolMeter = "Throttle.ThreadPool";
 
-    /// <summary>Each server reserves some 30 MB for its series. Throttle's own tests start thousands of servers, so they set a lower limit.</summary>
+    /// <summary>The most rules that one metric distinguishes. Further rules are counted under <c>otel_metric_overflow</c>.</summary>
+    private static readonly int MaxRules = MemoryBudget.FitCache(10_000, bytesEach: 2_300);
+
+    /// <summary>The most series of any other metric. There are over a hundred, and each reserves its series at the start.</summary>
+    private static readonly int MaxSeries = MemoryBudget.FitCache(2_000, bytesEach: 11_000);
+
+    /// <summary>A server reserves up to 45 MB for its series. Throttle's own tests start thousands of servers, so they set a lower limit.</summary>
     /// <remarks>It leaves Envoy's metrics alone, because a test counts their series.</remarks>
     private static readonly int? MostSeriesInTests = AppContext.GetData("Throttle.Tests.MostSeries") as int?;
 
@@ -69,7 +73,7 @@ internal static class MetricsServices
             (_, _, var name) when MostSeriesInTests is not null && !name.StartsWith("throttle.envoy.", StringComparison.Ordinal) =>
                 new() { CardinalityLimit = MostSeriesInTests },
             (_, ThrottleInstruments.MeterName, var name) => new() { CardinalityLimit = MaxRules * OutcomesOf(name) },
-            _ => null,
+            _ => new() { CardinalityLimit = MaxSeries },
         };
     }
 
