@@ -20,6 +20,9 @@ internal sealed class MemoryShare(BucketMemory all)
     private long _keys;
     private long _contents;
 
+    // The contents, if each bucket counts as a small one at most.
+    private long _smallContents;
+
     public bool HasRoomForKey => !all.CountsKeys || HasRoom(Volatile.Read(ref _keys), KeyFactor);
 
     /// <summary>Whether a stored bucket with large contents may be read.</summary>
@@ -34,7 +37,15 @@ internal sealed class MemoryShare(BucketMemory all)
     private long LargestBucket => all.Max / 4;
 
     /// <summary>Whether a bucket with this many bytes of contents may get more.</summary>
-    public bool MayGrow(long bytes) => bytes < LargestBucket && HasRoom(Contents, bytes > SmallBucket ? LargeFactor : SmallFactor);
+    public bool MayGrow(long bytes)
+    {
+        if (bytes <= SmallBucket)
+        {
+            return HasRoom(Volatile.Read(ref _smallContents), SmallFactor);
+        }
+
+        return bytes < LargestBucket && HasRoom(Contents, LargeFactor);
+    }
 
     /// <summary>Whether a bucket with this many bytes of contents should keep only the ids that it must.</summary>
     public bool IsCrowded(long bytes) => bytes >= LargestBucket / 2 || Contents >= all.Free / 4;
@@ -48,12 +59,14 @@ internal sealed class MemoryShare(BucketMemory all)
         }
     }
 
-    public void AddContents(long bytes)
+    /// <summary>Counts a change in the contents of one bucket.</summary>
+    public void Resize(long before, long after)
     {
-        if (bytes != 0)
+        if (before != after)
         {
-            Interlocked.Add(ref _contents, bytes);
-            all.Add(bytes);
+            Interlocked.Add(ref _contents, after - before);
+            Interlocked.Add(ref _smallContents, Math.Min(after, SmallBucket) - Math.Min(before, SmallBucket));
+            all.Add(after - before);
         }
     }
 

@@ -26,8 +26,8 @@ internal sealed class BucketTable<TState>
     /// <summary>The characters of all keys together.</summary>
     public long KeyLength { get; private set; }
 
-    /// <summary>The sum of <see cref="ContentOf"/>.</summary>
-    public long ContentBytes { get; private set; }
+    /// <summary>The bytes of contents at each place; empty if no bucket ever had any.</summary>
+    public ReadOnlySpan<long> Contents => _contents;
 
     /// <summary>The number of places in use or free, for iterating over them.</summary>
     public int Places => _used;
@@ -73,15 +73,25 @@ internal sealed class BucketTable<TState>
     /// <summary>Returns the bytes of contents that are noted for a state of this table.</summary>
     public long ContentOf(ref TState state) => _contents?[PlaceOf(ref state)] ?? 0;
 
+    /// <summary>The same for a key; 0 if it has no bucket.</summary>
+    public long ContentOf(string key, int hash)
+    {
+        if (_contents is null)
+        {
+            return 0;
+        }
+
+        ref var state = ref Find(key, hash);
+        return Unsafe.IsNullRef(ref state) ? 0 : ContentOf(ref state);
+    }
+
     /// <summary>Notes the bytes of a bucket's contents, until its key is removed.</summary>
     public void SetContent(ref TState state, long bytes)
     {
-        var change = bytes - ContentOf(ref state);
-        if (change != 0)
+        if (bytes != ContentOf(ref state))
         {
             _contents ??= new long[_entries.Length];
             _contents[PlaceOf(ref state)] = bytes;
-            ContentBytes += change;
         }
     }
 
@@ -148,7 +158,7 @@ internal sealed class BucketTable<TState>
                 _entries[previous].Next = _entries[i].Next;
             }
 
-            SetContent(ref _entries[i].State, 0);
+            _contents?[i] = 0;
             KeyLength -= key.Length;
             _entries[i] = new Entry { Next = _free };
             _logs?[i] = default;
@@ -167,7 +177,6 @@ internal sealed class BucketTable<TState>
         _logs = null;
         _contents = null;
         KeyLength = 0;
-        ContentBytes = 0;
         (_used, _free, Count) = (0, -1, 0);
     }
 

@@ -192,30 +192,28 @@ internal abstract class StripedTable<TEntry>(TableContext context, int count)
 
     protected void Clear(Stripe<TEntry> stripe)
     {
+        foreach (var bytes in stripe.Table.Contents)
+        {
+            context.Memory.Resize(bytes, 0);
+        }
+
         context.Share.Remove(stripe.Table.Count);
         stripe.Table.Clear();
         Recount(stripe);
     }
 
     /// <summary>Whether a bucket's contents may grow. This may forget fresh buckets, so call it before you find the entry.</summary>
-    protected bool MayGrow(Stripe<TEntry> stripe, string key, int hash, long now)
-    {
-        if (context.Memory.HasPlenty)
-        {
-            return true;
-        }
-
-        ref var entry = ref stripe.Table.Find(key, hash);
-        var bytes = Unsafe.IsNullRef(ref entry) ? 0 : stripe.Table.ContentOf(ref entry);
-        return context.TryGrow(bytes, now);
-    }
+    protected bool MayGrow(Stripe<TEntry> stripe, string key, int hash, long now) =>
+        context.Memory.HasPlenty || context.TryGrow(stripe.Table.ContentOf(key, hash), now);
 
     /// <summary>Counts the present contents of a bucket, unless the entry is a null reference.</summary>
     protected void Weigh(Stripe<TEntry> stripe, string key, ref TEntry entry)
     {
         if (!Unsafe.IsNullRef(ref entry))
         {
-            stripe.Table.SetContent(ref entry, ContentOf(stripe, key, entry));
+            var bytes = ContentOf(stripe, key, entry);
+            context.Memory.Resize(stripe.Table.ContentOf(ref entry), bytes);
+            stripe.Table.SetContent(ref entry, bytes);
             Recount(stripe);
         }
     }
@@ -226,8 +224,10 @@ internal abstract class StripedTable<TEntry>(TableContext context, int count)
 
     protected virtual void Remove(Stripe<TEntry> stripe, string key, int hash)
     {
+        var bytes = stripe.Table.ContentOf(key, hash);
         if (stripe.Table.Remove(key, hash))
         {
+            context.Memory.Resize(bytes, 0);
             context.Share.Remove();
             Recount(stripe);
         }
@@ -238,9 +238,7 @@ internal abstract class StripedTable<TEntry>(TableContext context, int count)
         var table = stripe.Table;
         var keys = ((long)table.Count * (PlaceBytes + OuterBytes)) + (sizeof(char) * table.KeyLength);
         context.Memory.AddKeys(keys - stripe.CountedKeys);
-        context.Memory.AddContents(table.ContentBytes - stripe.CountedContents);
         stripe.CountedKeys = keys;
-        stripe.CountedContents = table.ContentBytes;
     }
 
     /// <summary>Checks the next few places, in a circle, and forgets the buckets that equal fresh ones.</summary>

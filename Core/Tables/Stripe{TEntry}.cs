@@ -13,7 +13,4 @@ internal class Stripe<TEntry>
 
     /// <summary>The bytes of keys that the rule's share has counted for this stripe.</summary>
     public long CountedKeys { get; set; }
-
-    /// <summary>The same for contents.</summary>
-    public long CountedContents { get; set; }
 }

@@ -70,7 +70,7 @@ internal sealed class RoomShare(string name, BucketBudget budget, MemoryShare me
     public void Weigh(OwnedBucket bucket)
     {
         var bytes = bucket.Room > 0 ? int.CreateSaturating(bucket.ContentBytes) : 0;
-        memory.AddContents(bytes - bucket.CountedContent);
+        memory.Resize(bucket.CountedContent, bytes);
         bucket.CountedContent = bytes;
     }
 
