@@ -51,6 +51,11 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
             MeasuresSpeed = false,
             RunsOnce = true,
         },
+        new("floods", "Floods of keys, ids, holds and leases under a heap of 96 MiB, with and without a store", Floods.RunAsync)
+        {
+            MeasuresSpeed = false,
+            RunsOnce = true,
+        },
         new("faults", "What a cluster admits, refuses and loses while machines, networks, storage and clocks fail", Reliability.RunAsync)
         {
             MeasuresSpeed = false,
