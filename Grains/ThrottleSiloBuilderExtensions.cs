@@ -101,6 +101,7 @@ public static class ThrottleSiloBuilderExtensions
         AddToLifecycle<RuleSourceWatch>(services);
         AddToLifecycle<FirstRulesCheck>(services);
         StartChecks.AddAttributes(services);
+        RuleWarningLog.AddTo(services);
     }
 
     private static void AddServices(IServiceCollection services)

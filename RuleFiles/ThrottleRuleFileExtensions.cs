@@ -34,6 +34,7 @@ public static partial class ThrottleRuleFileExtensions
         services.TryAddSingleton<IRules>(provider => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
         EngineChoice.TryAdd(services, nameof(AddThrottleRuleFile), provider => Create(provider, options ?? new(), LogOf(provider)));
         HostedWork.TryAddLocalQueues(services);
+        RuleWarningLog.AddTo(services);
         return services;
     }
 

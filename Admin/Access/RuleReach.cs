@@ -1,5 +1,5 @@
-using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 using Throttle.Core.Rules.Patterns;
 
 namespace Throttle.Server.Access;
@@ -69,5 +69,5 @@ internal static class RuleReach
         .SelectMany(text => condition.Attribute == "path" && text.StartsWith('/') && !text.EndsWith('/') ? [text, text + "/"] : new[] { text });
 
     private static Pattern[] Compile(Condition condition, IEnumerable<string> patterns) =>
-        [.. patterns.Select(text => Pattern.Parse(text, AddressText.IsAddressAttribute(condition.Attribute)))];
+        new CompiledCondition(condition with { Patterns = [.. patterns] }).Patterns;
 }

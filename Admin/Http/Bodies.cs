@@ -92,7 +92,17 @@ internal static partial class Bodies
     public sealed record RuleSet(
         long Version,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<NodeRules>? Nodes,
-        IEnumerable<Rule> Rules);
+        IEnumerable<Rule> Rules)
+    {
+        /// <summary>The first 100 likely mistakes, such as a pattern that matches no request. In requests it is ignored.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public IReadOnlyList<RuleWarning>? Warnings { get; init; }
+    }
+
+    /// <summary>A sign that a valid rule does not do what its author wants.</summary>
+    /// <param name="Rule">The rule's id.</param>
+    /// <param name="Message">The mistake and its remedy, for people.</param>
+    public sealed record RuleWarning(string Rule, string Message);
 
     /// <summary>A rule in the form of a rule file. Its schema is derived from <see cref="RuleFields"/>.</summary>
     /// <param name="Value">The rule.</param>

@@ -102,11 +102,6 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
         // The rules of a server or a cluster may be those of other applications.
         var set = parts is not null && services.GetService<IThrottle>() is { AnswersAtOnce: true } ? RulesInForce.Of(services) : null;
         var own = set?.Rules.Select(set.AsMatched).ToArray();
-        foreach (var warning in RuleNames.Warnings(own ?? []))
-        {
-            yield return warning;
-        }
-
         var nearest = endpoints.Select(endpoint => endpoint.Metadata.GetMetadata<IThrottleMetadata>()).ToArray();
         if (parts is not { HasMiddleware: false, IsAskedFor: true } || !nearest.Contains(null))
         {

@@ -30,6 +30,7 @@ internal sealed partial class LocalEngine(IServiceCollection services)
             services.AddSingleton(engine = new(services)).TryAddSingleton(engine.CreateRules);
             EngineChoice.TryAdd(services, Method, engine.CreateThrottle);
             HostedWork.TryAddLocalQueues(services);
+            RuleWarningLog.AddTo(services);
         }
 
         return engine;

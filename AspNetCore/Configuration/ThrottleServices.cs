@@ -4,6 +4,7 @@ using Throttle.AspNetCore.Queues;
 using Throttle.Core;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
+using Throttle.Remote.Hosting;
 
 namespace Throttle.AspNetCore.Configuration;
 
@@ -26,6 +27,9 @@ public static class ThrottleServices
         LocalEngine.Of(services).Add(section, rules, options);
         return services;
     }
+
+    /// <summary>Adds the log of warnings about rules. The server cannot name its type, which two of its libraries compile.</summary>
+    internal static void AddRuleWarningLog(IServiceCollection services) => RuleWarningLog.AddTo(services);
 
     /// <summary>Adds the log of queued work, and returns the way to get it. The server cannot name its type, which two of its libraries compile.</summary>
     internal static Func<IServiceProvider, Action<WorkFailure>> AddWorkLog(IServiceCollection services)

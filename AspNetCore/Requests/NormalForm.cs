@@ -1,8 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Http;
+using Throttle.Core.Text;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -12,8 +11,6 @@ namespace Throttle.AspNetCore.Requests;
 /// </summary>
 public static class NormalForm
 {
-    private static readonly IdnMapping Idn = new();
-
     /// <summary>
     /// The path of a request line's target as a client wrote it, or of a whole url: without query, decoded once, without dot segments
     /// and doubled slashes, and starting with a slash. For fronts that do not know how the application reads a path; one that can
@@ -35,7 +32,7 @@ public static class NormalForm
     /// path has a normal form: <c>%2F</c> and a backslash are ordinary characters, and an escape that the server left stays.
     /// </summary>
     public static string PathOf(PathString decoded) => decoded.Value is { Length: > 0 } path
-        ? WrittenPath.WithSingleSlashes(WrittenPath.WithoutDots(path.Replace("%2f", "%2F", StringComparison.Ordinal)))
+        ? PathText.WithSingleSlashes(PathText.WithoutDots(path.Replace("%2f", "%2F", StringComparison.Ordinal)))
         : "/";
 
     /// <summary>
@@ -43,17 +40,7 @@ public static class NormalForm
     /// brackets and in its shortest form. A host whose encoding is faulty stays as it is.
     /// </summary>
     /// <returns>Null where there is no host.</returns>
-    public static string? HostOf(string? host)
-    {
-        var name = WithoutEnd(new HostString(host?.Trim() ?? "").Host);
-        if (name is ['[', .. var inner, ']'] && TryAddress(inner, out var address))
-        {
-            return $"[{address}]";
-        }
-
-        var needsIdn = !System.Text.Ascii.IsValid(name) || name.Contains("xn--", StringComparison.OrdinalIgnoreCase);
-        return name.Length == 0 ? null : (needsIdn ? WithoutPunycode(name) : name).ToLowerInvariant();
-    }
+    public static string? HostOf(string? host) => HostText.Normalize(host ?? "") is { Length: > 0 } name ? name : null;
 
     /// <summary>A method in upper case, as routing compares methods without regard to case.</summary>
     /// <returns>Null if the text is not a token (RFC 9110), and so not a method.</returns>
@@ -66,20 +53,13 @@ public static class NormalForm
     public static IPAddress AddressOf(IPAddress address)
     {
         ArgumentNullException.ThrowIfNull(address);
-        return address.IsIPv4MappedToIPv6 ? address.MapToIPv4()
-            : address.AddressFamily == AddressFamily.InterNetworkV6 && address.ScopeId != 0 ? new IPAddress(address.GetAddressBytes())
-            : address;
+        return HostText.AddressOf(address);
     }
 
     /// <summary>Reads an address without port and brackets, and puts it into its normal form.</summary>
     /// <remarks>Of IPv4 only four decimal numbers: "1", "0x7f.1" and "010.0.0.1" are addresses to some readers, and other ones to others.</remarks>
-    public static bool TryAddress(ReadOnlySpan<char> text, [NotNullWhen(true)] out IPAddress? address)
-    {
-        address = IPAddress.TryParse(text, out var parsed) && (text.Contains(':') ? !text.Contains('[') : text.SequenceEqual(parsed.ToString()))
-            ? AddressOf(parsed)
-            : null;
-        return address is not null;
-    }
+    public static bool TryAddress(ReadOnlySpan<char> text, [NotNullWhen(true)] out IPAddress? address) =>
+        HostText.TryAddress(text, out address);
 
     /// <summary>As <see cref="TryAddress"/>, where a port may follow; an IPv6 address may be in brackets, and is if a port follows.</summary>
     public static bool TryEndPoint(ReadOnlySpan<char> text, [NotNullWhen(true)] out IPAddress? address)
@@ -94,30 +74,5 @@ public static class NormalForm
         var colon = text.IndexOf(':');
         var hasPort = colon >= 0 && colon == text.LastIndexOf(':');
         return TryAddress(hasPort ? text[..colon] : text, out address);
-    }
-
-    /// <summary>A host without dots and white space at its end, which a port may have hidden.</summary>
-    private static string WithoutEnd(string host)
-    {
-        var length = host.Length;
-        while (length > 0 && (host[length - 1] == '.' || char.IsWhiteSpace(host[length - 1])))
-        {
-            length--;
-        }
-
-        return host[..length];
-    }
-
-    private static string WithoutPunycode(string name)
-    {
-        try
-        {
-            // To ASCII first: that gives letters that IDNA takes for one the same spelling.
-            return Idn.GetUnicode(Idn.GetAscii(name));
-        }
-        catch (ArgumentException)
-        {
-            return name;
-        }
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Rules.Matching;
+using Throttle.Core.Text;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -28,8 +29,8 @@ internal static class RequestReader
     /// <param name="reading">The reading of an ambiguous path, from 0; see <see cref="CountReadings"/>.</param>
     public static string ValueOf(string name, string written, int reading = 0) => name switch
     {
-        _ when IsHost(name) => NormalForm.HostOf(written) ?? "",
-        AttributeNames.Method or ":method" or "request.method" => NormalForm.MethodOf(written) ?? written,
+        _ when Spelling.IsHost(name) => NormalForm.HostOf(written) ?? "",
+        _ when Spelling.IsMethod(name) => NormalForm.MethodOf(written) ?? written,
         AttributeNames.Ip or "remote_address" or "source.address" => NormalForm.TryEndPoint(written, out var address) ? address.ToString() : written,
         _ when IsPath(name, written) && WrittenPath.ReadingsOf(written) is var paths => paths[Math.Min(reading, paths.Length - 1)],
         _ => written,
@@ -39,13 +40,12 @@ internal static class RequestReader
     /// <inheritdoc cref="ValueOf"/>
     public static string WholeValueOf(string name, string written, int reading = 0) => ValueOf(name, written, reading) + (
         IsPath(name, written) && written.AsSpan().IndexOfAny('?', '#') is >= 0 and var query ? written[query..]
-        : IsHost(name) && new HostString(written.Trim()).Port is { } port ? FormattableString.Invariant($":{port}")
+        : Spelling.IsHost(name) && new HostString(written.Trim()).Port is { } port ? FormattableString.Invariant($":{port}")
         : "");
 
     /// <summary>Whether the normal form leaves a value or a pattern unchanged.</summary>
     public static bool IsNormal(string name, string written) => string.Equals(ValueOf(name, written), written, StringComparison.Ordinal);
 
-    private static bool IsHost(string name) => name is AttributeNames.Host or ":authority" or "request.host";
-
-    private static bool IsPath(string name, string written) => Spelling.IsPath(name) && (written.StartsWith('/') || WrittenPath.IsUrl(written));
+    private static bool IsPath(string name, string written) =>
+        Spelling.IsPath(name) && (written.StartsWith('/') || PathText.IsUrl(written));
 }

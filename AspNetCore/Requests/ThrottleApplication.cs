@@ -37,6 +37,7 @@ public static class ThrottleApplication
         services.AddMetrics().TryAddSingleton<ThrottleGate>();
         RegisteredParts.Of(services).IsAskedFor = true;
         StartChecks.AddAttributes(services);
+        RuleWarningLog.AddTo(services);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ThrottleMiddlewareOptions>, ThrottleMiddlewareOptionsValidator>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ThrottleEndpointPolicy>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, EndpointRules>());

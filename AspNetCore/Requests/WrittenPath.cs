@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
-using Microsoft.AspNetCore.Http;
+using static Throttle.Core.Text.PathText;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -28,7 +28,7 @@ internal static class WrittenPath
             return false;
         }
 
-        var decoded = Decode(WithoutHost(written), encodedSlash);
+        var decoded = DecodeInOneSpelling(WithoutHost(written), encodedSlash);
         var dotsFirst = WithSingleSlashes(WithoutDots(decoded));
         fault = decoded.Any(char.IsControl) ? "holds a control character"
             : !string.Equals(dotsFirst, WithoutDots(WithSingleSlashes(decoded)), StringComparison.Ordinal) ? IsAmbiguous
@@ -45,62 +45,10 @@ internal static class WrittenPath
             return [only];
         }
 
-        // The decoder throws for an encoded null, so that escape stays as it is written.
-        var written = WithoutHost(WithoutQuery(target)).Replace("%00", "%2500", StringComparison.Ordinal);
-        var kept = PathString.FromUriComponent(written).Value!.Replace("%2f", Slash, StringComparison.Ordinal);
+        var kept = Decode(WithoutHost(WithoutQuery(target))).Replace("%2f", Slash, StringComparison.Ordinal);
         var split = kept.Replace(Slash, "/", StringComparison.Ordinal);
         string[] decoded = [kept, split, kept.Replace('\\', '/'), split.Replace('\\', '/')];
         return [.. decoded.SelectMany(path => new[] { WithSingleSlashes(WithoutDots(path)), WithoutDots(WithSingleSlashes(path)) }).Distinct(StringComparer.Ordinal)];
-    }
-
-    /// <summary>Whether a target has a scheme and a host.</summary>
-    public static bool IsUrl(string target) =>
-        target.StartsWith("http://", StringComparison.OrdinalIgnoreCase) || target.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
-
-    public static string WithSingleSlashes(string path)
-    {
-        if (!path.Contains("//", StringComparison.Ordinal))
-        {
-            return path;
-        }
-
-        var single = new StringBuilder(path.Length);
-        foreach (var c in path)
-        {
-            if (c != '/' || single.Length == 0 || single[^1] != '/')
-            {
-                single.Append(c);
-            }
-        }
-
-        return single.ToString();
-    }
-
-    /// <summary>A path without the segments <c>.</c> and <c>..</c>, as RFC 3986 removes them.</summary>
-    public static string WithoutDots(string path)
-    {
-        if (!path.Contains("/.", StringComparison.Ordinal))
-        {
-            return path;
-        }
-
-        var segments = path.Split('/');
-        var kept = new List<string>(segments.Length);
-        foreach (var segment in segments.AsSpan(1))
-        {
-            if (segment is ".." && kept.Count > 0)
-            {
-                kept.RemoveAt(kept.Count - 1);
-            }
-            else if (segment is not ("." or ".."))
-            {
-                kept.Add(segment);
-            }
-        }
-
-        // A dot segment at the end names a folder.
-        var slash = segments[^1] is "." or ".." && kept.Count > 0 ? "/" : "";
-        return $"/{string.Join('/', kept)}{slash}";
     }
 
     /// <summary>The first fault of a target, in words; null where it can be read.</summary>
@@ -136,22 +84,8 @@ internal static class WrittenPath
             ? value
             : -1;
 
-    private static string WithoutQuery(string target) => target.AsSpan().IndexOfAny('?', '#') is >= 0 and var end ? target[..end] : target;
-
-    /// <summary>The path as it is written, without the host before it.</summary>
-    private static string WithoutHost(string written)
-    {
-        if (!IsUrl(written))
-        {
-            return written.StartsWith('/') ? written : $"/{written}";
-        }
-
-        var start = written.IndexOf('/', written.IndexOf("//", StringComparison.Ordinal) + 2);
-        return start < 0 ? "/" : written[start..];
-    }
-
     /// <summary>Decodes what is UTF-8 except slashes. What is left gets upper case, so that an escape has one spelling.</summary>
-    private static string Decode(string written, EncodedSlash encodedSlash)
+    private static string DecodeInOneSpelling(string written, EncodedSlash encodedSlash)
     {
         if (!written.Contains('%', StringComparison.Ordinal))
         {
@@ -173,6 +107,6 @@ internal static class WrittenPath
             upper.Replace(Slash, "/");
         }
 
-        return PathString.FromUriComponent(upper.ToString()).Value ?? "/";
+        return Decode(upper.ToString());
     }
 }

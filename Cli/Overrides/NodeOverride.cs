@@ -13,7 +13,8 @@ internal sealed record NodeOverride(
     string? Reason = null,
     string? Plan = null,
     IReadOnlyList<NodeKeptPlan>? Then = null,
-    string? Resting = null)
+    string? Resting = null,
+    string? Warning = null)
 {
     /// <summary><c>token-bucket: capacity 20, refill 10/s, then plan pro</c></summary>
     [JsonIgnore]

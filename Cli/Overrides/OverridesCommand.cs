@@ -50,7 +50,8 @@ internal static class OverridesCommand
             var set = NodeAnswer.Read<NodeOverride>(
                 await node.SetOverrideAsync(result.GetRequiredValue(rule), result.GetRequiredValue(key), body, cancellationToken).ConfigureAwait(false));
             terminal.Output.WriteLine($"Rule '{set.Rule}' now has this limit for '{Tables.Printable(set.Key)}'{(set.Until is { } ends ? $" until {Show(ends)}" : "")}: {set.Limit}");
-            if (await node.GetWarningAsync(cancellationToken).ConfigureAwait(false) is { } warning)
+            var ofNode = await node.GetWarningAsync(cancellationToken).ConfigureAwait(false);
+            foreach (var warning in new[] { set.Warning, ofNode }.OfType<string>())
             {
                 terminal.Error.WriteLine($"warning: {Tables.Printable(warning)}");
             }

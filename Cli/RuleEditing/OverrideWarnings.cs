@@ -24,13 +24,14 @@ internal static class OverrideWarnings
         }
     }
 
-    /// <summary>Returns the lines for a rollback to a version.</summary>
+    /// <summary>Returns the lines for a rollback to a version, with the warnings about its rules.</summary>
     public static async Task<List<string>> OfRollbackAsync(NodeClient node, long version, CancellationToken cancellationToken)
     {
         try
         {
             var rules = await node.GetRulesAsync($"{version}", cancellationToken).ConfigureAwait(false);
-            return await OfEditAsync(node, rules, cancellationToken).ConfigureAwait(false);
+            var resting = await OfEditAsync(node, rules, cancellationToken).ConfigureAwait(false);
+            return [.. RuleWarnings.Of(rules).Select(warning => $"warning: {warning}"), .. resting];
         }
         catch (CliException)
         {

@@ -14,6 +14,7 @@ namespace Throttle.Core.Rules;
 /// three. Neither matches <c>/api</c>.</item>
 /// <item><c>**</c> as a whole segment followed by a slash can also match no segment: <c>/a/**/b</c> matches <c>/a/b</c> and
 /// <c>/a/x/y/b</c>.</item>
+/// <item>For <c>path</c>, a name in braces is one or more characters of a segment: <c>/users/{id}</c>, <c>/{name}.json</c>.</item>
 /// <item>An address, a slash and a number are a CIDR block: <c>10.0.0.0/8</c>, <c>fd00::/8</c>. IPv4 addresses written as IPv6
 /// (<c>::ffff:10.0.0.1</c>) belong to IPv4 blocks. A value that is not an address belongs to no block. An address without a slash is exact
 /// text.</item> <item>If the attribute holds an address (<see cref="AddressText.IsAddressAttribute"/>), an address matches all its

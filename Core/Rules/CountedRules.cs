@@ -52,14 +52,14 @@ internal static class CountedRules
     }
 
     /// <summary>Returns a warning for each named rule that also limits ordinary requests, although no condition asks for that.</summary>
-    public static IEnumerable<string> Warnings(IReadOnlyList<Rule> rules)
+    public static IEnumerable<RuleWarning> Warnings(IReadOnlyList<Rule> rules)
     {
         var named = rules.Select(rule => rule.Deliver?.CountsAgainst).ToHashSet(StringComparer.Ordinal);
         named.ExceptWith(rules.Select(rule => rule.Overflow));
         return
             from rule in rules
             where named.Contains(rule.Id) && rule is { OnlyByName: false, Match.Count: 0, Mode: not RuleMode.Off }
-            select $"Rule '{rule.Id}': deliveries count against it, and it also limits ordinary requests; "
-                + "add only-by-name: true, or a match for the requests that share it.";
+            select new RuleWarning(rule.Id, "deliveries count against it, and it also limits ordinary requests; "
+                + "add only-by-name: true, or a match for the requests that share it.");
     }
 }

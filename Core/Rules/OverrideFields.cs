@@ -16,6 +16,9 @@ public static class OverrideFields
     /// <summary>The field in which the API tells why an override does not apply. It is not stored.</summary>
     internal const string Resting = "resting";
 
+    /// <summary>The field in which the API tells that no ordinary request has the key. It is not stored.</summary>
+    internal const string Warning = "warning";
+
     private static readonly string[] Names = ["rule", "key", "author"];
 
     private static readonly FieldTable<KeyOverride> Table = new(
@@ -90,6 +93,11 @@ public static class OverrideFields
             ["type"] = "string",
             ["description"] = "Why the rule cannot follow the override now; missing if it can. Ignored in requests.",
         };
+        schema["properties"]![Warning] = new JsonObject
+        {
+            ["type"] = "string",
+            ["description"] = "Why no ordinary request has this key; missing if one can. Ignored in requests.",
+        };
         return schema;
     }
 
@@ -159,6 +167,7 @@ public static class OverrideFields
         var fields = new MapReader(map, "", faults);
         Array.ForEach(Names, name => fields.Find(name));
         fields.Find(Resting);
+        fields.Find(Warning);
         var value = Table.Read(fields);
         return fields.Find("limit") is FieldMap limit
             ? value with { Limit = OverrideCalendar.KeepExplicit(value.Limit, new(limit, "limit", new FieldFaults()), rule) }

@@ -8,6 +8,7 @@ namespace Throttle.Core.Rules;
 internal static class RuleNames
 {
     private static readonly string[] OfRequests = ["ip", "method", "path", "host", "proto"];
+    private static readonly string[] HeadersOfOneWord = ["Accept", "Authorization", "Cookie", "Origin", "Referer"];
 
     /// <summary>Returns the attributes without which the rule matches no request.</summary>
     public static IEnumerable<string> RequiredBy(Rule rule) => rule.Key.Select(part => part.Attribute)
@@ -22,12 +23,23 @@ internal static class RuleNames
         .Distinct(StringComparer.Ordinal);
 
     /// <summary>Returns one sentence for each name that does not match the attribute that it looks like.</summary>
-    public static IEnumerable<string> Warnings(IEnumerable<Rule> rules) =>
-        from rule in rules
+    public static IEnumerable<string> Warnings(Rule rule) =>
         from name in ReadBy(rule)
-        let mistake = MistakeOf(name)
+        let mistake = MistakeOf(name) ?? HeaderMistakeOf(rule, name)
         where mistake is not null
-        select $"Rule '{rule.Id}': the name '{string.Concat(name.Select(c => IsInvisible(c) ? $"\\u{(int)c:X4}" : $"{c}"))}' {mistake}.";
+        select $"the name '{string.Concat(name.Select(c => IsInvisible(c) ? $"\\u{(int)c:X4}" : $"{c}"))}' {mistake}.";
+
+    /// <summary>Whether the rule reads an attribute that only Envoy's front makes.</summary>
+    public static bool IsForEnvoy(Rule rule) => ReadBy(rule).Any(
+        name => name is "domain" or "remote_address" or [':', ..] || name.StartsWith("request.", StringComparison.Ordinal));
+
+    private static string? HeaderMistakeOf(Rule rule, string name)
+    {
+        var isHeader = name.Contains('-', StringComparison.Ordinal) || HeadersOfOneWord.Contains(name, StringComparer.Ordinal);
+        return isHeader && name.Any(char.IsAsciiLetterUpper) && !IsForEnvoy(rule)
+            ? $"is not that of a header's attribute, which has lower case; write '{name.ToLowerInvariant()}'"
+            : null;
+    }
 
     private static string? MistakeOf(string name)
     {

@@ -22,6 +22,9 @@ internal static class StateEffects
                let lockout = RuleWarnings.LockoutAfterCrash(rule)
                where lockout is not null
                select new StateEffect(rule.Id, "crash-refuses", true, $"The rule fails closed: {lockout}"),
+            .. from rule in newRules.Except(oldRules)
+               from mistake in RuleWarnings.MistakesOf(rule)
+               select new StateEffect(rule.Id, "likely-mistake", true, mistake),
         ];
     }
 

@@ -57,6 +57,7 @@ internal sealed class EnvoyConditions
         // Several stars in a row match the same texts as one.
         var parts = node.Pattern.Replace("\\", "\\\\", StringComparison.Ordinal).Replace(",", "\\,", StringComparison.Ordinal).Replace("*/", "*\\/", StringComparison.Ordinal).Split('*');
         var pattern = string.Join(node.Pattern.Contains('/', StringComparison.Ordinal) ? "**" : "*", parts.Where((part, i) => part.Length > 0 || i == 0 || i == parts.Length - 1));
+        pattern = PathParameter.Escape(pattern);
         return pattern[0] is '*' or '\\' || MistakenPattern.FaultOf(pattern) is null ? pattern : $"\\{pattern}";
     }
 

@@ -3,6 +3,8 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
+using Throttle.Core.Rules.Patterns;
 
 namespace Throttle.Server.Hosting;
 
@@ -31,7 +33,7 @@ public static class SampleRequest
         var items = new List<(string Name, string Value)>();
         foreach (var condition in rule.Match.Where(condition => condition.Kind == ConditionKind.Matches))
         {
-            Add(items, condition.Attribute, Example(condition.Patterns[0]));
+            Add(items, condition.Attribute, Example(condition.Attribute, condition.Patterns[0]));
         }
 
         foreach (var condition in rule.Match.Where(condition => condition.Kind == ConditionKind.Present))
@@ -62,13 +64,13 @@ public static class SampleRequest
 
     private static string ExampleOf(string attribute) => AddressText.IsAddressAttribute(attribute) ? "192.0.2.7" : "42";
 
-    /// <summary>Returns a text that the pattern matches: each star becomes an x, and a CIDR block becomes its address.</summary>
-    private static string Example(string pattern)
+    /// <summary>Returns a text that the pattern matches: each wildcard becomes an x, and a CIDR block becomes its address.</summary>
+    private static string Example(string attribute, string pattern)
     {
         var slash = pattern.IndexOf('/');
         return slash > 0 && System.Net.IPNetwork.TryParse(pattern, out _)
             ? pattern[..slash]
-            : pattern.Replace("**", "x", StringComparison.Ordinal).Replace("*", "x", StringComparison.Ordinal);
+            : GlobParser.ExampleOf(pattern, Spelling.IsPath(attribute));
     }
 
     /// <summary>Returns JSON that can be written between single quotes in a shell.</summary>

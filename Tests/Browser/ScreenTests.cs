@@ -51,6 +51,22 @@ public sealed class ScreenTests(Chromium chromium) : BrowserTest(chromium)
     }
 
     [BrowserFact]
+    public async Task Screens_OfARuleWithADeadPattern_NameTheRightForm()
+    {
+        const string rules = "version: 1\nrules: [{ id: orders, match: { path: '/orders/<b>' }, limit: { algorithm: block } }]";
+        await using var server = await ConsoleServer.StartAsync(silos: 1, rules);
+        var page = await Browser.OpenAsync();
+        await server.EnterAsync(page);
+        foreach (var (address, title) in new[] { ("rules", "Rules"), ("rule/orders", "orders") })
+        {
+            await page.GotoAsync(new Uri(server.Address, $"/console#/{address}").ToString());
+            await Assertions.Expect(page.Locator("h1")).ToHaveTextAsync(title);
+            await Assertions.Expect(page.GetByText("'/orders/<b>' matches no ordinary request; write '/orders/{b}'")).ToBeVisibleAsync();
+            await page.ScreenshotAsync(new() { Path = Path.Combine(Repository.Root, "artifacts", "console", $"warning-{title}.png") });
+        }
+    }
+
+    [BrowserFact]
     public async Task Screens_NameASiloThatDoesNotAnswer()
     {
         await using var server = await ConsoleServer.StartAsync(silos: 1);

@@ -14,6 +14,12 @@ export const actionButton = ([name, scope, run], may, onChange) => h('button', {
 /** Shows what a change does to balances, quotas and queued work. */
 export const effectsOf = (effects = []) => effects.map(({ rule, warning, message }) => h('p', { class: warning ? 'note effect warn' : 'note effect' }, h('strong', null, rule), `: ${message}`));
 
+/**
+ * Shows the likely mistakes of rules.
+ * @param {{ rule: string, message: string }[]} [warnings]
+ */
+export const warningsOf = (warnings = []) => effectsOf(warnings.map(one => ({ ...one, warning: true })));
+
 /** Says that the effects of a change could not be read. The change stays possible. */
 export const unknownEffects = error => h('p', { class: 'note error' }, `The effect on stored state is not known. ${error.message}`);
 

@@ -31,7 +31,8 @@ export const overrideText = ({ limit, plan }) => plan === undefined ? limitText(
 export const thenText = ({ then = [] }) => then.map(({ plan }) => `, then plan ${plan}`).join('');
 
 /** @param {Override} override */
-export const listedText = override => (override.resting ? '(resting) ' : '') + overrideText(override) + thenText(override);
+export const listedText = override => (override.resting ? '(resting) ' : '') + overrideText(override) + thenText(override)
+  + (override.warning ? `. ${override.warning}` : '');
 
 /** @param {Override} override */
 export const removeOverride = ({ rule, key, limit, plan, then }) => ask(

@@ -2,7 +2,7 @@
 
 import { get, getYaml, repeat, send } from './api.js';
 import { choice, decisions } from './charts.js';
-import { ask, field, foresee } from './dialog.js';
+import { ask, field, foresee, warningsOf } from './dialog.js';
 import { count, counted, coverage, fill, h, instant, keyName, limitText, link, row, share, table, time } from './dom.js';
 import { differenceOf } from './history.js';
 import { last } from './live.js';
@@ -31,12 +31,13 @@ export async function rule(main, [id], { signal, editsRules, session }) {
     return;
   }
   const own = await get(`v1/rules/${encodeURIComponent(id)}`, null, signal);
+  const { warnings } = await get(`v1/rules/${encodeURIComponent(id)}/effects`, null, signal).catch(() => ({}));
   const text = h('section');
   main.append(
     h('div', { class: 'title' }, h('h1', null, id), mode(own),
       h('a', { class: 'button', href: `#/keys/${encodeURIComponent(id)}${own.key?.length ? '' : '/'}` }, own.key?.length ? 'Its keys' : own.limit.algorithm === 'queue' ? 'Its queue' : 'Its bucket'),
       own.limit.algorithm === 'queue' && h('a', { class: 'button', href: `#/failed/${encodeURIComponent(id)}` }, 'Its failed work')),
-    h('p', { class: 'lead' }, limitText(own.limit)));
+    h('p', { class: 'lead' }, limitText(own.limit)), ...warningsOf(warnings));
   const lists = h('div', { class: 'two' });
   if (!session.noActivity) {
     series(main, own, signal);

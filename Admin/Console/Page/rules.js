@@ -2,6 +2,7 @@
 
 import { get } from './api.js';
 import { sparkline } from './charts.js';
+import { warningsOf } from './dialog.js';
 import { coverage, fill, h, limitText, link, rate, row, share, table } from './dom.js';
 import { follow, last } from './live.js';
 
@@ -15,6 +16,7 @@ export async function rules(main, _, { signal, editsRules }) {
       editsRules && h('a', { class: 'button', href: '#/rule/' }, 'New rule')),
     state, list);
   const set = await get('v1/rules', null, signal);
+  state.before(...warningsOf(set.warnings));
   let recent = null;
 
   function show() {

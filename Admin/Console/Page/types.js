@@ -6,7 +6,7 @@
  * @typedef {{ id: string, key?: string[], mode?: string, percent?: number, cost?: number | string, overflow?: string,
  *   limit: Record<string, unknown> }} Rule
  * @typedef {{ rule: string, key: string, author: string, limit?: Limit, plan?: string, until?: string, reason?: string,
- *   then?: { plan: string }[], resting?: string }} Override
+ *   then?: { plan: string }[], resting?: string, warning?: string }} Override
  * @typedef {{ rule: Rule, key: string, used?: boolean, balance?: number, plans?: string[], override: Override | null, leases: unknown[] }} Explained
  * @typedef {{ signal: AbortSignal, may: (scope: string) => boolean }} Context
  * @typedef {Record<string, string>} Values The fields of a dialog.

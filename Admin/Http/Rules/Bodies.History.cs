@@ -56,7 +56,7 @@ internal static partial class Bodies
     /// <summary>One effect of a change on stored state.</summary>
     /// <param name="Rule">The rule's id.</param>
     /// <param name="Code">The kind of effect, such as balances-rest or quotas-end.</param>
-    /// <param name="Warning">Whether state is lost, or is out of the reach of its keys afterwards.</param>
+    /// <param name="Warning">Whether state is lost or out of the reach of its keys afterwards, or the rule is likely a mistake.</param>
     /// <param name="Message">The effect, for people.</param>
     public sealed record Effect(string Rule, string Code, bool Warning, string Message)
     {
@@ -68,7 +68,12 @@ internal static partial class Bodies
     /// <param name="Remove">The effects of deleting the rule.</param>
     /// <param name="Reset">The effects of resetting one of its keys.</param>
     /// <param name="Purge">The effects of purging its buckets.</param>
-    public sealed record RuleEffects(IEnumerable<Effect> Remove, IEnumerable<Effect> Reset, IEnumerable<Effect> Purge);
+    public sealed record RuleEffects(IEnumerable<Effect> Remove, IEnumerable<Effect> Reset, IEnumerable<Effect> Purge)
+    {
+        /// <summary>The likely mistakes of the rule as it is.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public IReadOnlyList<RuleWarning>? Warnings { get; init; }
+    }
 
     /// <summary>Gives a rule another id.</summary>
     /// <param name="To">The new id.</param>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Throttle.Core.Rules;
+using Throttle.Core.Rules.Matching;
 
 namespace Throttle.Server.Http;
 
@@ -18,11 +19,20 @@ internal static partial class Bodies
     [JsonConverter(typeof(OverrideConverter))]
     public sealed record Override(KeyOverride Value, string? Resting = null)
     {
+        /// <summary>Why no ordinary request has the key; null if one can.</summary>
+        public string? Warning { get; init; }
+
         /// <summary>Creates the body of an override that has the present id of its rule, and may be resting.</summary>
         public static Override Under(Core.Rules.RuleSet set, KeyOverride value)
         {
             var index = set.IndexOf(value.Rule);
-            return new(value, index < 0 ? null : value.ObstacleIn(set.Rules[index]));
+            if (index < 0)
+            {
+                return new(value);
+            }
+
+            var rule = set.Rules[index];
+            return new(value, value.ObstacleIn(rule)) { Warning = DeadValues.OfOverride(rule, value.Key) };
         }
     }
 
@@ -44,6 +54,11 @@ internal static partial class Bodies
             if (value.Resting is not null)
             {
                 json[OverrideFields.Resting] = value.Resting;
+            }
+
+            if (value.Warning is not null)
+            {
+                json[OverrideFields.Warning] = value.Warning;
             }
 
             json.WriteTo(writer);

@@ -100,7 +100,7 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
             throw BucketPath.NoSuchRule(rule);
         }
 
-        return TypedResults.Ok(new Bodies.Override(value));
+        return TypedResults.Ok(Bodies.Override.Under(set, value));
     }
 
     /// <summary>Removes the override of a key or of a pattern</summary>

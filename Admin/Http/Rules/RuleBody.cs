@@ -109,7 +109,7 @@ internal static class RuleBody
 
     /// <summary>
     /// Converts the JSON of <c>GET /v1/rules</c> to the form of a rule file, so that callers can edit the answer and send it back. The
-    /// version of the rule set becomes that of the file format, 1, and the versions of the nodes are removed. Spaces replace the removed
+    /// version of the rule set becomes that of the file format, 1, and the nodes and the warnings are removed. Spaces replace the removed
     /// text, so that errors show the correct position.
     /// </summary>
     private static ReadOnlySpan<byte> AsForm(ReadOnlySpan<byte> utf8)
@@ -133,7 +133,7 @@ internal static class RuleBody
                     digits[0] = (byte)'1';
                 }
             }
-            else if (reader.ValueTextEquals("nodes"u8))
+            else if (reader.ValueTextEquals("nodes"u8) || reader.ValueTextEquals("warnings"u8))
             {
                 var start = (int)reader.TokenStartIndex;
                 reader.Skip();

@@ -82,6 +82,7 @@ internal sealed partial class RuleEndpoint
         var past = await FindAsync("version", wanted, context.RequestAborted).ConfigureAwait(false);
         var current = await WriteAsync(past.Rules, expected, note, context.RequestAborted).ConfigureAwait(false);
         SetEdited(context, current);
+        WarningAnswers.SetHeader(context.Response, current.Rules);
         return TypedResults.Ok(new Bodies.VersionAnswer(current.Version));
     }
 

@@ -36,8 +36,11 @@ internal sealed partial class RuleEndpoint
     {
         var set = rules.Current;
         var rule = set.IndexOf(id) is >= 0 and var index ? set.Rules[index] : throw NoSuchRule(id);
-        return TypedResults.Ok(new Bodies.RuleEffects(
-            StateEffects.OfRemoval(rule).Select(Bodies.Effect.Of), [Bodies.Effect.Of(StateEffects.OfReset(rule))], [Bodies.Effect.Of(StateEffects.OfPurge(id))]));
+        var effects = new Bodies.RuleEffects(
+            StateEffects.OfRemoval(rule).Select(Bodies.Effect.Of),
+            [Bodies.Effect.Of(StateEffects.OfReset(rule))],
+            [Bodies.Effect.Of(StateEffects.OfPurge(id))]);
+        return TypedResults.Ok(effects with { Warnings = WarningAnswers.ListOf([rule]) });
     }
 
     /// <summary>Gives a rule another id, and keeps its buckets, overrides, holds and leases</summary>

@@ -47,13 +47,15 @@ internal sealed partial class RuleEndpoint(
         var edits = routes.MapGroup("").Needs(TokenPolicies.Edit).Fails(400, 409, 412, 503)
             .WithHeader("ETag", TagMeaning, 200, 201).WithHeader(KeptHeader, KeptMeaning, 200, 201);
         edits.MapPut("/v1/rules", endpoint.ReplaceAsync).AsApi("replaceRules").Takes<Bodies.RuleSet>(RuleBody.Json, RuleBody.Yaml);
-        edits.MapPut("/v1/rules/{id}", endpoint.PutOneAsync).AsApi("putRule").Takes<Bodies.Rule>(RuleBody.Json, RuleBody.Yaml);
+        edits.MapPut("/v1/rules/{id}", endpoint.PutOneAsync).AsApi("putRule").Takes<Bodies.Rule>(RuleBody.Json, RuleBody.Yaml)
+            .WithHeader(WarningAnswers.Header, WarningAnswers.Meaning, 200, 201);
         edits.MapDelete("/v1/rules/{id}", endpoint.DeleteOneAsync).AsApi("deleteRule").Fails(404);
         endpoint.MapState(routes.MapGroup("").Needs(TokenPolicies.Read), edits);
         if (routes.ServiceProvider.GetService<IRuleHistory>() is not null)
         {
             endpoint.MapHistory(routes.MapGroup("").Needs(TokenPolicies.Read).Fails(400));
-            edits.MapPost("/v1/rollback", endpoint.RollBackAsync).AsApi("rollBack").Fails(404);
+            edits.MapPost("/v1/rollback", endpoint.RollBackAsync).AsApi("rollBack").Fails(404)
+                .WithHeader(WarningAnswers.Header, WarningAnswers.Meaning, 200);
         }
     }
 
@@ -155,6 +157,7 @@ internal sealed partial class RuleEndpoint(
             },
             context.RequestAborted).ConfigureAwait(false);
         SetEdited(context, current);
+        WarningAnswers.SetHeader(context.Response, [rule]);
         var body = new Bodies.Rule(rule);
         return isNew ? TypedResults.Created((string?)null, body) : TypedResults.Ok(body);
     }
@@ -187,7 +190,7 @@ internal sealed partial class RuleEndpoint(
         set.IndexOf(rule.Id) is >= 0 and var index ? set.Rules.SetItem(index, rule) : set.Rules.Add(rule);
 
     private static Bodies.RuleSet Body(RuleSet set, IReadOnlyList<NodeRules>? nodes) =>
-        new(set.Version, nodes, set.Rules.Select(rule => new Bodies.Rule(rule)));
+        new(set.Version, nodes, set.Rules.Select(rule => new Bodies.Rule(rule))) { Warnings = WarningAnswers.ListOf(set.Rules) };
 
     private async ValueTask<IReadOnlyList<NodeRules>?> NodesAsync(CancellationToken cancellationToken)
     {

@@ -11,7 +11,8 @@ internal readonly struct CompiledCondition
     {
         Source = source;
         var isAddress = _isAddress = AddressText.IsAddressAttribute(source.Attribute);
-        Patterns = [.. source.Patterns.Distinct(StringComparer.Ordinal).Select(pattern => Pattern.Parse(pattern, isAddress))];
+        var isPath = Spelling.IsPath(source.Attribute);
+        Patterns = [.. source.Patterns.Distinct(StringComparer.Ordinal).Select(pattern => Pattern.Parse(pattern, isAddress, isPath))];
     }
 
     public Condition Source { get; }

@@ -12,6 +12,12 @@ internal static class Spelling
     /// <summary>Whether an attribute holds a path, by our name, by that of HTTP/2, or by one of Envoy's.</summary>
     public static bool IsPath(string attribute) => attribute is "path" or "PATH" or ":path" or "request.path" or "request.url_path";
 
+    /// <summary>The same for a host.</summary>
+    public static bool IsHost(string attribute) => attribute is "host" or ":authority" or "request.host";
+
+    /// <summary>The same for a method.</summary>
+    public static bool IsMethod(string attribute) => attribute is "method" or ":method" or "request.method";
+
     /// <summary>Returns the normalized value.</summary>
     public static string OfValue(string attribute, string value, IgnoredSpelling ignored)
     {

@@ -15,15 +15,18 @@ internal sealed class Glob
     // One state more than the characters of the longest pattern, with 64 states in a word.
     private const int MaxWords = (RuleLimits.MaxPatternLength / 64) + 1;
 
-    private readonly char[] _characters;
+    // In place of a character: any one but a slash.
+    private const int AnyCharacter = -1;
+
+    private readonly int[] _characters;
     private readonly Loop[] _loops;
     private readonly bool[] _canSkip;
     private readonly int _words;
 
     public Glob(List<GlobPart> parts)
     {
-        var count = parts.Count(part => part.Kind is GlobPartKind.Literal or GlobPartKind.AnyFolders);
-        _characters = new char[count];
+        var count = parts.Count(part => part.Kind is GlobPartKind.Literal or GlobPartKind.AnyCharacter or GlobPartKind.AnyFolders);
+        _characters = new int[count];
         _loops = new Loop[count + 1];
         _canSkip = new bool[count + 1];
         _words = (count / 64) + 1;
@@ -36,6 +39,9 @@ internal sealed class Glob
             {
                 case GlobPartKind.Literal:
                     _characters[state++] = part.Character;
+                    break;
+                case GlobPartKind.AnyCharacter:
+                    _characters[state++] = AnyCharacter;
                     break;
                 case GlobPartKind.AnySegment:
                     _loops[state] = (Loop)Math.Max((int)_loops[state], (int)Loop.Segment);
@@ -139,7 +145,7 @@ internal sealed class Glob
                     isAlive = true;
                 }
 
-                if (state < _characters.Length && _characters[state] == c)
+                if (state < _characters.Length && (_characters[state] == c || (_characters[state] == AnyCharacter && c != '/')))
                 {
                     Enter(next, state + 1, ref floor);
                     isAlive = true;

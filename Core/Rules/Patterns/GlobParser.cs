@@ -5,7 +5,7 @@ namespace Throttle.Core.Rules.Patterns;
 /// <summary>Splits a pattern into its literal prefix and the parts from the first wildcard on.</summary>
 internal static class GlobParser
 {
-    public static (string Literal, List<GlobPart> Tail) Parse(string text)
+    public static (string Literal, List<GlobPart> Tail) Parse(string text, bool isPath)
     {
         // A pattern without a slash has no segments, so a star does not stop anywhere.
         var hasSegments = text.Contains('/', StringComparison.Ordinal);
@@ -17,6 +17,14 @@ internal static class GlobParser
             if (text[i] == '*')
             {
                 i = AddWildcard(text, i, hasSegments, tail);
+                continue;
+            }
+
+            if (isPath && PathParameter.StartsAt(text, i))
+            {
+                tail.Add(new GlobPart(GlobPartKind.AnyCharacter));
+                tail.Add(new GlobPart(GlobPartKind.AnySegment));
+                i = text.IndexOf('}', i) + 1;
                 continue;
             }
 
@@ -36,6 +44,19 @@ internal static class GlobParser
         return (literal.ToString(), tail);
     }
 
+    /// <summary>Returns a text that the pattern matches, with an x for each wildcard.</summary>
+    public static string ExampleOf(string text, bool isPath)
+    {
+        var (literal, tail) = Parse(text, isPath);
+        return literal + string.Concat(tail.Select(part => part.Kind switch
+        {
+            GlobPartKind.Literal => part.Character.ToString(),
+            GlobPartKind.AnyCharacter => "",
+            GlobPartKind.AnyFolders => "x/",
+            _ => "x",
+        }));
+    }
+
     public static bool EndsInEscape(string text)
     {
         var backslashes = text.Length - text.AsSpan().TrimEnd('\\').Length;
@@ -46,6 +67,7 @@ internal static class GlobParser
     public static string Escape(string text)
     {
         var escaped = text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("*", "\\*", StringComparison.Ordinal);
+        escaped = PathParameter.Escape(escaped);
         escaped = MistakenPattern.IsList(text) ? escaped.Replace(",", "\\,", StringComparison.Ordinal) : escaped;
         escaped = MayBeBlock(text) ? escaped.Replace("/", "\\/", StringComparison.Ordinal) : escaped;
 

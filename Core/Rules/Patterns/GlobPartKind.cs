@@ -6,6 +6,9 @@ internal enum GlobPartKind
     /// <summary>One literal character.</summary>
     Literal,
 
+    /// <summary>One character that is no slash.</summary>
+    AnyCharacter,
+
     /// <summary>Any text without a slash, even none.</summary>
     AnySegment,
 

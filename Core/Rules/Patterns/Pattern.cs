@@ -31,7 +31,8 @@ internal sealed class Pattern
     /// <summary>Compiles a pattern without faults; see <see cref="Check"/>.</summary>
     /// <param name="text">The pattern.</param>
     /// <param name="isAddress">Whether the values are addresses in canonical form.</param>
-    public static Pattern Parse(string text, bool isAddress = false)
+    /// <param name="isPath">Whether the values are paths, so that the pattern can have a <see cref="PathParameter"/>.</param>
+    public static Pattern Parse(string text, bool isAddress = false, bool isPath = false)
     {
         if (AddressBlock.LooksLikeBlock(text))
         {
@@ -40,7 +41,7 @@ internal sealed class Pattern
                 : throw new FormatException(error);
         }
 
-        var parts = GlobParser.Parse(text);
+        var parts = GlobParser.Parse(text, isPath);
         var literal = parts.Literal;
         if (parts.Tail.Count == 0)
         {

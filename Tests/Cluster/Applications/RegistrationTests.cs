@@ -68,6 +68,36 @@ public sealed class RegistrationTests
         Assert.Equal(warning is not null, log.Contains(warning ?? "AddThrottle"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task DeadPattern_InAProcessOrItsOwnSilo_IsLoggedOnceAtTheStartAndAfterAnEdit(bool isSilo)
+    {
+        var rule = LimitBy.Block("a") with { Match = [new("path", "/a/:id")] };
+        using var log = new LoggedWarnings();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(log);
+        if (isSilo)
+        {
+            builder.UseOrleans(silo => silo.UseLocalhostClustering(FreePorts.Take(), 0).AddMemoryGrainStorage("throttle")
+                .AddThrottleGrains(options => options.FirstRules = new([rule])));
+        }
+        else
+        {
+            builder.Services.AddThrottle(rule).AddThrottleMiddleware();
+        }
+
+        using var host = builder.Build();
+        await host.StartAsync();
+        var isLoggedAtStart = log.Contains("write '/a/{id}'");
+        await host.Services.GetRequiredService<IRules>().ReplaceAsync([rule, LimitBy.SlidingWindow("b", 1, "1s")]);
+        await Eventually.IsTrueAsync(() => log.Contains("use sliding-log"), "the edit is checked");
+        await host.StopAsync();
+
+        Assert.True(isLoggedAtStart);
+        Assert.Single(log.Lines, line => line.Contains("write '/a/{id}'", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Methods_WithBothNamespaces_KeepTheirBuilders()
     {

@@ -1,4 +1,7 @@
+using Throttle.Core;
+using Throttle.Core.Local;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Tests.Core.Rules;
 
@@ -20,8 +23,32 @@ public sealed class RuleWarningsTests
     [Fact]
     public void Of_SlidingWindow_NamesTwoWindows()
     {
-        var rule = LimitBy.SlidingWindow("login", 5, "7h", "ip") with { Durability = Durability.Memory, OnError = OnError.Deny };
+        var rule = LimitBy.SlidingWindow("login", 50, "7h", "ip") with { Durability = Durability.Memory, OnError = OnError.Deny };
 
-        Assert.Contains("up to 14h", Assert.Single(RuleWarnings.Of([rule])), StringComparison.Ordinal);
+        Assert.Contains("up to 14h", Assert.Single(RuleWarnings.Of([rule])).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1, 1, true)]
+    [InlineData(19, 1, true)]
+    [InlineData(20, 1, false)]
+    [InlineData(50, 10, true)]
+    [InlineData(200, 10, false)]
+    public async Task Of_SlidingWindow_WarnsIfAClientFivePercentBelowItIsRefused(int limit, int cost, bool warns)
+    {
+        var rule = LimitBy.SlidingWindow("a", limit, "1m") with { Cost = new(cost) };
+        var planned = LimitBy.SlidingLog("a", 50, "1m") with { Cost = rule.Cost, Plans = new("plan", [new("free", rule.Limit)]) };
+        var clock = new VirtualTimeProvider(DateTimeOffset.UnixEpoch);
+        using var throttle = new LocalThrottle(new LocalRules([rule]), new() { TimeProvider = clock });
+        var isRefused = false;
+        for (var i = 0; i < 2_000; i++)
+        {
+            isRefused |= !(await throttle.AcquireAsync([])).IsAllowed;
+            clock.Advance(TimeSpan.FromTicks((TimeSpan.TicksPerMinute * 100 * cost / (limit * 95)) + 1));
+        }
+
+        Assert.Equal(warns, isRefused);
+        Assert.Equal(warns, RuleWarnings.Of([rule]).Any());
+        Assert.Equal(warns, RuleWarnings.Of([planned]).Any());
     }
 }

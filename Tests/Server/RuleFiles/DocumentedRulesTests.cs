@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Throttle.Core.Rules;
 using Throttle.Server.RuleFiles;
 
 namespace Throttle.Tests.Server.RuleFiles;
@@ -32,8 +33,17 @@ public sealed partial class DocumentedRulesTests
             : text.TrimStart().StartsWith('-') ? head + text
             : $"{head}  - id: {Path.GetFileNameWithoutExtension(document).ToLowerInvariant()}\n    {text.TrimEnd().ReplaceLineEndings("\n    ")}\n";
 
-        Assert.NotEmpty(RuleFileReader.Read(file));
+        var rules = RuleFileReader.Read(file);
+
+        Assert.NotEmpty(rules);
+        Assert.Empty(rules.SelectMany(RuleWarnings.MistakesOf));
     }
+
+    [Theory]
+    [InlineData("samples/rules.yaml")]
+    [InlineData("samples/per-ip.yaml")]
+    [InlineData("samples/Aspire/AppHost/rules.yaml")]
+    public void Sample_OfRules_HasNoWarning(string path) => Assert.Empty(RuleWarnings.Of(RuleFileReader.Read(Document.Read(path))));
 
     [GeneratedRegex("```yaml\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex YamlBlock();

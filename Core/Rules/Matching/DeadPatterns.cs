@@ -1,0 +1,138 @@
+using System.Text.RegularExpressions;
+using Throttle.Core.Rules.Patterns;
+
+namespace Throttle.Core.Rules.Matching;
+
+/// <summary>
+/// Finds patterns that no ordinary HTTP request matches. An example of the pattern is put into normal form, and must then still match.
+/// </summary>
+internal static partial class DeadPatterns
+{
+    private const int MaxAdviceLength = 300;
+
+    private static readonly string[] Methods = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
+
+    /// <summary>Returns one sentence for each such pattern of a rule.</summary>
+    public static IEnumerable<string> Of(Rule rule) =>
+        from condition in rule.Match
+        from pattern in condition.Patterns
+        where !pattern.StartsWith('\\')
+        let advice = AdviceFor(condition.Attribute, pattern, SeesWrittenValue(rule, condition))
+        where advice is not null
+        let verb = condition.Kind == ConditionKind.Not ? "excludes" : "matches"
+        select $"{condition.Attribute} '{ShownText.Of(pattern)}' {verb} no ordinary request; {ShownText.Of(advice, MaxAdviceLength)}.";
+
+    /// <summary>Envoy's front also tries a value as the client wrote it, if a pattern asks for that.</summary>
+    private static bool SeesWrittenValue(Rule rule, Condition condition) =>
+        condition.Kind == ConditionKind.Matches && RuleNames.IsForEnvoy(rule);
+
+    private static string? AdviceFor(string attribute, string pattern, bool seesWritten) => attribute switch
+    {
+        _ when Spelling.IsPath(attribute) => ForPath(attribute, pattern, seesWritten),
+        _ when Spelling.IsHost(attribute) => ForHost(attribute, pattern, seesWritten),
+        _ when Spelling.IsMethod(attribute) => ForMethod(pattern) ?? ForSpelling(attribute, pattern, seesWritten),
+        _ when AddressText.IsAddressAttribute(attribute) => ForAddress(pattern),
+        "proto" when pattern.StartsWith("HTTP/", StringComparison.OrdinalIgnoreCase) => "it is the scheme, so write 'http' or 'https'",
+        "proto" or "route" => ForSpelling(attribute, pattern, seesWritten),
+        _ => null,
+    };
+
+    private static string? ForPath(string attribute, string pattern, bool seesWritten)
+    {
+        var (method, path) = ForeignPath.SplitMethod(pattern);
+        var translated = ForeignPath.Translate(path).ToList();
+        var right = translated.ConvertAll(one => seesWritten ? one : Respell(attribute, one));
+        if (right.SequenceEqual([pattern], StringComparer.Ordinal))
+        {
+            return null;
+        }
+
+        var cause = !seesWritten && WithoutEscapes(translated[0]).Contains('?') ? "a path has no query, so " : "";
+        var addition = method is null ? "" : $", and method: {method}";
+        return cause + Write(right) + addition;
+    }
+
+    private static string? ForHost(string attribute, string pattern, bool seesWritten)
+    {
+        if (AddressBlock.LooksLikeBlock(pattern))
+        {
+            return null;
+        }
+
+        var hosts = ForeignPath.Translate(pattern).SelectMany(one => one.Split(['|', ' '], StringSplitOptions.RemoveEmptyEntries));
+        var right = hosts.Select(one => AnyLabel().Replace(one, "*")).Select(one => seesWritten ? one : Respell(attribute, one)).ToList();
+        return right.SequenceEqual([pattern], StringComparer.Ordinal) ? null : Write(right);
+    }
+
+    private static string? ForMethod(string pattern)
+    {
+        if (pattern is "ANY" or "ALL")
+        {
+            return "for all methods, remove the condition";
+        }
+
+        var words = pattern.ToUpperInvariant().Split([.. " |/;,(){}[]"], StringSplitOptions.RemoveEmptyEntries);
+        var isList = words.Length > 1 && Methods.Contains(words[0], StringComparer.Ordinal);
+        return isList ? Write([.. words.Intersect(Methods, StringComparer.Ordinal)]) : null;
+    }
+
+    private static string? ForAddress(string pattern)
+    {
+        var canBeAddress = !pattern.AsSpan().ContainsAnyExcept("0123456789abcdefABCDEF.:/*\\");
+        return canBeAddress ? null : "write an address or a block, such as 127.0.0.1 or 10.0.0.0/8";
+    }
+
+    private static string? ForSpelling(string attribute, string pattern, bool seesWritten)
+    {
+        var right = Respell(attribute, pattern);
+        return seesWritten || right == pattern ? null : Write([right]);
+    }
+
+    /// <summary>Returns the pattern itself if a value in normal form can match it, and else its own normal form.</summary>
+    private static string Respell(string attribute, string pattern)
+    {
+        // A block cannot be compiled if a translation has made it, and neither can a text that has grown too long.
+        if (AddressBlock.LooksLikeBlock(pattern) || pattern.Length > RuleLimits.MaxPatternLength || CanMatch(attribute, pattern))
+        {
+            return pattern;
+        }
+
+        return NormalValue.Of(attribute, EncodedSyntax().Replace(pattern, @"\$0"));
+    }
+
+    private static bool CanMatch(string attribute, string pattern)
+    {
+        var isPath = Spelling.IsPath(attribute);
+        var spelled = Spelling.OfValue(attribute, WithoutEscapes(pattern), IgnoredSpelling.Names);
+        if (AddressBlock.LooksLikeBlock(spelled))
+        {
+            return true;
+        }
+
+        // A star before the first slash of a path can only stand for nothing.
+        var compiled = Pattern.Parse(spelled, isPath: isPath);
+        return Matches(spelled) || Matches(spelled.TrimStart('*'));
+
+        bool Matches(string text) => compiled.IsMatch(NormalValue.Of(attribute, GlobParser.ExampleOf(text, isPath)));
+    }
+
+    /// <summary>An escaped character is intended, and a client can encode it. So a harmless one takes its place.</summary>
+    private static string WithoutEscapes(string pattern) => Escaped().Replace(pattern, "_");
+
+    private static string Write(List<string> patterns)
+    {
+        var quoted = string.Join(", ", patterns.Select(pattern => $"'{pattern}'"));
+        return patterns.Count == 1 ? $"write {quoted}" : $"write [{quoted}]";
+    }
+
+    [GeneratedRegex(@"\\[\\?#%]", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex Escaped();
+
+    /// <summary>The escapes of characters that would have a meaning of their own in a pattern: <c># % * ? \ {</c>.</summary>
+    [GeneratedRegex("%(23|25|2[Aa]|3[Ff]|5[Cc]|7[Bb])", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex EncodedSyntax();
+
+    /// <summary>The first label of <c>{tenant}.example.com</c>, <c>:tenant.example.com</c> and <c>.example.com</c>.</summary>
+    [GeneratedRegex(@"(?<!\\)\{[\w-]+\}|^(:\w+)?(?=\.)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex AnyLabel();
+}

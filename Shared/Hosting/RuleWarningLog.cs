@@ -1,0 +1,88 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Throttle.Core;
+using Throttle.Core.Local;
+using Throttle.Core.Rules;
+
+namespace Throttle.Remote.Hosting;
+
+/// <summary>Logs the warnings about the rules in force at the start, and the new ones after each edit.</summary>
+internal sealed partial class RuleWarningLog(IServiceProvider services) : IHostedService
+{
+    private const int MostWarnings = 20;
+
+    private readonly Lock _checking = new();
+    private readonly ILogger? _log = services.GetService<ILoggerFactory>()?.CreateLogger("Throttle.Rules");
+    private HashSet<RuleWarning> _known = [];
+    private IRules? _rules;
+
+    /// <summary>Registers the service once. Each package compiles its own copy of this class, so the name is compared.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        if (!services.Any(service => service.ImplementationType?.FullName == typeof(RuleWarningLog).FullName))
+        {
+            services.AddHostedService<RuleWarningLog>();
+        }
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        // A silo has its rules only after it has joined the cluster.
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(Follow);
+        return Task.CompletedTask;
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken)
+    {
+        _rules?.Changed -= Check;
+        return Task.CompletedTask;
+    }
+
+    private void Follow()
+    {
+        try
+        {
+            _rules = services.GetService<IRules>() ?? (services.GetService<IThrottle>() as LocalThrottle)?.Rules;
+            if (_rules is not null)
+            {
+                _rules.Changed += Check;
+                Check(_rules.Current);
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // A client that starts without its cluster gets its first rules as a change.
+        }
+    }
+
+    private void Check(RuleSet set)
+    {
+        if (_log is null)
+        {
+            return;
+        }
+
+        lock (_checking)
+        {
+            var all = RuleWarnings.Of(set.Rules).ToList();
+            var added = all.Except(_known).ToList();
+            _known = [.. all];
+            foreach (var warning in added.Take(MostWarnings))
+            {
+                LogWarning(_log, warning);
+            }
+
+            if (added.Count > MostWarnings)
+            {
+                LogMore(_log, added.Count - MostWarnings);
+            }
+        }
+    }
+
+    [LoggerMessage(2, LogLevel.Warning, "{Warning}")]
+    private static partial void LogWarning(ILogger log, RuleWarning warning);
+
+    [LoggerMessage(3, LogLevel.Warning, "The rules have {Count} more warnings; 'throttle rules validate' lists all of them")]
+    private static partial void LogMore(ILogger log, int count);
+}

@@ -1,0 +1,45 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Throttle.Tests.Server.Http;
+
+public sealed class RuleWarningTests
+{
+    private const string Rules = """
+        version: 1
+        rules:
+          - { id: a, match: { path: ['/orders/:id', '/users/{id}'] }, key: [host], limit: { algorithm: gcra, rate: 1/s, burst: 1 } }
+        """;
+
+    [Fact]
+    public async Task DeadPatterns_AtTheStartAndInEdits_AreAnsweredAndLoggedOnce()
+    {
+        const string rule = """{"match":{"path":"café"},"limit":{"algorithm":"block"}}""";
+        using var log = new LoggedWarnings();
+        await using var node = await TestNode.StartAsync(Rules, addServices: services => services.AddSingleton<ILoggerProvider>(log));
+
+        var preview = await node.AskAsync(rule, "/v1/rules/b/diff");
+        using var one = await node.SendAsync(HttpMethod.Put, "/v1/rules/b", rule);
+        using var all = await node.SendAsync(HttpMethod.Put, "/v1/rules", await node.Client.GetStringAsync("/v1/rules"));
+
+        Assert.Contains("likely-mistake", preview.Body, StringComparison.Ordinal);
+        Assert.EndsWith("write '/caf%C3%A9'.", Assert.Single(one.Headers.GetValues("Rule-Warning")), StringComparison.Ordinal);
+        Assert.Contains("/orders/{id}", await all.EnsureSuccessStatusCode().Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Equal(["/orders/:id", "/users/{id}"], node.Node.Rules.Current.Rules[0].Match[0].Patterns);
+        Assert.Single(log.Lines, line => line.Contains("write '/orders/{id}'", StringComparison.Ordinal));
+        Assert.Single(log.Lines, line => line.Contains("write '/café'", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Override_ForAKeyThatNoRequestHas_IsSetWithAWarningThatCanBeSentBack()
+    {
+        await using var node = await TestNode.StartAsync(Rules);
+
+        using var set = await node.SendAsync(HttpMethod.Put, "/v1/overrides/a/Example.com", """{"limit":{"algorithm":"block"}}""");
+        var body = await set.Content.ReadAsStringAsync();
+        using var again = await node.SendAsync(HttpMethod.Put, "/v1/overrides/a/example.com", body);
+
+        Assert.Contains("example.com", body, StringComparison.Ordinal);
+        Assert.DoesNotContain("warning", await again.EnsureSuccessStatusCode().Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+}
