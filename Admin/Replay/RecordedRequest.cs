@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Fields;
+using Throttle.Core.Text;
 
 namespace Throttle.Server.Replay;
 
@@ -89,7 +90,7 @@ internal sealed class RecordedRequest(RequestForm form)
     /// <param name="isCutOff">Whether the line ends before its format does.</param>
     public ReplayEntry ToEntry(bool isCutOff)
     {
-        Add(AttributeNames.Path, _decodedPath);
+        AddDecodedPath();
         var client = _client.Choose(out var doubt);
         AddJudged(AttributeNames.Ip, client, client);
         if (doubt is not null)
@@ -136,8 +137,26 @@ internal sealed class RecordedRequest(RequestForm form)
 
     private string? SetDecodedPath(string value)
     {
-        _decodedPath ??= value.StartsWith('/') ? NormalForm.PathOf(new PathString(value)) : null;
+        _decodedPath ??= value.StartsWith('/') || PathText.IsUrl(value) ? value : null;
         return null;
+    }
+
+    /// <summary>nginx's <c>uri</c> is decoded and has no query, but many other logs give that name to the whole target.</summary>
+    private void AddDecodedPath()
+    {
+        if (_decodedPath is not { } path || Find(AttributeNames.Path) is not null)
+        {
+            return;
+        }
+
+        if (PathText.IsUrl(path) || path.Contains('?', StringComparison.Ordinal) || PathText.Decode(path) != path)
+        {
+            AddTarget(path);
+        }
+        else
+        {
+            Add(AttributeNames.Path, NormalForm.PathOf(new PathString(path)));
+        }
     }
 
     private string? AddForwardedFor(string attribute, string value)

@@ -68,7 +68,11 @@ public sealed record TokenList(IReadOnlyList<AccessToken> Tokens)
         {
             list = JsonSerializer.Deserialize(SavedText.Decode(content.Bytes), TokenJson.Default.TokenList) ?? new([]);
         }
-        catch (Exception e) when (e is JsonException or InvalidTextException)
+        catch (JsonException e)
+        {
+            throw new IOException($"The {What} '{path}' has a fault: {TokenFileFault.Describe(SavedText.Decode(content.Bytes), e)}", e);
+        }
+        catch (InvalidTextException e)
         {
             throw new IOException($"The {What} '{path}' has a fault: {e.Message}", e);
         }

@@ -1,22 +1,22 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Throttle.Core.Time;
 
 namespace Throttle.Server.Access;
 
-/// <summary>Reads the end of a token as the serializer reads any instant, and a leap second besides.</summary>
+/// <summary>Reads the end of a token as the serializer reads any instant, or as <see cref="InstantText"/> does.</summary>
 internal sealed class UntilConverter : JsonConverter<DateTimeOffset>
 {
     /// <inheritdoc/>
     public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
-        if (reader.TryGetDateTimeOffset(out var until))
+        if (reader.TryGetDateTimeOffset(out var until) || InstantText.TryParse(reader.GetString()!, DateTimeStyles.AssumeLocal, out until))
         {
             return until;
         }
 
-        var folded = JsonElement.Parse($"\"{JsonEncodedText.Encode(LeapSecond.Fold(reader.GetString()!))}\"");
-        return folded.TryGetDateTimeOffset(out until) ? until : throw new JsonException();
+        throw new JsonException();
     }
 
     /// <inheritdoc/>

@@ -12,10 +12,15 @@ public sealed record ClockStart(DateTimeOffset Instant)
     /// <summary>Reads an ISO time, a date, or decimal seconds since 1970.</summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out ClockStart? start)
     {
-        var utf8 = Encoding.UTF8.GetBytes(LeapSecond.Fold(text));
+        if (InstantText.TryParse(text, DateTimeStyles.AssumeUniversal, out var instant))
+        {
+            start = new(instant);
+            return true;
+        }
+
         var isDate = DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out var date);
         long at = 0;
-        var isRead = isDate || DecimalSeconds.TryParse(utf8, out at) || IsoTime.TryParse(utf8, out at);
+        var isRead = isDate || DecimalSeconds.TryParse(Encoding.UTF8.GetBytes(text), out at);
         at = isDate ? date.DayNumber * TimeSpan.TicksPerDay : at;
         start = isRead ? new ClockStart(new DateTimeOffset(at, TimeSpan.Zero)) : null;
         return isRead;

@@ -1,12 +1,11 @@
-using System.Globalization;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Throttle.Core.Time;
 
 namespace Throttle.Server.Http;
 
 /// <summary>Reads an instant: seconds since 1970, or ISO 8601 with its offset.</summary>
-internal sealed partial class InstantConverter() : ValueConverter<DateTimeOffset>("seconds since 1970 or an ISO 8601 instant with its offset, years 1 to 9999")
+internal sealed class InstantConverter()
+    : ValueConverter<DateTimeOffset>("seconds since 1970 or an ISO 8601 instant with its offset, years 1 to 9999")
 {
     /// <inheritdoc/>
     protected override bool TryRead(ref Utf8JsonReader reader, out DateTimeOffset value)
@@ -14,10 +13,7 @@ internal sealed partial class InstantConverter() : ValueConverter<DateTimeOffset
         value = default;
         if (reader.TokenType == JsonTokenType.String)
         {
-            return reader.GetString() is { } text
-                && Iso8601().IsMatch(text)
-                && DateTimeOffset.TryParse(
-                    LeapSecond.Fold(text), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out value);
+            return InstantText.TryParse(reader.GetString()!, out value);
         }
 
         if (reader.TokenType != JsonTokenType.Number
@@ -31,7 +27,4 @@ internal sealed partial class InstantConverter() : ValueConverter<DateTimeOffset
         value = new DateTimeOffset(Ticks.UnixEpoch + (long)(seconds * Ticks.PerSecond), TimeSpan.Zero);
         return true;
     }
-
-    [GeneratedRegex(@"^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,7})?)?(Z|[+-]\d\d:\d\d)\z", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
-    private static partial Regex Iso8601();
 }

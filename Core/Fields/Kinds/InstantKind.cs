@@ -9,15 +9,9 @@ internal sealed class InstantKind : FieldKind<DateTimeOffset?>
 {
     private const string Example = "2026-01-01T18:00:00Z";
 
-    private static readonly string[] Forms =
-    [
-        "yyyy-MM-dd'T'HH:mm'Z'", "yyyy-MM-dd'T'HH:mm:ss'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'",
-        "yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm:sszzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz",
-    ];
-
     public override string Type => "instant";
 
-    public override string Advice => $"use an instant such as {Example}";
+    public override string Advice => $"use an instant with Z or an offset, such as {Example}";
 
     /// <summary>Returns an instant as <see cref="Read"/> accepts it: <c>2026-01-01T18:00:00Z</c>.</summary>
     public static string Format(DateTimeOffset instant) => instant.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
@@ -29,8 +23,7 @@ internal sealed class InstantKind : FieldKind<DateTimeOffset?>
             return standIn;
         }
 
-        const DateTimeStyles inUtc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
-        if (DateTimeOffset.TryParseExact(LeapSecond.Fold(text), Forms, CultureInfo.InvariantCulture, inUtc, out var instant))
+        if (InstantText.TryParse(text, out var instant))
         {
             return instant;
         }
