@@ -107,6 +107,28 @@ public sealed partial class Decision
     public TimeSpan RetryAfter =>
         Error is null ? Ticks.ToTimeSpan(_limiter.RetryAfterTicks) : IsAllowed ? TimeSpan.Zero : Failure.RetryAfter;
 
+    /// <summary>
+    /// The wait to tell a client, as in <c>Retry-After</c>. It equals <see cref="RetryAfter"/>, except that the lack of a place under a
+    /// <c>concurrency</c> rule counts as one second at most, because a lease can be returned at any time. A pause and all other rules
+    /// count in full.
+    /// </summary>
+    public TimeSpan RetryHint
+    {
+        get
+        {
+            if (Rule?.Limit is not ConcurrencySpec || RetryAfter == TimeSpan.Zero)
+            {
+                return RetryAfter;
+            }
+
+            var enforced = Rules.Where(rule => rule.Rule.Mode == RuleMode.Enforce);
+            return _ofId?.RetryHint ?? enforced.Append(Single).Max(rule => rule.RetryHint);
+        }
+    }
+
+    /// <summary>The time for the reset field of a protocol, for which clients wait when nothing remains.</summary>
+    internal TimeSpan ResetHint => RetryAfter > TimeSpan.Zero ? RetryHint : Single.HintOf(ResetAfter);
+
     /// <summary>How long until the decisive rule's bucket is fresh again, if nobody takes more.</summary>
     public TimeSpan ResetAfter => Ticks.ToTimeSpan(_limiter.ResetAfterTicks);
 
@@ -174,6 +196,20 @@ public sealed partial class Decision
         return this;
     }
 
+    /// <summary>
+    /// Sets a hint that the answers of the rules do not imply, as when one of them overflows. Zero changes nothing. Call it last, before
+    /// anybody else has the decision.
+    /// </summary>
+    internal Decision WithRetryHint(TimeSpan hint)
+    {
+        if (hint > TimeSpan.Zero && hint != RetryHint)
+        {
+            _ofId = (_ofId ?? new(null, null, false)) with { RetryHint = hint };
+        }
+
+        return this;
+    }
+
     /// <summary>Returns this decision if it allows the request.</summary>
     /// <exception cref="ThrottleRefusedException">The request was refused.</exception>
     public Decision ThrowIfRefused() => IsAllowed ? this : throw new ThrottleRefusedException(this);
@@ -185,7 +221,7 @@ public sealed partial class Decision
         : Error is { } error ? $"{(IsAllowed ? "allowed" : "refused")} by the on-error of '{Rule.Id}': {error}"
         : Rule.Limit is BlockSpec && !IsAllowed ? $"blocked by '{Rule.Id}'{(Reason is null ? "" : $": {Reason}")}"
         : Rule.Limit is UnlimitedSpec ? $"allowed by '{Rule.Id}', which has no limit"
-        : !IsAllowed ? $"refused by '{Rule.Id}', {(NeverFits ? NoWaitHelps : $"retry after {Durations.FormatWait(RetryAfter.Ticks)}")}"
+        : !IsAllowed ? $"refused by '{Rule.Id}', {(NeverFits ? NoWaitHelps : $"retry after {Durations.FormatWait(RetryHint.Ticks)}")}"
         : $"allowed by '{Rule.Id}'{(_delayTicks > 0 ? $" after {Durations.FormatWait(_delayTicks)}" : "")}, {Remaining} of {Limit} left";
 
     /// <summary>The answer of the only rule, for decisions of one enforced rule.</summary>
@@ -232,5 +268,7 @@ public sealed partial class Decision
         public string? Hold { get; set; }
 
         public bool IsReturned { get; init; }
+
+        public TimeSpan? RetryHint { get; init; }
     }
 }

@@ -70,6 +70,9 @@ public readonly record struct RuleDecision
     /// </summary>
     public TimeSpan RetryAfter => Error is null ? Ticks.ToTimeSpan(Limiter.RetryAfterTicks) : IsAllowed ? TimeSpan.Zero : Failure.RetryAfter;
 
+    /// <summary>The wait to tell a client; see <see cref="Decision.RetryHint"/>.</summary>
+    public TimeSpan RetryHint => HintOf(RetryAfter);
+
     /// <summary>How long until the bucket is fresh again, if nobody takes more.</summary>
     public TimeSpan ResetAfter => Ticks.ToTimeSpan(Limiter.ResetAfterTicks);
 
@@ -83,7 +86,7 @@ public readonly record struct RuleDecision
     /// </remarks>
     public TimeSpan NextPermitAfter => Ticks.ToTimeSpan(Math.Min(Limiter.ResetAfterTicks, Rule?.Limit switch
     {
-        _ when Limiter.NextPermitSeconds > 0 => Limiter.NextPermitSeconds * Ticks.PerSecond,
+        not ConcurrencySpec when Limiter.NextPermitSeconds > 0 => Limiter.NextPermitSeconds * Ticks.PerSecond,
         TokenBucketSpec { Bandwidths: [var only] } => NextPermitTicksAt(only.Refill),
         GcraSpec gcra => NextPermitTicksAt(gcra.Rate),
         LeakyBucketSpec { Adaptive: null } leaky => NextPermitTicksAt(leaky.Leak),
@@ -95,6 +98,19 @@ public readonly record struct RuleDecision
 
     /// <summary>The lease that holds the permits, or null when the limiter grants no leases.</summary>
     public string? Lease => Limiter.Grant.LeaseId == default ? null : LeaseText.Format(Rule.BucketsId, Key, Limiter.Grant.LeaseId);
+
+    /// <summary>Shortens a time of this answer that assumes that every lease runs to its end. Most are returned long before.</summary>
+    internal TimeSpan HintOf(TimeSpan bound)
+    {
+        // A wait beyond the end of all leases is that of a pause.
+        if (Rule?.Limit is not ConcurrencySpec || bound > ResetAfter)
+        {
+            return bound;
+        }
+
+        var estimate = TimeSpan.FromSeconds(Math.Max(1, Limiter.NextPermitSeconds));
+        return estimate < bound ? estimate : bound;
+    }
 
     /// <summary>At a steady rate, the next permit comes as long before the reset as the other missing ones take.</summary>
     private long NextPermitTicksAt(Rate rate)

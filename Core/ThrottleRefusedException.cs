@@ -14,6 +14,6 @@ public sealed class ThrottleRefusedException : Exception
     /// <summary>The refusal.</summary>
     public Decision Decision { get; }
 
-    /// <inheritdoc cref="Decision.RetryAfter"/>
-    public TimeSpan RetryAfter => Decision.RetryAfter;
+    /// <inheritdoc cref="Decision.RetryHint"/>
+    public TimeSpan RetryAfter => Decision.RetryHint;
 }

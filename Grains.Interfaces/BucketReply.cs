@@ -150,5 +150,9 @@ public readonly record struct BucketReply
     private LimiterDecision ToDecision() =>
         IsAllowed ? LimiterDecision.Allowed(Limit, Remaining, WaitTicks, ResetAfterTicks, Grant) with { NextPermitSeconds = NextPermitSeconds }
         : NeverFits ? LimiterDecision.TooLarge(Limit, Remaining, ResetAfterTicks)
-        : LimiterDecision.Refused(Limit, Remaining, WaitTicks, ResetAfterTicks) with { IsPaused = GrantNumber == PausedMark };
+        : LimiterDecision.Refused(Limit, Remaining, WaitTicks, ResetAfterTicks) with
+        {
+            IsPaused = GrantNumber == PausedMark,
+            NextPermitSeconds = NextPermitSeconds,
+        };
 }

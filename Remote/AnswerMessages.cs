@@ -16,7 +16,12 @@ internal static class AnswerMessages
             : [];
         var decisive = message.Rule is { } rule ? Array.FindIndex(rules, answer => string.Equals(answer.Rule.Id, rule.Rule, StringComparison.Ordinal)) : -1;
         var decision = Decision.Of(request, rules, decisive, message.Allowed, MessageTime.Read(message.Delay), MessageTime.Read(message.At));
-        return request.Id is null && !message.Repeated ? decision : decision.WithAnswerOfId(message.Hold.Length > 0 ? message.Hold : null, message.Repeated);
+        if (request.Id is not null || message.Repeated)
+        {
+            decision.WithAnswerOfId(message.Hold.Length > 0 ? message.Hold : null, message.Repeated);
+        }
+
+        return decision.WithRetryHint(MessageTime.Read(message.RetryHint));
     }
 
     /// <summary>Returns the exception that the fault of a request causes.</summary>

@@ -110,7 +110,7 @@ public sealed class ApiProblem : ProblemDetails
             ? Quota(decision, "never-fits", $"The request costs more than rule '{rule}' can ever allow: its limit is {decision.Limit}.")
             : Quota(decision, "quota-exceeded", string.Create(
                 CultureInfo.InvariantCulture,
-                $"Rule '{rule}' {refusal}; try again in {RateLimitFields.Seconds(decision.RetryAfter.Ticks)} s."));
+                $"Rule '{rule}' {refusal}; try again in {RateLimitFields.Seconds(decision.RetryHint.Ticks)} s."));
     }
 
     /// <summary>503 where something failed here. It has the failure's reason and id, and a time after which to try again.</summary>
@@ -154,7 +154,7 @@ public sealed class ApiProblem : ProblemDetails
         Type = "https://iana.org/assignments/http-problem-types#quota-exceeded",
         Title = "Request cannot be satisfied as assigned quota has been exceeded",
         ViolatedPolicies = Violated(decision),
-        RetryAfterTicks = decision.NeverFits ? null : decision.RetryAfter.Ticks,
+        RetryAfterTicks = decision.NeverFits ? null : decision.RetryHint.Ticks,
     };
 
     private static string[] Violated(Decision decision) => [.. decision.Rules.Where(r => r.Rule.Mode == RuleMode.Enforce && !r.IsAllowed).Select(r => r.Rule.Id)];

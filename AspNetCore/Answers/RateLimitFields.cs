@@ -14,7 +14,7 @@ namespace Throttle.AspNetCore.Answers;
 /// </summary>
 /// <remarks>
 /// Clients and proxies reject long header fields. The body lists all rules.
-/// Seconds are rounded up. <c>t</c> is the wait until a retry would pass for a rule that refused, and the time until the
+/// Seconds are rounded up. <c>t</c> is the <see cref="RuleDecision.RetryHint"/> of a rule that refused, and the time until the
 /// next permit for one that did not. It is left out if it would be later than <c>Retry-After</c>, which the draft forbids.
 /// </remarks>
 public static class RateLimitFields
@@ -39,7 +39,7 @@ public static class RateLimitFields
         foreach (var decision in decisions)
         {
             ArgumentNullException.ThrowIfNull(decision);
-            retryAfter = Math.Max(retryAfter, decision.IsAllowed ? 0 : Seconds(decision.RetryAfter.Ticks));
+            retryAfter = Math.Max(retryAfter, decision.IsAllowed ? 0 : Seconds(decision.RetryHint.Ticks));
         }
 
         StringBuilder? policies = null;
@@ -88,7 +88,7 @@ public static class RateLimitFields
             fields = LegacyFields.None;
         }
 
-        var wait = decision.RetryAfter > TimeSpan.Zero ? decision.RetryAfter.Ticks : decision.ResetAfter.Ticks;
+        var wait = decision.ResetHint.Ticks;
         var reset = Seconds(fields == LegacyFields.Seconds ? wait : (Int128)(time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks + wait);
         headers["X-RateLimit-Limit"] = rule.Limit.Quota.Permits.ToString(CultureInfo.InvariantCulture);
         headers["X-RateLimit-Remaining"] = decision.Remaining.ToString(CultureInfo.InvariantCulture);
@@ -141,7 +141,7 @@ public static class RateLimitFields
         AppendMember(limits ??= new(), "");
         AppendString(limits, rule.Rule.Id);
         limits.Append(CultureInfo.InvariantCulture, $";r={Math.Min(rule.Limiter.Remaining, MaxInteger)}");
-        var seconds = Seconds(rule.RetryAfter > TimeSpan.Zero ? rule.RetryAfter.Ticks : rule.NextPermitAfter.Ticks);
+        var seconds = Seconds(rule.RetryAfter > TimeSpan.Zero ? rule.RetryHint.Ticks : rule.HintOf(rule.NextPermitAfter).Ticks);
         if (rule.ResetAfter < TimeSpan.MaxValue && (retryAfter == 0 || seconds <= retryAfter))
         {
             limits.Append(CultureInfo.InvariantCulture, $";t={seconds}");

@@ -67,5 +67,5 @@ internal sealed class ThrottleLease : RateLimitLease
     }
 
     private object? RetryAfter() =>
-        !IsAcquired && _decision is { IsAllowed: false } refused && refused.RetryAfter > TimeSpan.Zero ? refused.RetryAfter : null;
+        !IsAcquired && _decision is { IsAllowed: false } refused && refused.RetryAfter > TimeSpan.Zero ? refused.RetryHint : null;
 }

@@ -13,7 +13,7 @@ namespace Throttle.AspNetCore.Limiters;
 /// (<see cref="IThrottle.AnswersAtOnce"/>). With a cluster, it answers from permits that were taken ahead
 /// (<see cref="Core.Rules.Rule.Prefetch"/>). If there are none, it refuses with a reason that says so; use
 /// <see cref="RateLimiter.AcquireAsync"/>, as <c>AddRateLimiter</c> and Polly do.</para>
-/// <para>A refusal has <see cref="MetadataName.RetryAfter"/>, which is exact for the requested permits. A waiting caller has reserved its
+/// <para>A refusal has <see cref="MetadataName.RetryAfter"/>, which is <see cref="Decision.RetryHint"/>. A waiting caller has reserved its
 /// permits: nobody else can take them.</para>
 /// <para>Safe from any number of threads.</para>
 /// </remarks>

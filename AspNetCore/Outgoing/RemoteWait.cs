@@ -21,7 +21,7 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
 
         // A lockout or a full queue also refuses calls that could wait.
         var next = await throttle.PeekAsync(request, cancellationToken).ConfigureAwait(false);
-        if (next is not { IsAllowed: false, NeverFits: false, Error: null, Rule: { } rule } || next.RetryAfter > request.MaxWait
+        if (next is not { IsAllowed: false, NeverFits: false, Error: null, Rule: { } rule } || next.RetryHint > request.MaxWait
             || await throttle.PauseAsync(request with { Rule = rule.Id }, TimeSpan.Zero, cancellationToken).ConfigureAwait(false)
                 is not { IsAllowed: false, Error: null } pause)
         {

@@ -53,7 +53,7 @@ public ref partial struct BucketRef<TState>
 
         var present = Limiter.Peek(_state, 0, Now);
         var refusal = LimiterDecision.Refused(present.Limit, present.Remaining, canWait ? paused : wait, present.ResetAfterTicks);
-        return refusal with { IsPaused = paused > 0 };
+        return refusal.WithNextPermitAfter(IsLeased ? left : 0) with { IsPaused = paused > 0 };
     }
 
     private LimiterDecision AcquireAtTurn(long permits, long maxWaitTicks, GrantWaiter? waiter)

@@ -192,6 +192,7 @@ internal sealed class Overflows(
         var links = chains.Heads.SelectMany(head => head.Path).Distinct().ToDictionary(link => link.Call.Index);
         RuleDecision[] rules = [.. plain.Rules];
         var decisive = -1;
+        var hint = TimeSpan.Zero;
         for (var i = 0; i < rules.Length; i++)
         {
             var link = links.GetValueOrDefault(shown.Calls[i].Index);
@@ -201,13 +202,19 @@ internal sealed class Overflows(
             }
 
             var mayDecide = rules[i].Rule.Mode == RuleMode.Enforce && (link is null || chains.Heads.Any(head => head.Decisive == link));
+            if (mayDecide && rules[i].RetryHint > hint)
+            {
+                hint = rules[i].RetryHint;
+            }
+
             if (mayDecide && (decisive < 0 || DecisionMaker.IsMoreDecisive(rules[i], rules[decisive])))
             {
                 decisive = i;
             }
         }
 
-        return new(rules, decisive, plain.IsAllowed, plain.Delay.Ticks, plain.At.UtcTicks, plain.Request, plain.Granted);
+        var decision = new Decision(rules, decisive, plain.IsAllowed, plain.Delay.Ticks, plain.At.UtcTicks, plain.Request, plain.Granted);
+        return decision.WithRetryHint(hint);
     }
 
     private readonly record struct Entry(BucketCall Call, Answer<LimiterDecision> Answer);

@@ -60,7 +60,7 @@ public readonly record struct LimiterDecision
 
     /// <summary>
     /// The seconds until <see cref="Remaining"/> grows, rounded up; 0 if not told. Only limiters whose other numbers do not imply it tell it.
-    /// Whole seconds fit into the padding of this type.
+    /// A refused lease tells the time until its turn after a pause here. Whole seconds fit into the padding of this type.
     /// </summary>
     internal int NextPermitSeconds { get; init; }
 

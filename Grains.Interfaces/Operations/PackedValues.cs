@@ -12,7 +12,8 @@ internal static class PackedValues
     private const int GuidBytes = 16;
 
     // Older releases ignore the grant of a refusal, but could not read a further number.
-    private static readonly Grant PausedMark = new(0, 1, 0, default);
+    // So its start marks a pause, and its end holds the seconds until the turn of a lease.
+    private const long PausedMark = 1;
 
     public static PackWriter Add(this PackWriter pack, long first, long second)
     {
@@ -56,7 +57,7 @@ internal static class PackedValues
         pack.Add(decision.IsAllowed).Add(decision.NeverFits);
         pack.Add(decision.Limit, decision.Remaining);
         pack.Add(decision.DelayTicks + decision.RetryAfterTicks, decision.ResetAfterTicks);
-        pack.Add(decision.IsPaused ? PausedMark : decision.Grant);
+        pack.Add(decision.IsPaused ? new Grant(0, PausedMark, decision.NextPermitSeconds, default) : decision.Grant);
     }
 
     public static bool Flag(this PackReader pack) => pack.Number() != 0;
@@ -107,7 +108,11 @@ internal static class PackedValues
         var grant = new Grant(pack.Number(), pack.Number(), pack.Number(), pack.Guid());
         return isAllowed ? LimiterDecision.Allowed(limit, remaining, wait, resetAfter, grant)
             : neverFits ? LimiterDecision.TooLarge(limit, remaining, resetAfter)
-            : LimiterDecision.Refused(limit, remaining, wait, resetAfter) with { IsPaused = grant == PausedMark };
+            : LimiterDecision.Refused(limit, remaining, wait, resetAfter) with
+            {
+                IsPaused = grant.ValidAt == PausedMark,
+                NextPermitSeconds = int.CreateSaturating(grant.ExpiresAt),
+            };
     }
 
     public static StartAnswer Start(this PackReader pack)

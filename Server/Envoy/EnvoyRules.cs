@@ -63,7 +63,7 @@ internal sealed class EnvoyRules(IThrottle throttle, AdminBuckets admin, IRules 
     {
         // Rules have 64-bit numbers and any period. The protocol shows the numbers up to 32 bits, and no unit.
         var limit = decision.Rule is { } rule ? new EnvoyLimit((uint)Math.Min(decision.Limit, uint.MaxValue), default) { Name = rule.Id } : null;
-        var wait = (isOver && decision.RetryAfter > TimeSpan.Zero ? decision.RetryAfter : decision.ResetAfter).Ticks;
+        var wait = (isOver || decision.IsAllowed ? decision.ResetHint : decision.ResetAfter).Ticks;
         return new(
             limit,
             isOver,

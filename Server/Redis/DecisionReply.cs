@@ -28,7 +28,7 @@ internal static class DecisionReply
         var rules = decision.Rules;
         var isUnknown = !isPeek && rules.IsOutcomeUnknown();
         var at = decision.IsAllowed && rules.Count > 0 ? decision.At : (DateTimeOffset?)null;
-        var retry = Retry(decision.IsAllowed, decision.NeverFits, decision.RetryAfter);
+        var retry = Retry(decision.IsAllowed, decision.NeverFits, decision.RetryHint);
         var rest = new Rest(at, decision.Lease, decision.Hold, decision.Error, Mode: null, decision.Reason, decision.IsRepeated, isUnknown, isUnknown ? id : null);
         rest = rest with { PaidBy = decision.PaidBy, IsEmptyRefund = isEmptyRefund };
         WriteHead(writer, decision.IsAllowed, rest);
@@ -46,7 +46,7 @@ internal static class DecisionReply
         var rest = new Rest(at, said.Lease, Hold: null, said.Error, mode, (said.Rule.Limit as BlockSpec)?.Reason);
         WriteHead(writer, isAllowed, rest);
         WriteLevel(writer, said.Rule, said.Key, said.Error is null ? (said.Limiter.Limit, said.Limiter.Remaining) : null);
-        WriteTimes(writer, Retry(isAllowed, said.Limiter.NeverFits, said.RetryAfter), said.ResetAfter, said.Delay);
+        WriteTimes(writer, Retry(isAllowed, said.Limiter.NeverFits, said.RetryHint), said.ResetAfter, said.Delay);
         WriteRest(writer, rest);
     }
 

@@ -26,6 +26,7 @@ internal static class RuleMessages
             Limit = limiter.Limit,
             Remaining = limiter.Remaining,
             RetryAfter = MessageTime.Write(answer.RetryAfter),
+            RetryHint = MessageTime.Write(answer.RetryHint),
             ResetAfter = MessageTime.WriteEnd(limiter.ResetAfterTicks),
             Delay = MessageTime.Write(answer.Delay),
             NeverFits = limiter.NeverFits,
@@ -48,9 +49,11 @@ internal static class RuleMessages
         }
 
         var reset = MessageTime.ReadEnd(answer.ResetAfter);
+        var turn = rule.Limit is ConcurrencySpec ? MessageTime.Read(answer.RetryHint).Ticks : 0;
         return new(rule, answer.Key, answer.NeverFits ? LimiterDecision.TooLarge(answer.Limit, answer.Remaining, reset)
             : answer.Allowed ? LimiterDecision.Allowed(answer.Limit, answer.Remaining, MessageTime.Read(answer.Delay).Ticks, reset, Read(grant))
-            : LimiterDecision.Refused(answer.Limit, answer.Remaining, MessageTime.Read(answer.RetryAfter).Ticks, reset))
+            : LimiterDecision.Refused(answer.Limit, answer.Remaining, MessageTime.Read(answer.RetryAfter).Ticks, reset)
+                .WithNextPermitAfter(turn))
         {
             PaidBy = answer.PaidBy.Length > 0 ? answer.PaidBy : null,
         };

@@ -109,7 +109,7 @@ public sealed class ReturnTests
         {
             Assert.Equal(429, (int)refused.StatusCode);
             Assert.Equal("\"jobs\";q=2;qu=\"concurrent-requests\"", Assert.Single(refused.Headers.GetValues("RateLimit-Policy")));
-            Assert.Equal("10", Assert.Single(refused.Headers.GetValues("Retry-After")));
+            Assert.Equal("1", Assert.Single(refused.Headers.GetValues("Retry-After")));
         }
 
         await node.AdvanceAsync("9s");

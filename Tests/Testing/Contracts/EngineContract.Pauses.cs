@@ -27,6 +27,42 @@ public abstract partial class EngineContract
     public static TheoryData<string> NamesOfPausedLimits => [.. PausedLimits.Keys];
 
     [Theory]
+    [InlineData(0, 0, null, 600, 1)]
+    [InlineData(599.75, 0, null, 0.25, 0.25)]
+    [InlineData(0, 30, null, 600, 30)]
+    [InlineData(0, 30, "id", 600, 30)]
+    [InlineData(0, 900, null, 900, 900)]
+    public async Task RetryHint_WithoutAFreePlace_IsShortUnlessPaused(double passed, int pause, string? id, double bound, double hint)
+    {
+        await using var engine = await StartAsync(LimitBy.Concurrency("a", 1, "10m", "user"));
+        await engine.Throttle.AcquireAsync(Wait(0));
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(passed));
+        await engine.Throttle.PauseAsync(Wait(0), TimeSpan.FromSeconds(pause));
+
+        var refused = await engine.Throttle.AcquireAsync(id is null ? Wait(0) : Wait(0) with { Id = new(id) });
+
+        Assert.Equal((bound, hint), (refused.RetryAfter.TotalSeconds, refused.RetryHint.TotalSeconds));
+        Assert.Equal(hint, (await engine.Throttle.PeekAsync(Wait(0))).RetryHint.TotalSeconds);
+        Assert.Equal(hint, new ThrottleRefusedException(refused).RetryAfter.TotalSeconds);
+    }
+
+    [Theory]
+    [InlineData(RuleMode.Enforce, false, 40)]
+    [InlineData(RuleMode.Enforce, true, 20)]
+    [InlineData(RuleMode.Shadow, false, 1)]
+    public async Task RetryHint_WhenAnotherRuleRefusesToo_IsItsWait(RuleMode mode, bool overflows, int seconds)
+    {
+        await using var engine = await StartAsync(
+            LimitBy.Concurrency("a", overflows ? 2 : 1, "10m", "user"),
+            LimitBy.SlidingLog("b", 1, "40s", "user") with { Mode = mode, Overflow = overflows ? "c" : null },
+            LimitBy.SlidingLog("c", 1, "20s", "user") with { OnlyByName = true });
+        await engine.Throttle.AcquireAsync(Wait(0));
+        await engine.Throttle.AcquireAsync(Wait(0));
+
+        Assert.Equal(seconds, (await engine.Throttle.AcquireAsync(Wait(0))).RetryHint.TotalSeconds);
+    }
+
+    [Theory]
     [MemberData(nameof(NamesOfPausedLimits))]
     public async Task Pause_UnderAnyLimit_RefusesUntilItsEndAndCostsNothing(string limit)
     {
