@@ -123,7 +123,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
                 .ConfigureAwait(false);
             _keepsAlive[target] = response.Version > HttpVersion.Version10
                 || response.Headers.Connection.Contains("keep-alive", StringComparer.OrdinalIgnoreCase);
-            return ResultOf(response);
+            return await ResultOfAsync(response, delivery.Attempt - 1, cancellationToken).ConfigureAwait(false);
         }
         catch (HttpRequestException e) when (hasCredential && e.HttpRequestError == HttpRequestError.InvalidResponse)
         {
@@ -178,9 +178,11 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
         return "msg_" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16));
     }
 
-    private WorkResult ResultOf(HttpResponseMessage response)
+    private async ValueTask<WorkResult> ResultOfAsync(HttpResponseMessage response, int refusals, CancellationToken cancellationToken)
     {
-        if (RefusalWait.IsRateLimit(response, _time, out var wait))
+        var isLimit = RefusalWait.IsRateLimit(response, _time, refusals, out var wait);
+        wait ??= await SecondaryLimit.WaitOfAsync(response, refusals, cancellationToken).ConfigureAwait(false);
+        if (isLimit || wait is not null)
         {
             return WorkResult.Retry(ReasonOf(response), wait ?? TimeSpan.Zero) with { IsRateLimited = true };
         }
@@ -201,7 +203,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
         }
 
         // Many APIs add their limits to every answer. A wait pauses the whole key, so only a limit that is used up counts.
-        return WorkResult.Retry(ReasonOf(response), RefusalWait.OfSpentLimit(response, _time) ?? TimeSpan.Zero);
+        return WorkResult.Retry(ReasonOf(response), RefusalWait.OfSpentLimit(response, _time, refusals) ?? TimeSpan.Zero);
     }
 
     private static string ReasonOf(HttpResponseMessage response) =>

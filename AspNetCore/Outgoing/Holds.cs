@@ -1,10 +1,13 @@
 namespace Throttle.AspNetCore.Outgoing;
 
-/// <summary>Remembers until when each API wants no calls.</summary>
+/// <summary>Remembers until when each API wants no calls, and how often in a row it has refused.</summary>
 internal sealed class Holds
 {
+    // A refusal after this much quiet counts as a first one.
+    private const long MemoryTicks = 5 * TimeSpan.TicksPerMinute;
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, long> _until = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Until, int Count)> _holds = new(StringComparer.Ordinal);
 
     /// <summary>How long an API's calls are held back from now on; zero for not at all.</summary>
     /// <param name="api">The API.</param>
@@ -13,7 +16,7 @@ internal sealed class Holds
     {
         lock (_gate)
         {
-            return _until.TryGetValue(api, out var until) ? Math.Max(0, until - now) : 0;
+            return _holds.TryGetValue(api, out var hold) ? Math.Max(0, hold.Until - now) : 0;
         }
     }
 
@@ -22,12 +25,38 @@ internal sealed class Holds
     {
         lock (_gate)
         {
-            foreach (var (over, _) in _until.Where(hold => hold.Value <= now).ToList())
+            foreach (var (over, _) in _holds.Where(hold => hold.Value.Until <= now - MemoryTicks).ToList())
             {
-                _until.Remove(over);
+                _holds.Remove(over);
             }
 
-            _until[api] = Math.Max(until, _until.GetValueOrDefault(api));
+            _holds[api] = (Math.Max(until, _holds.GetValueOrDefault(api).Until), RefusalsOf(api, now) + 1);
+        }
+    }
+
+    /// <summary>Counts the holds in a row that have ended. So calls that are refused together count once.</summary>
+    public int RefusalsOf(string api, long now)
+    {
+        lock (_gate)
+        {
+            if (!_holds.TryGetValue(api, out var hold) || hold.Until <= now - MemoryTicks)
+            {
+                return 0;
+            }
+
+            return hold.Until > now ? hold.Count - 1 : hold.Count;
+        }
+    }
+
+    /// <summary>Ends the row of refusals, unless a hold runs: the accepted call was then sent before it.</summary>
+    public void NoteAccepted(string api, long now)
+    {
+        lock (_gate)
+        {
+            if (LeftOf(api, now) == 0)
+            {
+                _holds.Remove(api);
+            }
         }
     }
 }

@@ -12,7 +12,8 @@ namespace Throttle.AspNetCore.Outgoing;
 /// In this order: of a gRPC answer <c>google.rpc.RetryInfo</c> in <c>grpc-status-details-bin</c>, and <c>grpc-retry-pushback-ms</c>;
 /// <c>retry-after-ms</c> and <c>Retry-After</c>; <c>RateLimit</c>, the newer form <c>"x";r=0;t=60</c> and the older <c>limit=10, remaining=0, reset=60</c>;
 /// <c>RateLimit-Reset</c>, <c>X-RateLimit-Reset</c> and the like fields of vendors. A field that cannot be read is ignored, and so is a limit that has
-/// something left. An instant is compared with the answer's <c>Date</c>, because the API's clock may differ. Parts of a second are rounded up, except
+/// something left, unless it counts tokens and nothing else explains a 429.
+/// An instant is compared with the answer's <c>Date</c>, because the API's clock may differ. Parts of a second are rounded up, except
 /// in fields that count milliseconds; a number that is too large is the longest time there is.
 /// </remarks>
 public static partial class RefusalWait
@@ -23,7 +24,8 @@ public static partial class RefusalWait
     /// <summary>From here on an instant is in milliseconds.</summary>
     private const decimal FirstUnixMilliseconds = 100_000_000_000;
 
-    private static readonly string[] InstantForms = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "r"];
+    /// <summary>From here on a number is no instant in milliseconds either.</summary>
+    private const decimal FirstUnixMicroseconds = FirstUnixMilliseconds * 1000;
 
     /// <summary>
     /// The fields that tell what is left of a limit, and when it resets. The limits of a group apply together, and the first group with a time counts.
@@ -46,9 +48,7 @@ public static partial class RefusalWait
     {
         ArgumentNullException.ThrowIfNull(answer);
         ArgumentNullException.ThrowIfNull(time);
-        return (GrpcStatusOf(answer) is null ? null : GrpcWaitOf(answer.Headers))
-            ?? OfRetryAfter(answer, time)
-            ?? OfLimits(answer.Headers, time, remaining => remaining is null or 0);
+        return OfRefusal(answer, time, refusals: null);
     }
 
     /// <summary>
@@ -64,14 +64,18 @@ public static partial class RefusalWait
             : null;
 
     /// <summary>Whether an answer says that the API is at its rate limit. Only a 429 can say so without naming a time.</summary>
-    internal static bool IsRateLimit(HttpResponseMessage answer, TimeProvider time, out TimeSpan? wait)
+    /// <param name="answer">The answer.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="refusals">The refusals in a row before this answer; see <see cref="ProbeDelay"/>.</param>
+    /// <param name="wait">The time until the next call; null if the answer names none.</param>
+    internal static bool IsRateLimit(HttpResponseMessage answer, TimeProvider time, int refusals, out TimeSpan? wait)
     {
         // A gRPC status needs a time, because RESOURCE_EXHAUSTED is also the answer to a message that is too long.
         wait = answer.StatusCode switch
         {
-            HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable => Of(answer, time),
-            HttpStatusCode.Forbidden => OfRetryAfter(answer, time) ?? OfSpentLimit(answer, time),
-            _ when GrpcStatusOf(answer) is GrpcAnswer.ResourceExhausted or GrpcAnswer.Unavailable => Of(answer, time),
+            HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable => OfRefusal(answer, time, refusals),
+            HttpStatusCode.Forbidden => OfRetryAfter(answer, time) ?? OfSpentLimit(answer, time, refusals),
+            _ when GrpcStatusOf(answer) is GrpcAnswer.ResourceExhausted or GrpcAnswer.Unavailable => OfRefusal(answer, time, refusals),
             _ => null,
         };
         return wait is not null || answer.StatusCode == HttpStatusCode.TooManyRequests;
@@ -84,17 +88,53 @@ public static partial class RefusalWait
         ?? Longest(answer.Headers, "Retry-After", value => RetryAfterOf(value, NowOf(answer.Headers, time)));
 
     /// <summary>Reads the reset time of a limit of which the answer says that nothing is left; null if there is none.</summary>
-    internal static TimeSpan? OfSpentLimit(HttpResponseMessage answer, TimeProvider time) => OfLimits(answer.Headers, time, remaining => remaining == 0);
+    internal static TimeSpan? OfSpentLimit(HttpResponseMessage answer, TimeProvider time, int refusals) =>
+        OfLimits(answer.Headers, time, refusals, remaining => remaining == 0);
 
-    private static TimeSpan? OfLimits(HttpResponseHeaders headers, TimeProvider time, Func<decimal?, bool> isSpent)
+    private static TimeSpan? OfRefusal(HttpResponseMessage answer, TimeProvider time, int? refusals) =>
+        (GrpcStatusOf(answer) is null ? null : GrpcWaitOf(answer.Headers))
+        ?? OfRetryAfter(answer, time)
+        ?? OfLimits(answer.Headers, time, refusals, remaining => remaining is null or 0)
+        ?? OfTooFewTokens(answer, time, refusals);
+
+    private static TimeSpan? OfLimits(HttpResponseHeaders headers, TimeProvider time, int? refusals, Func<decimal?, bool> isSpent)
     {
         var now = NowOf(headers, time);
         return Longest(headers, "RateLimit", RateLimitOf) ?? Resets.Select(group => group.Max(WaitOf)).FirstOrDefault(wait => wait is not null);
 
         TimeSpan? WaitOf((string Remaining, string Reset) limit) =>
             isSpent(headers.NonValidated.TryGetValues(limit.Remaining, out var values) ? values.Max(SecondsOf) : null)
-                ? Longest(headers, limit.Reset, value => ResetOf(value, now) ?? WrittenResetOf(value.Trim(), now))
+                ? OfResetField(headers, limit.Reset, now, refusals)
                 : null;
+    }
+
+    /// <summary>A call can need more tokens than are left. The reset refills all of them, so the call may fit much earlier.</summary>
+    private static TimeSpan? OfTooFewTokens(HttpResponseMessage answer, TimeProvider time, int? refusals)
+    {
+        var now = NowOf(answer.Headers, time);
+        var wait = Resets.SelectMany(group => group)
+            .Where(limit => limit.Reset.Contains("tokens", StringComparison.Ordinal))
+            .Max(limit => OfResetField(answer.Headers, limit.Reset, now, refusals));
+
+        // A limit that is nearly full does not explain the refusal.
+        if (answer.StatusCode != HttpStatusCode.TooManyRequests || wait < TimeSpan.FromSeconds(1))
+        {
+            return null;
+        }
+
+        return wait > ProbeDelay.Longest ? ProbeDelay.Longest : wait;
+    }
+
+    /// <summary>Reads a reset. Without a count of refusals, a number of uncertain unit is taken for seconds.</summary>
+    private static TimeSpan? OfResetField(HttpResponseHeaders headers, string name, DateTimeOffset now, int? refusals)
+    {
+        var countsSeconds = name is "RateLimit-Reset" or "X-RateLimit-Reset-After";
+        return Longest(headers, name, value =>
+        {
+            var wait = ResetOf(value, now) ?? WrittenResetOf(value.Trim(), now);
+            var isUncertain = !countsSeconds && SecondsOf(value) is < FirstUnixTime or >= FirstUnixMicroseconds;
+            return isUncertain && refusals is { } count ? ProbeDelay.OfUncertainUnit(wait!.Value, count) : wait;
+        });
     }
 
     /// <summary>Returns the present by the API's clock. A cache keeps the date of an answer, and tells its age.</summary>
@@ -112,6 +152,7 @@ public static partial class RefusalWait
         headers.NonValidated.TryGetValues(name, out var values) ? values.Max(read) : null;
 
     private static TimeSpan? RetryAfterOf(string value, DateTimeOffset now) => ResetOf(value, now)
+        ?? WrittenResetOf(value.Trim(), now)
         ?? (RetryConditionHeaderValue.TryParse(LeapSecond.Fold(value, out var fraction), out var field) && field.Date is { } date
             ? AtLeastZero(date - now + fraction)
             : null);
@@ -127,7 +168,8 @@ public static partial class RefusalWait
     /// <summary>Reads a duration such as <c>6m0s</c>, or an instant such as <c>2026-01-01T12:00:00Z</c>.</summary>
     private static TimeSpan? WrittenResetOf(string value, DateTimeOffset now)
     {
-        if (DateTimeOffset.TryParseExact(value, InstantForms, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var instant))
+        if (InstantText.TryParse(value, DateTimeStyles.AssumeUniversal, out var instant)
+            || DateTimeOffset.TryParseExact(value, "r", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out instant))
         {
             return AtLeastZero(instant - now);
         }

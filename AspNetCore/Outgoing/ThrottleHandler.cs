@@ -110,7 +110,7 @@ public sealed class ThrottleHandler : DelegatingHandler
         {
             case PermitOutcome.Started:
                 var answer = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-                await HeedAsync(answer, api, asked).ConfigureAwait(false);
+                await HeedAsync(answer, api, asked, cancellationToken).ConfigureAwait(false);
                 return answer;
             case PermitOutcome.Expired:
                 return null;
@@ -141,9 +141,10 @@ public sealed class ThrottleHandler : DelegatingHandler
     private long HoldOf(string api, long now) => _options.MaxHold == TimeSpan.Zero ? 0 : _holds.LeftOf(api, now);
 
     /// <summary>Holds back further calls as an answer demands. It never fails, because the caller must get that answer.</summary>
-    private async ValueTask HeedAsync(HttpResponseMessage answer, string api, ThrottleRequest asked)
+    private async ValueTask HeedAsync(HttpResponseMessage answer, string api, ThrottleRequest asked, CancellationToken cancellationToken)
     {
-        var ticks = Math.Min(PauseOf(answer)?.Ticks ?? 0, _options.MaxHold.Ticks);
+        var pause = await PauseOfAsync(answer, api, cancellationToken).ConfigureAwait(false);
+        var ticks = Math.Min(pause?.Ticks ?? 0, _options.MaxHold.Ticks);
         if (ticks > 0)
         {
             var now = _clock.Now;
@@ -155,7 +156,7 @@ public sealed class ThrottleHandler : DelegatingHandler
     }
 
     /// <summary>Returns how long the API wants no calls; null if it asks for no pause.</summary>
-    private TimeSpan? PauseOf(HttpResponseMessage answer)
+    private async ValueTask<TimeSpan?> PauseOfAsync(HttpResponseMessage answer, string api, CancellationToken cancellationToken)
     {
         if (_options.RetryAfter(answer) is { } own)
         {
@@ -163,12 +164,16 @@ public sealed class ThrottleHandler : DelegatingHandler
         }
 
         var time = _options.TimeProvider;
-        if (RefusalWait.IsRateLimit(answer, time, out var wait))
+        var refusals = _holds.RefusalsOf(api, _clock.Now);
+        var isLimit = RefusalWait.IsRateLimit(answer, time, refusals, out var wait);
+        wait ??= await SecondaryLimit.WaitOfAsync(answer, refusals, cancellationToken).ConfigureAwait(false);
+        if (isLimit || wait is not null)
         {
-            return wait ?? _options.DefaultHold;
+            return wait ?? ProbeDelay.Grow(_options.DefaultHold, refusals, ProbeDelay.Longest);
         }
 
-        return _options.PausesWhenSpent ? RefusalWait.OfSpentLimit(answer, time) : null;
+        _holds.NoteAccepted(api, _clock.Now);
+        return _options.PausesWhenSpent ? RefusalWait.OfSpentLimit(answer, time, refusals: 0) : null;
     }
 
     private static HttpResponseMessage Refuse(HttpRequestMessage request, ApiProblem problem)

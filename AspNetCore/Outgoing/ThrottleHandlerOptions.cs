@@ -27,7 +27,7 @@ public sealed class ThrottleHandlerOptions
 
     /// <summary>
     /// How long calls are held back after a 429 that does not say how long to wait, zero to <see cref="LongestWait"/>, and never longer than <see cref="MaxHold"/>;
-    /// 1 s by default.
+    /// 1 s by default. It doubles with each further refusal in a row, up to a minute.
     /// </summary>
     public TimeSpan DefaultHold { get; set; } = TimeSpan.FromSeconds(1);
 
