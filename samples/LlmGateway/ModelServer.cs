@@ -5,7 +5,8 @@ namespace Throttle.Samples.LlmGateway;
 
 /// <summary>Passes calls to one configured server, and its answers back. Nothing in a request can choose another server.</summary>
 /// <param name="upstream">The server's URL; null for the stand-in.</param>
-internal sealed class ModelServer(string? upstream) : IDisposable
+/// <param name="usageWait">The longest wait for the usage, after a client has left at the end of the output.</param>
+internal sealed class ModelServer(string? upstream, TimeSpan usageWait) : IDisposable
 {
     private static readonly TimeSpan LongestCall = TimeSpan.FromMinutes(10);
     private static readonly string[] RequestHeaders = ["Authorization", "X-Api-Key", "Anthropic-Version", "Anthropic-Beta", "OpenAI-Organization", "OpenAI-Project"];
@@ -22,40 +23,38 @@ internal sealed class ModelServer(string? upstream) : IDisposable
 
     public void Dispose() => _client.Dispose();
 
-    /// <summary>Makes the call, and returns the tokens to charge: none if the server refused the call or could not be reached.</summary>
-    /// <remarks>The usage comes last. So the answer is read to its end even if the client has left; the web server then discards the writes.</remarks>
+    /// <summary>Makes the call, and returns the tokens to charge. The call ends when the client leaves.</summary>
     public async Task<TokenUsage> RelayAsync(HttpContext context, ModelCall call)
     {
-        using var deadline = new CancellationTokenSource(LongestCall);
-        using var request = RequestOf(context.Request, call);
         var usage = new UsageReader(call.Estimate);
+        using var deadline = new CancellationTokenSource(LongestCall);
+
+        // Only the usage shows hidden reasoning. A client that has the whole output must not avoid it by leaving.
+        using var leaving = context.RequestAborted.Register(() => deadline.CancelAfter(usage.ExpectsUsage ? usageWait : TimeSpan.Zero));
+        using var request = RequestOf(context.Request, call);
         try
         {
             using var answer = await _client.SendAsync(request, deadline.Token);
-            usage = answer.IsSuccessStatusCode ? usage : new(new(0, 0));
+            usage.HasFailed = !answer.IsSuccessStatusCode;
             await CopyAsync(answer, context.Response, usage, call.HidesUsage, deadline.Token);
-            return usage.Usage;
         }
         catch (Exception e) when (e is HttpRequestException or IOException or InvalidDataException or OperationCanceledException)
         {
-            if (context.Response.HasStarted)
-            {
-                context.Abort();
-            }
-            else
-            {
-                await Results.Problem("The model server gave no answer.", statusCode: StatusCodes.Status502BadGateway).ExecuteAsync(context);
-            }
-
-            return e is HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError }
-                ? new(0, 0)
-                : usage.Usage;
+            usage.HasFailed |= e is HttpRequestException && !deadline.IsCancellationRequested;
+            await SdkError.WriteAsync(context.Response, StatusCodes.Status502BadGateway, "The model server gave no complete answer.");
         }
+
+        return usage.Total();
     }
 
     private HttpRequestMessage RequestOf(HttpRequest from, ModelCall call)
     {
-        var request = new HttpRequestMessage(HttpMethod.Post, _address + call.Path) { Content = new StringContent(call.Body, Encoding.UTF8, "application/json") };
+        var request = new HttpRequestMessage(new(from.Method), $"{_address}{call.Path}{from.QueryString}");
+        if (call.Body is not null)
+        {
+            request.Content = new StringContent(call.Body, Encoding.UTF8, "application/json");
+        }
+
         foreach (var name in RequestHeaders.Where(from.Headers.ContainsKey))
         {
             request.Headers.TryAddWithoutValidation(name, from.Headers[name].ToString());
@@ -75,11 +74,12 @@ internal sealed class ModelServer(string? upstream) : IDisposable
         using var body = new StreamReader(await answer.Content.ReadAsStreamAsync(deadline));
         if (string.Equals(answer.Content.Headers.ContentType?.MediaType, "text/event-stream", StringComparison.OrdinalIgnoreCase))
         {
+            await response.Body.FlushAsync(deadline);
             await CopyEventsAsync(body, response, usage, hidesUsage, deadline);
         }
         else if (await body.ReadToEndAsync(deadline) is { Length: > 0 } text)
         {
-            usage.Read(text);
+            usage.ReadAnswer(text);
             await response.WriteAsync(text, deadline);
         }
     }
@@ -98,7 +98,13 @@ internal sealed class ModelServer(string? upstream) : IDisposable
                 continue;
             }
 
-            var isUsage = usage.Read(string.Join('\n', lines.Where(field => field.StartsWith(Data, StringComparison.Ordinal)).Select(field => field[Data.Length..])));
+            var data = lines.Where(field => field.StartsWith(Data, StringComparison.Ordinal)).Select(field => field[Data.Length..]);
+            var isUsage = usage.ReadEvent(string.Join('\n', data));
+            if (!usage.ExpectsUsage)
+            {
+                response.HttpContext.RequestAborted.ThrowIfCancellationRequested();
+            }
+
             if (lines.Count > 0 && !(isUsage && hidesUsage))
             {
                 await response.WriteAsync($"{string.Join('\n', lines)}\n\n", deadline);

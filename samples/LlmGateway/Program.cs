@@ -12,7 +12,7 @@ using Throttle.Samples.LlmGateway;
 
 var builder = WebApplication.CreateBuilder(args);
 var refill = Rate.Parse(builder.Configuration["Refill"] ?? "1000000/h");
-using var model = new ModelServer(builder.Configuration["Upstream"]);
+using var model = new ModelServer(builder.Configuration["Upstream"], builder.Configuration.GetValue("UsageWait", TimeSpan.FromSeconds(5)));
 
 // The debt lets a call be charged in full even if it costs more than its user has left.
 // snippet: gateway rules
@@ -24,31 +24,45 @@ builder.Services.AddSingleton<IThrottle>(_ => new LocalThrottle(
 // end snippet
 
 var app = builder.Build();
+var throttle = app.Services.GetRequiredService<IThrottle>();
+app.Use(async (context, next) =>
+{
+    try
+    {
+        await next(context);
+    }
+    catch (BadHttpRequestException e)
+    {
+        await SdkError.WriteAsync(context.Response, e.StatusCode, e.Message);
+    }
+});
+
 foreach (var path in new[] { ModelCall.Chat, "/v1/responses", "/v1/messages" })
 {
-    app.MapPost(path, async (HttpContext context, IThrottle throttle) =>
-    {
-        try
-        {
-            await ForwardAsync(context, throttle, UserOf(context), await ModelCall.ReadAsync(context.Request, path));
-        }
-        catch (BadHttpRequestException e)
-        {
-            await Results.Problem(e.Message, statusCode: e.StatusCode).ExecuteAsync(context);
-        }
-    });
+    app.MapPost(path, async context => await ChargeAsync(context, UserOf(context), await ModelCall.ReadAsync(context.Request, path)));
 }
 
+foreach (var path in new[] { "/v1/messages/count_tokens", "/v1/responses/input_tokens" })
+{
+    app.MapPost(path, async context => await PassAsync(context, path, (await ModelCall.ReadAsync(context.Request, path)).Body));
+}
+
+app.MapGet("/v1/models", context => PassAsync(context, "/v1/models"));
+
+// Routing decodes every escape but that of a slash.
+app.MapGet("/v1/models/{id}", (HttpContext context, string id) =>
+    PassAsync(context, $"/v1/models/{Uri.EscapeDataString(id.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase))}"));
+app.MapFallback("{**path}", context => SdkError.WriteAsync(context.Response, 404, "The gateway does not offer this API."));
 app.Run();
 
-async Task ForwardAsync(HttpContext context, IThrottle throttle, string user, ModelCall call)
+async Task ChargeAsync(HttpContext context, string user, ModelCall call)
 {
     // snippet: gateway
     await using var hold = await throttle.HoldAsync(new([("user", user), .. call.Estimate.ToAttributes()]), context.RequestAborted);
     RateLimitFields.Set(context.Response.Headers, hold.Decision);
     if (!hold.Decision.IsAllowed)
     {
-        await ProblemJson.WriteAsync(context, ApiProblem.Refused(hold.Decision));
+        await SdkError.RefuseAsync(context.Response, hold.Decision);
         return;
     }
 
@@ -63,6 +77,20 @@ async Task ForwardAsync(HttpContext context, IThrottle throttle, string user, Mo
     }
 
     // end snippet
+}
+
+// These calls use no tokens, so they count only as requests.
+async Task PassAsync(HttpContext context, string path, string? body = null)
+{
+    var decision = await throttle.AcquireAsync(new([("user", UserOf(context))]) { Rule = "requests" }, context.RequestAborted);
+    RateLimitFields.Set(context.Response.Headers, decision);
+    if (!decision.IsAllowed)
+    {
+        await SdkError.RefuseAsync(context.Response, decision);
+        return;
+    }
+
+    await model.RelayAsync(context, new(path, body, new(0, 0), HidesUsage: false));
 }
 
 // A client can write any header. Take the user from your authentication, or let a proxy in front of the gateway replace this one.

@@ -1,56 +1,125 @@
+using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Throttle.Samples.LlmGateway;
 
 /// <summary>Collects the usage of an answer, or of its events. Counts are cumulative, so a later one replaces an earlier one.</summary>
 internal sealed class UsageReader(TokenUsage estimate)
 {
-    private long _input = estimate.Input;
-    private long _output = estimate.Output;
+    // The fields of a delta that hold the model's output, or lead to it.
+    private static readonly string[] OutputFields =
+    [
+        "delta", "content", "text", "refusal", "thinking", "reasoning", "reasoning_content",
+        "partial_json", "tool_calls", "function", "function_call", "arguments",
+    ];
+
+    private long? _input;
+    private long? _output;
     private long _cacheWrites;
     private long _cacheReads;
+    private TokenUsage _iterations = new(0, 0);
+    private long _unreportedBytes;
 
-    /// <summary>The reported tokens. The estimate stands for a part that was not reported, because those tokens may have been used.</summary>
-    /// <remarks>Anthropic counts cached input beside <c>input_tokens</c>. OpenAI includes it.</remarks>
-    public TokenUsage Usage => new(_input + _cacheWrites + _cacheReads, _output);
+    /// <summary>Whether the model server has reported an error, or could not be reached.</summary>
+    public bool HasFailed { get; set; }
 
-    /// <summary>Reads a whole answer or the data of one event.</summary>
-    /// <returns>Whether it is the chunk of a chat stream that carries only usage.</returns>
-    public bool Read(string json)
+    /// <summary>Whether the output has ended for now, so that the usage may come next.</summary>
+    public bool ExpectsUsage { get; private set; }
+
+    /// <summary>The reported tokens, and an estimate of the output that came since. A call that fails before it starts is free.</summary>
+    public TokenUsage Total()
     {
-        using var document = Parse(json);
-        var root = document?.RootElement;
+        var output = (_output ?? 0) + (_unreportedBytes / ModelCall.BytesPerToken);
+        var input = _input ?? (HasFailed && output == 0 ? 0 : estimate.Input);
+        return new(input + _cacheWrites + _cacheReads + _iterations.Input, output + _iterations.Output);
+    }
+
+    /// <summary>Reads an answer that is no stream. If it is a success without usage, the estimate stands.</summary>
+    public void ReadAnswer(string json)
+    {
+        ReadEvent(json);
+        _output ??= HasFailed ? 0 : estimate.Output;
+    }
+
+    /// <returns>Whether it is the chunk of a chat stream that carries only usage.</returns>
+    public bool ReadEvent(string json)
+    {
+        var root = JsonFields.Parse(json);
+        var choices = root.Find("choices");
+        var bytes = OutputBytes(root.Find("delta") ?? choices);
+        if (bytes > 0)
+        {
+            _unreportedBytes += Math.Max(bytes, ModelCall.BytesPerToken);
+            ExpectsUsage = false;
+        }
+
+        HasFailed |= root.Type() is "error" or "response.failed" || root.Find("error") is not null;
+        ExpectsUsage |= root.Type() == "content_block_stop"
+            || root.Type().EndsWith(".done", StringComparison.Ordinal)
+            || choices.Items().Any(choice => choice.Find("finish_reason") is not null);
 
         // The Responses API ends a stream with the whole response. Anthropic starts one with a message whose output has only begun.
-        var whole = Find(root, "usage") ?? Find(Find(root, "response"), "usage");
-        var usage = whole ?? Find(Find(root, "message"), "usage");
-        _input = Count(usage, "prompt_tokens") ?? Count(usage, "input_tokens") ?? _input;
-        _output = Count(whole, "completion_tokens") ?? Count(whole, "output_tokens") ?? _output;
-        if (Find(usage, "prompt_tokens") is null)
-        {
-            _cacheWrites = Count(usage, "cache_creation_input_tokens") ?? _cacheWrites;
-            _cacheReads = Count(usage, "cache_read_input_tokens") ?? _cacheReads;
-        }
-
-        return whole is not null && Find(root, "choices") is { ValueKind: JsonValueKind.Array } choices && choices.GetArrayLength() == 0;
+        var usage = root.Find("usage") ?? root.Find("response").Find("usage");
+        ReadInput(usage ?? root.Find("message").Find("usage"));
+        ReadOutput(usage);
+        ReadIterations(usage.Find("iterations"));
+        return usage is not null && choices is not null && !choices.Items().Any();
     }
 
-    private static JsonDocument? Parse(string json)
+    private void ReadInput(JsonElement? usage)
     {
-        try
+        _input = usage.Number("prompt_tokens") ?? usage.Number("input_tokens") ?? _input;
+
+        // Anthropic counts cached input beside input_tokens. OpenAI includes it.
+        if (usage.Find("prompt_tokens") is null)
         {
-            // A client can make a model nest its tool calls deeper than the default allows.
-            return json.AsSpan().TrimStart() is ['{', ..] ? JsonDocument.Parse(json, new() { MaxDepth = int.MaxValue }) : null;
-        }
-        catch (JsonException)
-        {
-            return null;
+            _cacheWrites = usage.Number("cache_creation_input_tokens") ?? _cacheWrites;
+            _cacheReads = usage.Number("cache_read_input_tokens") ?? _cacheReads;
         }
     }
 
-    private static JsonElement? Find(JsonElement? parent, string name) =>
-        parent is { ValueKind: JsonValueKind.Object } fields && fields.TryGetProperty(name, out var found) && found.ValueKind != JsonValueKind.Null ? found : null;
+    private void ReadOutput(JsonElement? usage)
+    {
+        if ((usage.Number("completion_tokens") ?? usage.Number("output_tokens")) is not { } output)
+        {
+            return;
+        }
 
-    private static long? Count(JsonElement? usage, string name) =>
-        Find(usage, name) is { ValueKind: JsonValueKind.Number } value && value.TryGetDecimal(out var count) && count is >= 0 and <= int.MaxValue ? (long)count : null;
+        // OpenAI's output includes the reasoning. That of others does not: it is below the reasoning, or leaves a gap in the total.
+        var details = usage.Find("completion_tokens_details") ?? usage.Find("output_tokens_details");
+        if (details.Number("reasoning_tokens") is { } reasoning && reasoning > output)
+        {
+            output += reasoning;
+        }
+
+        var restOfTotal = usage.Number("total_tokens") - _input - _cacheWrites - _cacheReads;
+        _output = Math.Max(output, restOfTotal ?? 0);
+        if (_output > 0)
+        {
+            _unreportedBytes = 0;
+        }
+    }
+
+    /// <summary>Anthropic's counts cover the iterations of the message, but not others such as a compaction.</summary>
+    private void ReadIterations(JsonElement? iterations)
+    {
+        var others = iterations.Items().Where(iteration => iteration.Type() is not ("message" or "fallback_message"));
+        if (others.Any())
+        {
+            var input = Sum("input_tokens") + Sum("cache_creation_input_tokens") + Sum("cache_read_input_tokens");
+            _iterations = new(input, Sum("output_tokens"));
+        }
+
+        long Sum(string name) => others.Sum(iteration => iteration.Number(name) ?? 0);
+    }
+
+    private static long OutputBytes(JsonElement? part) => part?.ValueKind switch
+    {
+        // GetString would throw for a delta that ends within a surrogate pair.
+        JsonValueKind.String => Encoding.UTF8.GetByteCount(Regex.Unescape(part.Value.GetRawText()[1..^1])),
+        JsonValueKind.Array => part.Items().Sum(OutputBytes),
+        JsonValueKind.Object => OutputFields.Sum(name => OutputBytes(part.Find(name))),
+        _ => 0,
+    };
 }

@@ -17,6 +17,8 @@ public sealed class GatewayFixture : IAsyncLifetime
     /// <summary>Answers the calls that reach the model server.</summary>
     public RequestDelegate Answer { get; set; } = _ => Task.CompletedTask;
 
+    public HttpClient Client => _gateway.Client;
+
     public async Task InitializeAsync()
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
@@ -24,7 +26,8 @@ public sealed class GatewayFixture : IAsyncLifetime
         _model = builder.Build();
         _model.Run(context => Answer(context));
         await _model.StartAsync();
-        _gateway = await SampleProcess.StartAsync("LlmGateway", "--Upstream", $"{_model.Urls.Single()}/base/", "--Refill", "1/h");
+        _gateway = await SampleProcess.StartAsync(
+            "LlmGateway", "--Upstream", $"{_model.Urls.Single()}/base/", "--Refill", "1/h", "--UsageWait", "00:10:00");
     }
 
     public async Task DisposeAsync()

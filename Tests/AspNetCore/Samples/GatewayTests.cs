@@ -80,24 +80,94 @@ public sealed class GatewayTests(GatewayFixture gateway) : IClassFixture<Gateway
         Assert.Equal((status, cost), ((int)answer.StatusCode, await gateway.ChargedAsync(_user)));
     }
 
-    [Fact]
-    public async Task Client_ThatLeavesBeforeTheFirstByte_PaysTheRealCost()
+    /// <summary>The request has 4 tokens by its size.</summary>
+    [Theory]
+    [InlineData(230_000, """
+        {"usage":{"input_tokens":23000,"output_tokens":1000,"iterations":[
+        {"type":"compaction","input_tokens":180000,"output_tokens":3500},{"type":"message","input_tokens":23000,"output_tokens":1000}]}}
+        """)]
+    [InlineData(
+        17 + (6 * 3),
+        """{"message":{"usage":{"input_tokens":10}}}""",
+        """{"usage":{"iterations":[{"type":"advisor_message","input_tokens":7}]}}""",
+        """{"usage":{"iterations":[{"type":"advisor_message","input_tokens":2,"cache_read_input_tokens":5,"output_tokens":1}]}}""",
+        """{"usage":{"output_tokens":2,"iterations":null}}""")]
+    [InlineData(849, """
+        {"usage":{"prompt_tokens":279,"completion_tokens":6,"total_tokens":374,"completion_tokens_details":{"reasoning_tokens":89}}}
+        """)]
+    [InlineData(849, """
+        {"usage":{"prompt_tokens":279,"completion_tokens":95,"total_tokens":374,"completion_tokens_details":{"reasoning_tokens":89}}}
+        """)]
+    [InlineData(849, """{"usage":{"prompt_tokens":279,"completion_tokens":6,"completion_tokens_details":{"reasoning_tokens":89}}}""")]
+    [InlineData(849, """{"response":{"usage":{"input_tokens":279,"output_tokens":95,"output_tokens_details":{"reasoning_tokens":89}}}}""")]
+    [InlineData(849, """{"response":{"usage":{"input_tokens":279,"output_tokens":6,"total_tokens":374}}}""")]
+    [InlineData(100, """{"message":{"usage":{"input_tokens":100,"output_tokens":1}}}""", """{"type":"error"}""")]
+    [InlineData(0, """{"type":"error","message":"Busy"}""")]
+    [InlineData(4 + 12, """{"choices":[{"delta":{"tool_calls":[{"id":"call_1","function":{"arguments":"\"a\":\"\u00e9\""}}]}}]}""")]
+    [InlineData(4 + 12, """{"delta":{"thinking":"a"}}""", """{"delta":{"signature":"12345678"}}""", """{"delta":{"text":"\ud83d"}}""")]
+    [InlineData(4 + 6, """{"delta":"word"}""", """{"type":"response.output_text.done","text":"word"}""")]
+    [InlineData(4 + 60, """{"delta":"word","usage":{"output_tokens":9}}""", """{"delta":"word"}""")]
+    [InlineData(4 + 6, """{"choices":[{"delta":{"content":"word"}}],"usage":{"completion_tokens":0}}""")]
+    public async Task Stream_OfTheseEvents_CountsEachTokenOnce(long cost, params string[] events)
+    {
+        var text = string.Concat(events.Select(data => $"data: {data.ReplaceLineEndings("")}\n\n"));
+        gateway.Answer = Results.Text(text, "text/event-stream").ExecuteAsync;
+
+        using var answer = await gateway.PostAsync(_user, "messages", """{"max_tokens":900}""");
+
+        Assert.Equal(cost, await gateway.ChargedAsync(_user));
+    }
+
+    [Theory]
+    [InlineData(0, 9)]
+    [InlineData(5_000_000, 9 + 2000)]
+    public async Task Client_ThatLeavesBeforeTheFirstByte_EndsTheCallAndPaysTheInput(int imageBytes, long cost)
     {
         using var leaving = new CancellationTokenSource();
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        gateway.Answer = async context =>
+        {
+            await context.Request.Body.CopyToAsync(Stream.Null);
+            context.RequestAborted.Register(ended.SetResult);
+            await leaving.CancelAsync();
+            await ended.Task;
+        };
+        var body = $$"""{"image_url":"data:image/png;base64,{{new string('+', imageBytes)}}"}""";
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gateway.PostAsync(_user, Chat, body, leaving.Token));
+
+        await ended.Task.WaitAsync(Patience.OfTest);
+        await Eventually.IsTrueAsync(async () => await gateway.ChargedAsync(_user) == cost, "only the input is charged");
+    }
+
+    [Theory]
+    [InlineData("""{"choices":[{"delta":{},"finish_reason":"stop"}]}""")]
+    [InlineData("""{"type":"response.output_text.done"}""")]
+    [InlineData("""{"type":"content_block_stop"}""")]
+    public async Task Client_ThatLeavesJustBeforeTheUsage_PaysTheRealCost(string last)
+    {
         var left = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         gateway.Answer = async context =>
         {
-            await leaving.CancelAsync();
-            await left.Task;
             context.Response.ContentType = "text/event-stream";
-            await context.Response.WriteAsync(string.Concat(Enumerable.Repeat(TextChunk, 2500)) + UsageChunk);
+            await context.Response.WriteAsync($"data: {last}\n\n");
+            await left.Task;
+            await context.Response.WriteAsync(UsageChunk);
         };
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gateway.PostAsync(_user, Chat, """{"stream":true}""", leaving.Token));
+        using (var client = new HttpClient(new SocketsHttpHandler { ResponseDrainTimeout = TimeSpan.Zero }))
+        {
+            var url = new Uri(gateway.Client.BaseAddress!, "/v1/messages");
+            using var request = new HttpRequestMessage(HttpMethod.Post, url) { Content = new StringContent("{}") };
+            request.Headers.Add("X-User", _user);
+            using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+            await (await answer.Content.ReadAsStreamAsync()).ReadExactlyAsync(new byte[1]);
+        }
+
         var held = await gateway.ChargedAsync(_user);
         left.SetResult();
 
-        Assert.Equal(3 + 6000, held);
+        Assert.Equal(6000, held);
         await Eventually.IsTrueAsync(async () => await gateway.ChargedAsync(_user) == RealCost, "the real cost is charged");
     }
 
@@ -116,7 +186,8 @@ public sealed class GatewayTests(GatewayFixture gateway) : IClassFixture<Gateway
     [InlineData("")]
     [InlineData("[]")]
     [InlineData("""{"max_tokens":"5"}""")]
-    [InlineData("""{"max_tokens":0}""")]
+    [InlineData("""{"max_tokens":-1}""")]
+    [InlineData("""{"n":0}""")]
     [InlineData("""{"max_tokens":1.5}""")]
     [InlineData("""{"max_tokens":100000001}""")]
     [InlineData("""{"max_tokens":1,"max_tokens":9000}""")]

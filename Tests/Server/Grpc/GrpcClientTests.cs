@@ -1,7 +1,6 @@
 using System.Globalization;
 using Throttle.Server.Envoy;
 using Throttle.Server.Envoy.Protocol;
-using Throttle.Tests.Server.Clients;
 using Throttle.Tests.Server.Envoy;
 using Throttle.Tests.Server.ForwardAuth;
 using ServingStatus = Throttle.Server.Grpc.Protocol.HealthCheckResponse.Types.ServingStatus;

@@ -1,6 +1,5 @@
 using System.Text;
 using StackExchange.Redis;
-using Throttle.Tests.Server.Clients;
 
 namespace Throttle.Tests.Server.Redis;
 

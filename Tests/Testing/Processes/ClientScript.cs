@@ -1,9 +1,9 @@
 using System.Globalization;
 
-namespace Throttle.Tests.Server.Clients;
+namespace Throttle.Testing;
 
 /// <summary>Scripts that ask a node by clients that others wrote. What they print is compared with <c>Tests/Clients/*.txt</c>.</summary>
-internal static class ClientScript
+public static class ClientScript
 {
     /// <summary>The folder of the scripts and of their expected output.</summary>
     public static string Folder { get; } = Path.Combine(Repository.Root, "Tests", "Clients");

@@ -1,4 +1,4 @@
-namespace Throttle.Tests.Server.Clients;
+namespace Throttle.Testing;
 
 /// <summary>A fact that runs a script of <c>Tests/Clients</c>; skipped where its program or its package is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]
