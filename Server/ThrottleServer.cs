@@ -196,7 +196,7 @@ public sealed partial class ThrottleServer : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         var delay = new PoolDelay();
         var room = new HttpRoom(_options, () => delay.IsTooLong);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(HeaderLimits.ApplyTo).ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxRequestBodySize = ApiLimits.MaxRulesBodyBytes + 1;

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,7 +20,10 @@ internal sealed class ForwardAuthFront : IFront
         new("last-slash", "Whether the application treats /login/ like /login: ignore, or keep (no), the default."),
         new("proxy-fields", "The headers in which the proxy describes the client: x-forwarded, forwarded, or any, the default, which uses Forwarded if there is no X-Forwarded-For, -Host and -Proto."),
         new("legacy-fields", "Adds X-RateLimit-Limit, -Remaining and -Reset to the answer. The value is the form of -Reset: seconds, or unix-time."),
-        new("refuse", "The status of a refusal: 429, the default, or 403 for nginx."),
+        new("refuse", "The status of a refusal: 429, the default, 403, or 401 for nginx. "
+            + "With 401, the headers Throttle-Status and Throttle-Problem have the status and the body for the client."),
+        new("cors", "An origin whose pages may read refusals, or * for all pages, without credentials. "
+            + "Their preflights pass an exhausted limit. This parameter can be repeated."),
         new("header", "A header that becomes an attribute. The attribute has the header's name in lower case, or another name as in X-User:user. This parameter can be repeated."),
         new("attribute", "An additional attribute, as name:value. This parameter can be repeated."),
     ];
@@ -27,7 +31,10 @@ internal sealed class ForwardAuthFront : IFront
 
     public IReadOnlyList<OptionSection> Options => [new("ForwardAuth", _options)];
 
-    public void AddServices(IServiceCollection services) => services.AddSingleton<UntrustedProxyLog>().TryAddSingleton(_options.Proxies);
+    public void AddServices(IServiceCollection services) => services
+        .AddSingleton<IStartupFilter, ForwardedContentType>()
+        .AddSingleton<UntrustedProxyLog>()
+        .TryAddSingleton(_options.Proxies);
 
     public void MapEndpoints(IEndpointRouteBuilder routes)
     {

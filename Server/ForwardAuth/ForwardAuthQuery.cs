@@ -8,7 +8,7 @@ namespace Throttle.Server.ForwardAuth;
 /// <summary>The options in the query of the URL that a proxy calls.</summary>
 internal sealed class ForwardAuthQuery
 {
-    private const string Known = "rule, refuse, encoded-slash, path-case, last-slash, proxy-fields, legacy-fields, header, attribute";
+    private const string Known = "rule, refuse, cors, encoded-slash, path-case, last-slash, proxy-fields, legacy-fields, header, attribute";
 
     private ForwardAuthQuery()
     {
@@ -19,6 +19,9 @@ internal sealed class ForwardAuthQuery
 
     /// <summary>The status of a refusal.</summary>
     public int RefusedStatus { get; private set; } = StatusCodes.Status429TooManyRequests;
+
+    /// <summary>The origins whose pages may read a refusal; null for none.</summary>
+    public CorsOrigins? Cors { get; private set; }
 
     /// <summary>The way in which the application behind the proxy reads <c>%2F</c>.</summary>
     public EncodedSlash EncodedSlash { get; private set; }
@@ -71,7 +74,11 @@ internal sealed class ForwardAuthQuery
             case "rule":
                 throw Invalid(name, value, "the id of one rule");
             case "refuse":
-                RefusedStatus = value is "429" or "403" ? value[1] == '2' ? 429 : 403 : throw Invalid(name, value, "429 or 403");
+                RefusedStatus = RefusedStatusOf(name, value);
+                break;
+            case "cors":
+                Cors ??= new();
+                Cors.Add(value);
                 break;
             case "encoded-slash":
                 EncodedSlash = EncodedSlashOf(name, value);
@@ -95,13 +102,23 @@ internal sealed class ForwardAuthQuery
                 AddAttribute(value);
                 break;
             default:
-                throw new ApiProblemException(new ApiProblem(400, "unknown-parameter", $"There is no parameter '{ApiProblem.Shorten(name)}'; use {Known}. If it is the client's, end the proxy's URL for Throttle with '?'.")
-                {
-                    Field = ApiProblem.Shorten(name),
-                    Allowed = Known,
-                });
+                throw Unknown(ApiProblem.Shorten(name));
         }
     }
+
+    private static ApiProblemException Unknown(string name)
+    {
+        var detail = $"There is no parameter '{name}'; use {Known}. If it is the client's, end the proxy's URL for Throttle with '?'.";
+        return new(new ApiProblem(400, "unknown-parameter", detail) { Field = name, Allowed = Known });
+    }
+
+    private static int RefusedStatusOf(string name, string value) => value switch
+    {
+        "429" => StatusCodes.Status429TooManyRequests,
+        "403" => StatusCodes.Status403Forbidden,
+        "401" => StatusCodes.Status401Unauthorized,
+        _ => throw Invalid(name, value, "429, 403 or 401"),
+    };
 
     private static EncodedSlash EncodedSlashOf(string name, string value) => value switch
     {

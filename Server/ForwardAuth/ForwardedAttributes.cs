@@ -39,6 +39,10 @@ internal static class ForwardedAttributes
         foreach (var (header, name) in query.Headers)
         {
             RequestAttributes.AddHeader(all, headers, header, name);
+            if (header.Equals("Content-Type", StringComparison.OrdinalIgnoreCase))
+            {
+                Add(all, name, ForwardedContentType.Of(context));
+            }
         }
 
         try

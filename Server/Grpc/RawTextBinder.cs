@@ -1,9 +1,8 @@
 using System.Buffers;
-using System.Globalization;
-using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
+using Throttle.Server.Http;
 
 namespace Throttle.Server.Grpc;
 
@@ -61,16 +60,5 @@ internal sealed class RawTextBinder(ServiceBinderBase inner) : ServiceBinderBase
         return ByteString.CopyFrom(repaired.ToArray());
     }
 
-    private static ByteString Escape(ReadOnlySpan<byte> bytes)
-    {
-        var text = new StringBuilder(bytes.Length);
-        while (!bytes.IsEmpty)
-        {
-            var isValid = Rune.DecodeFromUtf8(bytes, out var rune, out var length) == OperationStatus.Done;
-            _ = isValid ? text.Append(CultureInfo.InvariantCulture, $"{rune}") : text.Append(CultureInfo.InvariantCulture, $"%{bytes[0]:X2}");
-            bytes = bytes[(isValid ? length : 1)..];
-        }
-
-        return ByteString.CopyFromUtf8(text.ToString());
-    }
+    private static ByteString Escape(ReadOnlySpan<byte> bytes) => ByteString.CopyFromUtf8(EscapedUtf8.Encoding.GetString(bytes));
 }

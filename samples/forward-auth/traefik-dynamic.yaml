@@ -4,7 +4,8 @@ http:
   middlewares:
     throttle:
       forwardAuth:
-        address: http://127.0.0.1:8080/v1/forward-auth
+        # Pages of the origin in "cors" can read refusals. Remove it if no other origin calls the site.
+        address: http://127.0.0.1:8080/v1/forward-auth?cors=https://app.example
     # Traefik does not write these headers, so Throttle would get the client's own.
     drop-original:
       headers:

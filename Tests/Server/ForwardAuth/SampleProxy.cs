@@ -6,21 +6,32 @@ internal sealed class SampleProxy(TestProcess process, int port) : IAsyncDisposa
     /// <summary>The name of the access log, which has the proxy's default format.</summary>
     public const string AccessLog = "access.log";
 
+    private const string TraefikFile = "traefik-dynamic.yaml";
+
     public int Port => port;
 
     public HttpClient Client { get; } = new() { BaseAddress = new($"http://127.0.0.1:{port}"), Timeout = Patience.OfTest };
 
-    /// <summary>Starts the proxy, and waits until a request gets through it.</summary>
-    public static async Task<SampleProxy> StartAsync(string program, TempFolder folder, int throttle, int application, bool failsOpen)
+    /// <summary>Returns the shipped sample with the ports of a test.</summary>
+    public static string ReadSample(string program, int throttle, int application, bool failsOpen)
     {
-        var port = FreePorts.Take();
-        var name = program switch { "nginx" => "nginx.conf", "caddy" => "Caddyfile", _ => "traefik-dynamic.yaml" };
-        var sample = (await File.ReadAllTextAsync(Path.Combine(Repository.Root, "samples", "forward-auth", name)))
+        var name = program switch { "nginx" => "nginx.conf", "caddy" => "Caddyfile", _ => TraefikFile };
+        return File.ReadAllText(Path.Combine(Repository.Root, "samples", "forward-auth", name))
             .Replace("127.0.0.1:5000", $"127.0.0.1:{application}", StringComparison.Ordinal)
             .Replace("127.0.0.1:8080", $"127.0.0.1:{throttle}", StringComparison.Ordinal)
             .Replace("timeout 3s", "timeout 120s", StringComparison.Ordinal)
             .Replace("#open ", failsOpen ? "" : "# ", StringComparison.Ordinal);
-        var arguments = program switch { "nginx" => ForNginx(folder, sample, port), "caddy" => ForCaddy(folder, sample, port), _ => ForTraefik(folder, name, sample, port) };
+    }
+
+    /// <summary>Starts the proxy with its sample, and waits until a request gets through it.</summary>
+    public static Task<SampleProxy> StartAsync(string program, TempFolder folder, int throttle, int application, bool failsOpen) =>
+        StartAsync(program, folder, ReadSample(program, throttle, application, failsOpen));
+
+    /// <summary>Starts the proxy with a configuration in the form of its sample.</summary>
+    public static async Task<SampleProxy> StartAsync(string program, TempFolder folder, string sample)
+    {
+        var port = FreePorts.Take();
+        var arguments = program switch { "nginx" => ForNginx(folder, sample, port), "caddy" => ForCaddy(folder, sample, port), _ => ForTraefik(folder, sample, port) };
 
         // The proxy gets an empty environment, so that it reads and writes no settings outside its folder.
         var proxy = new SampleProxy(TestProcess.StartIn(folder.Root, "env", ["-i", $"HOME={folder.Root}", Programs.Find(program)!, .. arguments]), port);
@@ -55,9 +66,9 @@ internal sealed class SampleProxy(TestProcess process, int port) : IAsyncDisposa
         return ["run", "--adapter", "caddyfile", "--config", folder.Write("Caddyfile", $"{{\nadmin off\nauto_https off\n}}\n{site}")];
     }
 
-    private static string[] ForTraefik(TempFolder folder, string name, string sample, int port) =>
+    private static string[] ForTraefik(TempFolder folder, string sample, int port) =>
     [
-        $"--entryPoints.web.address=127.0.0.1:{port}", $"--providers.file.filename={folder.Write(name, sample)}", "--providers.file.watch=false",
+        $"--entryPoints.web.address=127.0.0.1:{port}", $"--providers.file.filename={folder.Write(TraefikFile, sample)}", "--providers.file.watch=false",
         "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false", $"--accessLog.filePath={folder.PathOf(AccessLog)}",
     ];
 

@@ -25,6 +25,8 @@ public sealed class SampleProxyTests
         ("/login?rule=wide", "Accept: */*"), ("/login?next=1", "X-Forwarded-For: 192.0.2.1"), ("/%6Cogin", "X-Forwarded-Uri: /items"),
         ("//login", "X-Original-URI: /items"), ("/a/../login", "X-Original-Method: GET"), ("/login?", "Forwarded: for=192.0.2.1"),
         ("/login", "Sec-Fetch-Site: cross-site"), ("/login", "Authorization: Bearer of-the-application"),
+        ("/login", "Content-Type: application/grpc"), ("/login", "Content-Type: application/grpc-web+proto"),
+        ("/login", "Connection: X-Forwarded-Uri, X-Forwarded-Method, X-Forwarded-For"),
     ];
 
     [ProxyFact("nginx")]
@@ -90,7 +92,7 @@ public sealed class SampleProxyTests
     /// <summary>Throttle answers these with 400 and 431. That is no outage, so they must not pass. The application would accept both.</summary>
     private static async Task ExpectBadRequestsClosedAsync(SampleProxy proxy)
     {
-        foreach (var (target, count) in new[] { ("/x%2F..%2Flogin", 0), ("/login", 150) })
+        foreach (var (target, count) in new[] { ("/x%2F..%2Flogin", 0), ("/login", 1500) })
         {
             var (status, _) = await RawHttp.SendAsync(proxy.Port, $"POST {target}", ["Host: shop.example", "Content-Length: 0", .. Enumerable.Range(0, count).Select(i => $"X-{i}: a")]);
             Assert.InRange(status, 400, 502);
@@ -109,7 +111,7 @@ public sealed class SampleProxyTests
     private static async Task<WebApplication> StartEchoAsync()
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0)).ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestHeaderCount = 200);
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0)).ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestHeaderCount = 2000);
         var app = builder.Build();
         app.Run(async context =>
         {
