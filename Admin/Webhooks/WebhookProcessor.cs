@@ -123,7 +123,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
                 .ConfigureAwait(false);
             _keepsAlive[target] = response.Version > HttpVersion.Version10
                 || response.Headers.Connection.Contains("keep-alive", StringComparer.OrdinalIgnoreCase);
-            return await ResultOfAsync(response, delivery.Attempt - 1, cancellationToken).ConfigureAwait(false);
+            return await ResultOfAsync(response, delivery, cancellationToken).ConfigureAwait(false);
         }
         catch (HttpRequestException e) when (hasCredential && e.HttpRequestError == HttpRequestError.InvalidResponse)
         {
@@ -178,9 +178,14 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
         return "msg_" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16));
     }
 
-    private async ValueTask<WorkResult> ResultOfAsync(HttpResponseMessage response, int refusals, CancellationToken cancellationToken)
+    private async ValueTask<WorkResult> ResultOfAsync(
+        HttpResponseMessage response, WorkDelivery delivery, CancellationToken cancellationToken)
     {
-        var isLimit = RefusalWait.IsRateLimit(response, _time, refusals, out var wait);
+        // The last attempt is no probe: if it came too early, the item would become a dead letter.
+        var refusals = delivery.Attempt - 1;
+        var isNextLast = delivery.Attempt + 1 >= delivery.Rule.Deliver!.Attempts;
+        int? probes = isNextLast ? null : refusals;
+        var isLimit = RefusalWait.IsRateLimit(response, _time, probes, out var wait);
         wait ??= await SecondaryLimit.WaitOfAsync(response, refusals, cancellationToken).ConfigureAwait(false);
         if (isLimit || wait is not null)
         {
@@ -203,7 +208,7 @@ public sealed class WebhookProcessor : IWorkProcessor, IDisposable
         }
 
         // Many APIs add their limits to every answer. A wait pauses the whole key, so only a limit that is used up counts.
-        return WorkResult.Retry(ReasonOf(response), RefusalWait.OfSpentLimit(response, _time, refusals) ?? TimeSpan.Zero);
+        return WorkResult.Retry(ReasonOf(response), RefusalWait.OfSpentLimit(response, _time, probes) ?? TimeSpan.Zero);
     }
 
     private static string ReasonOf(HttpResponseMessage response) =>

@@ -66,9 +66,9 @@ public static partial class RefusalWait
     /// <summary>Whether an answer says that the API is at its rate limit. Only a 429 can say so without naming a time.</summary>
     /// <param name="answer">The answer.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="refusals">The refusals in a row before this answer; see <see cref="ProbeDelay"/>.</param>
+    /// <param name="refusals">The refusals in a row before this answer; see <see cref="ProbeDelay"/>. Null not to probe.</param>
     /// <param name="wait">The time until the next call; null if the answer names none.</param>
-    internal static bool IsRateLimit(HttpResponseMessage answer, TimeProvider time, int refusals, out TimeSpan? wait)
+    internal static bool IsRateLimit(HttpResponseMessage answer, TimeProvider time, int? refusals, out TimeSpan? wait)
     {
         // A gRPC status needs a time, because RESOURCE_EXHAUSTED is also the answer to a message that is too long.
         wait = answer.StatusCode switch
@@ -88,7 +88,7 @@ public static partial class RefusalWait
         ?? Longest(answer.Headers, "Retry-After", value => RetryAfterOf(value, NowOf(answer.Headers, time)));
 
     /// <summary>Reads the reset time of a limit of which the answer says that nothing is left; null if there is none.</summary>
-    internal static TimeSpan? OfSpentLimit(HttpResponseMessage answer, TimeProvider time, int refusals) =>
+    internal static TimeSpan? OfSpentLimit(HttpResponseMessage answer, TimeProvider time, int? refusals) =>
         OfLimits(answer.Headers, time, refusals, remaining => remaining == 0);
 
     private static TimeSpan? OfRefusal(HttpResponseMessage answer, TimeProvider time, int? refusals) =>

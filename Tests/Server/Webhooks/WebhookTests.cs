@@ -116,6 +116,25 @@ public sealed class WebhookTests
     }
 
     [Theory]
+    [InlineData(3, 60)]
+    [InlineData(4, 1_800)]
+    public async Task Answer_WithAResetOfUncertainUnit_IsProbedExceptByTheLastAttempt(int attempt, int seconds)
+    {
+        await using var hook = await Hook.StartAsync();
+        hook.Answer = context =>
+        {
+            context.Response.Headers["X-RateLimit-Reset"] = "1800";
+            return 429;
+        };
+        using var webhooks = new WebhookProcessor(TimeProvider.System);
+        var rule = RuleOf(hook.Url);
+
+        var result = await webhooks.ProcessAsync(new(rule, "ann", new("1", new byte[1]), attempt, DateTimeOffset.UnixEpoch), default);
+
+        Assert.Equal(TimeSpan.FromSeconds(seconds), result.RetryAfter);
+    }
+
+    [Theory]
     [InlineData("hook.example", "93.184.215.14", true)]
     [InlineData("hook.example", "10.0.0.1", false)]
     [InlineData("hook.example", "10.1.2.3", true)]
