@@ -1,6 +1,5 @@
 using Throttle.Core.Budgets;
 using Throttle.Core.Limiters;
-using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 
 namespace Throttle.Grains;

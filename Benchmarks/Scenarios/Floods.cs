@@ -72,7 +72,7 @@ internal sealed class Floods(SmallServer server, Func<long, string> commandOf)
         var refused = 0;
         for (; !flooding.IsCompleted; checks++)
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System);
+            await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, CancellationToken.None);
             unready += await server.IsReadyAsync() ? 0 : 1;
             refused += await AskAsync(others, $"THROTTLE.HOLD prepaid other-{checks} ID job") == Outcome.Allowed ? 0 : 1;
         }

@@ -52,7 +52,9 @@ internal sealed class DirectCalls(BucketOwner owner) : OwnedBucket
     public void Allow(object? terms, long until, long remaining)
     {
         _terms = terms;
-        _bucket = owner.Durable.Bucket;
+
+        // An owner that has ended must not keep the memory of its bucket.
+        _bucket = terms is null ? null : owner.Durable.Bucket;
         _storage = owner.Durable.Storage;
         _isPresumed = owner.Durable.PresumedAt > 0;
         _hasArray = _bucket?.HasArray ?? false;

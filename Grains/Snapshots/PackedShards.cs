@@ -12,14 +12,16 @@ namespace Throttle.Grains.Snapshots;
 /// <remarks>
 /// A block is its length and a zlib stream, with the number, the length and the serialized <see cref="ShardPage"/> of each shard.
 /// </remarks>
-/// <param name="Bytes">The blocks.</param>
+/// <param name="Blocks">The blocks. Joining them would need their memory twice.</param>
 /// <param name="RulesVersion">The latest version of the rules that a bucket has followed.</param>
-internal sealed record PackedShards(ReadOnlyMemory<byte> Bytes, long RulesVersion)
+internal sealed record PackedShards(byte[][] Blocks, long RulesVersion)
 {
     private const int End = -1;
     private const int ShardsInBlock = 64;
     private const int BucketsForThread = 10_000;
     private const int BytesForThread = 300_000;
+
+    public int Length => Blocks.Sum(block => block.Length);
 
     /// <summary>Closes and empties all shards of a silo.</summary>
     public static async Task<PackedShards> PackAsync(OwnedBuckets owned, Serializer serializer, CancellationToken cancellationToken)
@@ -31,7 +33,8 @@ internal sealed record PackedShards(ReadOnlyMemory<byte> Bytes, long RulesVersio
         var blocks = new PackedShards[groups.Length];
         var threads = UseThreads(owned.Count / BucketsForThread, cancellationToken);
         await Parallel.ForAsync(0, groups.Length, threads, PackGroupAsync).ConfigureAwait(false);
-        return Join(blocks);
+        var rulesVersion = blocks.Select(block => block.RulesVersion).DefaultIfEmpty().Max();
+        return new([.. blocks.SelectMany(block => block.Blocks)], rulesVersion);
 
         async ValueTask PackGroupAsync(int index, CancellationToken token) =>
             blocks[index] = await PackBlockAsync(groups[index], keys, owned.Clock, serializer, token).ConfigureAwait(false);
@@ -58,6 +61,23 @@ internal sealed record PackedShards(ReadOnlyMemory<byte> Bytes, long RulesVersio
 
             return ValueTask.CompletedTask;
         });
+    }
+
+    /// <summary>Copies a part of the blocks, as if they were joined.</summary>
+    public byte[] Slice(int start, int mostBytes)
+    {
+        var slice = new byte[Math.Min(mostBytes, Length - start)];
+        var free = slice.AsSpan();
+        foreach (var block in Blocks)
+        {
+            var skipped = Math.Min(start, block.Length);
+            var copied = Math.Min(block.Length - skipped, free.Length);
+            block.AsSpan(skipped, copied).CopyTo(free);
+            start -= skipped;
+            free = free[copied..];
+        }
+
+        return slice;
     }
 
     private static ParallelOptions UseThreads(long wanted, CancellationToken cancellationToken) => new()
@@ -89,23 +109,10 @@ internal sealed record PackedShards(ReadOnlyMemory<byte> Bytes, long RulesVersio
             writer.Write(End);
         }
 
-        var bytes = packed.GetBuffer().AsMemory(0, (int)packed.Length);
-        BinaryPrimitives.WriteInt32LittleEndian(bytes.Span, bytes.Length - sizeof(int));
-        return new(bytes, rulesVersion);
-    }
-
-    private static PackedShards Join(PackedShards[] blocks)
-    {
-        var bytes = new byte[blocks.Sum(block => block.Bytes.Length)];
-        using var stream = new MemoryStream(bytes);
-        var rulesVersion = 0L;
-        foreach (var block in blocks)
-        {
-            stream.Write(block.Bytes.Span);
-            rulesVersion = Math.Max(rulesVersion, block.RulesVersion);
-        }
-
-        return new(bytes, rulesVersion);
+        // Up to half of the stream's own buffer is unused, and a full silo has no memory to spare.
+        var bytes = packed.ToArray();
+        BinaryPrimitives.WriteInt32LittleEndian(bytes, bytes.Length - sizeof(int));
+        return new([bytes], rulesVersion);
     }
 
     private static IEnumerable<MemoryStream> Split(byte[] bytes)

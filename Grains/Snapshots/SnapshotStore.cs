@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Throttle.Core.Budgets;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Snapshots;
@@ -17,8 +18,10 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
 
     // Even in Base64, a page fits the 400 kB of an item in DynamoDB.
     private const int PageBytes = 240_000;
-    private const int PagesAtOnce = 16;
     private const long QueueTicks = 2 * TimeSpan.TicksPerMinute;
+
+    // A page is copied several times on its way to the store.
+    private static readonly int PagesAtOnce = Math.Max(1, MemoryBudget.FitCache(16, bytesEach: 4 * PageBytes));
 
     private readonly PatientStorage _storage = new(silo);
 
@@ -48,19 +51,18 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
     /// <exception cref="IOException">Other silos have counted this one as lost, and have gone on.</exception>
     public async Task<SnapshotEntry> WriteAsync(PackedShards packed, bool hasQueues, CancellationToken cancellationToken)
     {
-        var bytes = packed.Bytes;
-        var pages = (bytes.Length + PageBytes - 1) / PageBytes;
-        var entry = new SnapshotEntry(Self, HashOf(bytes.Span), pages, silo.Clock.Now, packed.RulesVersion) { HasQueues = hasQueues };
+        var pages = (packed.Length + PageBytes - 1) / PageBytes;
+        var entry = new SnapshotEntry(Self, HashOf(packed.Blocks), pages, silo.Clock.Now, packed.RulesVersion) { HasQueues = hasQueues };
         var record = await ChangeAsync(stored => Announce(stored, entry), cancellationToken).ConfigureAwait(false);
         entry = Array.Find(record.Entries, entry.IsSameAs) ?? throw TooLate();
-        LogWriting(log, bytes.Length);
+        LogWriting(log, packed.Length);
         await ForEachPageAsync(entry, WritePageAsync).ConfigureAwait(false);
         return entry;
 
         Task<SnapshotPageRecord?> WritePageAsync(int number)
         {
-            var rest = bytes[((number - entry.FirstPage) * PageBytes)..];
-            var page = new SnapshotPageRecord { Hash = entry.Hash, Bytes = rest[..Math.Min(rest.Length, PageBytes)].ToArray() };
+            var bytes = packed.Slice((number - entry.FirstPage) * PageBytes, PageBytes);
+            var page = new SnapshotPageRecord { Hash = entry.Hash, Bytes = bytes };
             return _storage.ChangeAsync<SnapshotPageRecord>(NameOfPage(number), _ => page, cancellationToken);
         }
     }
@@ -90,7 +92,7 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
         {
             var pages = await ForEachPageAsync(entry, ReadPageAsync).ConfigureAwait(false);
             var bytes = Join(pages);
-            if (HashOf(bytes) == entry.Hash)
+            if (HashOf([bytes]) == entry.Hash)
             {
                 whole.Add((entry, bytes));
             }
@@ -151,7 +153,12 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
 
     private static IOException TooLate() => new("Other silos have gone on without this one.");
 
-    private static string HashOf(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));
+    private static string HashOf(byte[][] parts)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        Array.ForEach(parts, hash.AppendData);
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
 
     private static byte[] Join(List<SnapshotPageRecord?> pages)
     {
