@@ -49,6 +49,13 @@ internal static partial class DeadPatterns
 
         var cause = !seesWritten && WithoutEscapes(translated[0]).Contains('?') ? "a path has no query, so " : "";
         var addition = method is null ? "" : $", and method: {method}";
+        if (pattern.Contains("/.*", StringComparison.Ordinal))
+        {
+            // A block of hidden files must not turn into a block of the whole site.
+            var literal = pattern.Replace("/.*", @"/\.*", StringComparison.Ordinal);
+            return $"it means names that start with a dot, as does '{literal}'; for all names, {Write(right)}{addition}";
+        }
+
         return cause + Write(right) + addition;
     }
 

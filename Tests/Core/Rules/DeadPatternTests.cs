@@ -65,6 +65,11 @@ public sealed class DeadPatternTests
         Assert.All(right.Split('\'').Where((_, i) => i % 2 == 1), advised => Assert.Empty(WarningsOf(new(attribute, advised))));
     }
 
+    [Fact]
+    public void Of_DotAndStar_NamesBothReadings() =>
+        Assert.EndsWith(
+            @"as does '/\.*'; for all names, write '/**'.", Assert.Single(WarningsOf(new("path", "/.*"))), StringComparison.Ordinal);
+
     [Theory]
     [InlineData("path", @"/ * ** /** *.js */a/* **/a /a/**/b /A/ /a/{id}.json")]
     [InlineData("path", @"/.env /.well-known/** /**/.* /\.* /a.* /a%2Fb /100% /c++ /~ada")]
