@@ -23,7 +23,9 @@ internal sealed class MemoryShare(BucketMemory all)
     // The contents, if each bucket counts as a small one at most.
     private long _smallContents;
 
-    public bool HasRoomForKey => !all.CountsKeys || HasRoom(Volatile.Read(ref _keys), KeyFactor);
+    /// <summary>Whether a new key fits. Keys that each bring an id must leave room for the ids of known ones.</summary>
+    public bool HasRoomForKey =>
+        !all.CountsKeys || HasRoom(Math.Max(Volatile.Read(ref _keys), Volatile.Read(ref _smallContents)), KeyFactor);
 
     /// <summary>Whether a stored bucket with large contents may be read.</summary>
     public bool HasRoomToLoad => HasRoom(Contents, KeyFactor);

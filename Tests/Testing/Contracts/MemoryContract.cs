@@ -64,11 +64,13 @@ public abstract class MemoryContract
         Assert.Equal((null, 99_999), (newcomer.Error, newcomer.Remaining));
     }
 
-    [Fact]
-    public async Task Acquire_KeysHaveFilledTheirRoom_KnownKeysStillGetIds()
+    [Theory]
+    [InlineData("keys")]
+    [InlineData("keys with ids")]
+    public async Task Acquire_KeysHaveFilledTheirRoom_KnownKeysStillGetIds(string kind)
     {
         await using var engine = await StartWithAsync(Hourly);
-        await FloodAsync("keys");
+        await FloodAsync(kind);
 
         var decision = await Limiter.AcquireAsync(new([("user", "0")]) { Id = new("order") });
 
@@ -151,6 +153,7 @@ public abstract class MemoryContract
         return kind switch
         {
             "keys" => await Limiter.AcquireAsync([("user", $"{call}")]),
+            "keys with ids" => await Limiter.AcquireAsync(new([("user", $"{call}")]) { Id = new("first") }),
             "long keys" => await Limiter.AcquireAsync([("user", $"{call:D900}")]),
             "ids" or "holds" => await Limiter.AcquireAsync(new(client) { Id = new($"{call}") { IsHold = kind == "holds" } }),
             "reservations" => await Limiter.ReserveAsync(new(client) { MaxWait = TimeSpan.FromHours(1) }),
