@@ -19,7 +19,12 @@ public static class TrafficReplay
     /// <param name="cancellationToken">Stops between two lines.</param>
     /// <exception cref="IOException">The output cannot be written.</exception>
     public static Task<ReplayTotals> RunAsync(
-        RuleSet rules, ReplayLines lines, Stream? output = null, ReplayPace? pace = null, Action<long>? progress = null, CancellationToken cancellationToken = default) =>
+        RuleSet rules,
+        ReplayLines lines,
+        Stream? output = null,
+        ReplayPace? pace = null,
+        Action<long>? progress = null,
+        CancellationToken cancellationToken = default) =>
         RunWithinAsync(memoryBytes: null, rules, lines, output, pace, progress, cancellationToken);
 
     /// <summary>The same in a server, which needs its memory for its own buckets; with null bytes, memory does not bound them.</summary>

@@ -111,7 +111,8 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
         Task<ReplayTotals> RunAsync(RuleSet set, ReplayLines lines, double done)
         {
             Action<long> progress = count => Tell(done + (0.4 * count / lines.Sorted.Count));
-            return TrafficReplay.RunWithinAsync(MemoryBudget.ForTable, set, lines, progress: progress, cancellationToken: cancellationToken);
+            return TrafficReplay.RunWithinAsync(
+                MemoryBudget.ForTable, set, lines, progress: progress, cancellationToken: cancellationToken);
         }
     }
 }

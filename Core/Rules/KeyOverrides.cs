@@ -110,7 +110,8 @@ public sealed class KeyOverrides
         if (_count >= Fitting)
         {
             var reason = Fitting < MaxCount ? "fit into the memory" : "are allowed";
-            throw new InvalidRulesException([new("", $"There are {_count} overrides, and no more {reason}; remove some, or use a pattern.")]);
+            var message = $"There are {_count} overrides, and no more {reason}; remove some, or use a pattern.";
+            throw new InvalidRulesException([new("", message)]);
         }
     }
 

@@ -22,7 +22,7 @@ internal static class MetricsServices
     /// <summary>The most series of any other metric. There are over a hundred, and each reserves its series at the start.</summary>
     private static readonly int MaxSeries = MemoryBudget.FitCache(2_000, bytesEach: 11_000);
 
-    /// <summary>A server reserves up to 45 MB for its series. Throttle's own tests start thousands of servers, so they set a lower limit.</summary>
+    /// <summary>A server reserves up to 45 MB for its series. Tests start thousands of servers, so they set a lower limit.</summary>
     /// <remarks>It leaves Envoy's metrics alone, because a test counts their series.</remarks>
     private static readonly int? MostSeriesInTests = AppContext.GetData("Throttle.Tests.MostSeries") as int?;
 

@@ -109,7 +109,7 @@ internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
         return Task.CompletedTask;
     }
 
-    /// <summary>Returns the size of the body. If the client does not tell it, <see cref="CountBodyAsync"/> counts it.</summary>
+    /// <summary>Returns the size of the body if the client tells it; see <see cref="CountBodyAsync"/>.</summary>
     private static long BodyBytesOf(HttpContext context) =>
         context.Request.ContentLength is { } length ? Math.Min(length, ApiLimits.MaxRulesBodyBytes)
             : GrpcAnswer.IsCall(context.Request.ContentType) ? MessageBytes
