@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Throttle.Core.Budgets;
 
 namespace Throttle.Core.Limiters;
 
@@ -17,8 +16,7 @@ internal readonly record struct BillingCycle(int Day, TimeZoneInfo? Zone)
     private static readonly ConcurrentDictionary<(int Day, string Zone), CalendarGrid> Grids = new();
 
     // Buckets share a limiter by the identity of its spec.
-    private static readonly RecentCache<(FixedWindowSpec Spec, int Day, string? Zone), FixedWindowSpec> Specs =
-        new(MemoryBudget.FitCache(20_000, bytesEach: 600));
+    private static readonly RecentCache<(FixedWindowSpec Spec, int Day, string? Zone), FixedWindowSpec> Specs = new(20_000);
 
     /// <summary>Returns the time zone with exactly this IANA name; null if this machine knows none.</summary>
     public static TimeZoneInfo? FindZone(string name)

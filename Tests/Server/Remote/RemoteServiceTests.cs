@@ -37,7 +37,7 @@ public sealed class RemoteServiceTests
 
         Assert.False(refused.Allowed);
         Assert.Equal(
-            """{ "rule": "per-user", "key": "1", "limit": "2", "retryAfter": "0.100s", "resetAfter": "0.200s" }""", $"{refused.Rule}");
+            """{ "rule": "per-user", "key": "1", "limit": "2", "retryAfter": "0.100s", "resetAfter": "0.200s", "retryHint": "0.100s" }""", $"{refused.Rule}");
         Assert.Equal(new Timestamp { Seconds = TestNode.Start.ToUnixTimeSeconds() }, refused.At);
     }
 
