@@ -1,5 +1,4 @@
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Inline;
 
 namespace Throttle.Core.Buckets;
 
@@ -19,7 +18,6 @@ internal readonly record struct Demand(long Permits = 0, long MaxWaitTicks = 0, 
         where TState : struct => Op switch
         {
             null => GrantNeedsRoom(bucket, Permits, MaxWaitTicks),
-            InlineOp { Action: InlineAction.Take or InlineAction.Drain } inline => GrantNeedsRoom(bucket, inline.Permits, 0),
             AcquireOnceOp once => bucket.WouldRemember(once),
             RefundOp refund => refund.Id != default && bucket.FindReceipt(refund.Id) is null,
             CreditOp credit => bucket.FindReceipt(CreditOp.ReceiptIdOf(credit.Id)) is null,

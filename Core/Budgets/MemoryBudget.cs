@@ -1,11 +1,8 @@
-using System.Runtime.CompilerServices;
-
 namespace Throttle.Core.Budgets;
 
 /// <summary>Divides the memory of the process among everything that callers can make grow; docs/sizing.md has the list.</summary>
 internal static class MemoryBudget
 {
-    private const int ArrayHeader = 24;
     private const int UsualKeyLength = 128;
 
     // The runtime, Orleans and the web server need this much before the first request.
@@ -40,7 +37,4 @@ internal static class MemoryBudget
 
     /// <summary>Returns the number of usual entries that one with this key counts as.</summary>
     public static int PlacesOf(string key) => 1 + (key.Length / UsualKeyLength);
-
-    /// <summary>Returns the size of an array on the heap; 0 for null.</summary>
-    public static long BytesOf<T>(T[]? array) => array is null ? 0 : ArrayHeader + (array.LongLength * Unsafe.SizeOf<T>());
 }

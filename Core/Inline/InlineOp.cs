@@ -12,6 +12,8 @@ public sealed record InlineOp(InlineAction Action, long Permits) : IBucketOp<Lim
 {
     public bool IsRepeatable => Action == InlineAction.Look;
 
+    internal Demand Demand => new(Action is InlineAction.Take or InlineAction.Drain ? Permits : 0);
+
     public LimiterDecision Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct
     {

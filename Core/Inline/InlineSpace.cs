@@ -69,7 +69,7 @@ internal sealed class InlineSpace(string name, TableContext context, CheckedLimi
     private Failure? Run(Bucket bucket, in InlineCall call, long now, out LimiterDecision decision)
     {
         var op = new InlineOp(call.Action, call.Permits);
-        if (!Context.Memory.MayGrow(bucket.ContentBytes) && bucket.NeedsRoom(new(Op: op), now))
+        if (!Context.Memory.MayGrow(bucket.ContentBytes) && bucket.NeedsRoom(op.Demand, now))
         {
             decision = default;
             return Context.Refuse();

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Throttle.Core.Budgets;
 
 namespace Throttle.Core.Limiters;
 
@@ -15,7 +14,7 @@ internal struct Ring<T>
     /// <summary>Whether another item needs a larger array.</summary>
     public readonly bool IsFull => Count == (_items?.Length ?? 0);
 
-    public readonly long Bytes => MemoryBudget.BytesOf(_items);
+    public readonly long Bytes => ArrayBytes.Of(_items);
 
     public readonly ref T this[int index]
     {

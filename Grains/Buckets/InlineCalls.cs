@@ -116,7 +116,7 @@ internal static class InlineCalls
             Follow(owner, RuleOf(owner, call.Limit)!, now);
         }
 
-        if (transaction.CheckRoom(new(Op: call.Op)) is { } noRoom)
+        if (transaction.CheckRoom(call.Op.Demand) is { } noRoom)
         {
             return (noRoom, false);
         }

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Throttle.Core.Budgets;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Limiters;
@@ -56,7 +55,7 @@ internal sealed class Credits : ILimiter<CreditsState>, IShiftingLimiter<Credits
     public CreditsState Earlier(in CreditsState state, long ticks) => state with { Last = Math.Max(0, state.Last - ticks) };
 
     /// <inheritdoc/>
-    public long ArrayBytesOf(in CreditsState state) => MemoryBudget.BytesOf(state.Ids);
+    public long ArrayBytesOf(in CreditsState state) => ArrayBytes.Of(state.Ids);
 
     public CreditsState Create(long now) => new() { Balance = _initial, Funded = _initial, Last = now };
 

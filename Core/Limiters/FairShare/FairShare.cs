@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using System.Security.Cryptography;
 using System.Text;
-using Throttle.Core.Budgets;
 
 namespace Throttle.Core.Limiters;
 
@@ -58,7 +57,7 @@ internal sealed partial class FairShare : ILimiter<FairShareState>, ILevelLimite
     public long Limit => _rate.Capacity;
 
     /// <inheritdoc/>
-    public long ArrayBytesOf(in FairShareState state) => MemoryBudget.BytesOf(state.Members);
+    public long ArrayBytesOf(in FairShareState state) => ArrayBytes.Of(state.Members);
 
     public bool WouldGrow(in FairShareState state, long now)
     {

@@ -1,4 +1,3 @@
-using Throttle.Core.Budgets;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Limiters;
@@ -114,7 +113,7 @@ internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>, ILevel
     }
 
     /// <inheritdoc/>
-    public long ArrayBytesOf(in MultiTokenBucketState state) => MemoryBudget.BytesOf(state.Levels);
+    public long ArrayBytesOf(in MultiTokenBucketState state) => ArrayBytes.Of(state.Levels);
 
     public MultiTokenBucketState Copy(in MultiTokenBucketState state) =>
         new() { Last = state.Last, Levels = (Int128[])state.Levels.Clone() };
