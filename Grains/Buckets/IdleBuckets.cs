@@ -17,13 +17,13 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
     // The next owner to check comes first.
     private readonly LinkedList<BucketOwner> _owners = [];
 
+    private readonly Lazy<RecentKeys> _recent = new(() => new(Math.Max(1_000, 8 * silo.Options.FewActivations), silo.Options.IdleTime));
+
     /// <summary>Whether nearly as many are activated as may stay while they are idle.</summary>
     public bool IsCrowded => Excess >= -silo.Options.FewActivations / 10;
 
     /// <summary>Whether there are so many activations that even spent quotas must leave.</summary>
     public bool IsOvercrowded => Excess > silo.Options.FewActivations;
-
-    private RecentKeys Recent => field ??= new(Math.Max(1_000, 8 * silo.Options.FewActivations), silo.Options.IdleTime);
 
     /// <summary>The number of activations beyond those that may stay while they are idle.</summary>
     private int Excess => _owners.Count - silo.Options.FewActivations;
@@ -35,7 +35,7 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
     });
 
     /// <summary>Notes the first call to an owner, and returns whether its key has had no other owner lately.</summary>
-    public bool IsRare(GrainId grain) => !Recent.IsRepeated(grain.GetUniformHashCode(), silo.Clock.Now);
+    public bool IsRare(GrainId grain) => !_recent.Value.IsRepeated(grain.GetUniformHashCode(), silo.Clock.Now);
 
     /// <summary>Whether a new activation should end after its first call. It then dies young, which costs the collector far less.</summary>
     /// <param name="grain">The key's grain.</param>
