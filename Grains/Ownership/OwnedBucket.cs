@@ -12,7 +12,8 @@ internal abstract class OwnedBucket
     public const long CollectionAge = 2 * TimeSpan.TicksPerMinute;
 
     /// <summary>The bytes of the <see cref="BucketRoom"/> that the bucket has; 0 before it is loaded and once it leaves. Lock this object to set it.</summary>
-    public int Room { get; set; }
+    /// <remarks>With a wider type, each row would take 8 bytes more.</remarks>
+    public ushort Room { get; set; }
 
     /// <summary>The <see cref="ContentBytes"/> that its <see cref="RoomShare"/> has counted.</summary>
     public int CountedContent { get; set; }

@@ -44,7 +44,7 @@ internal sealed class RoomShare(string name, BucketBudget budget, MemoryShare me
                 return false;
             }
 
-            Set(bucket, bytes);
+            Set(bucket, ushort.CreateSaturating(bytes));
             return true;
         }
     }
@@ -76,7 +76,7 @@ internal sealed class RoomShare(string name, BucketBudget budget, MemoryShare me
 
     public void Refuse() => Interlocked.Increment(ref _refused);
 
-    private void Set(OwnedBucket bucket, int bytes)
+    private void Set(OwnedBucket bucket, ushort bytes)
     {
         memory.AddKeys(bytes - bucket.Room);
         Interlocked.Add(ref bucket.IsAsleep ? ref _asleep : ref _awake, Math.Sign(bytes) - Math.Sign(bucket.Room));
