@@ -88,7 +88,7 @@ public sealed class BucketGrainOptions
     internal TimeSpan MaxClockDifference { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The memory for queued work, in bytes. Writes copy the work, and the queues of a stopping silo must fit beside it.</summary>
-    internal long MaxQueuedBytes { get; set; } = MemoryBudget.ForQueues;
+    internal long MaxQueuedBytes { get; set; } = MemoryBudget.ForTable;
 
     /// <summary>The interval at which the cluster looks for queues of work whose silo is gone, in case it missed an event.</summary>
     internal TimeSpan WakeInterval { get; set; } = TimeSpan.FromMinutes(5);

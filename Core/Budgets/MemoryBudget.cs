@@ -17,10 +17,7 @@ internal static class MemoryBudget
     /// <summary>The bytes of the <see cref="BucketMemory"/>.</summary>
     public static long ForBuckets => Total / 3 * 2;
 
-    /// <summary>The bytes for queued work.</summary>
-    public static long ForQueues => Total / 8;
-
-    /// <summary>The bytes for each table whose bound makes calls fail, such as connections or overrides.</summary>
+    /// <summary>The bytes for each table whose bound makes calls fail, such as queued work, connections or overrides.</summary>
     public static long ForTable => Total / 8;
 
     /// <summary>The bytes for each table that can forget entries instead.</summary>

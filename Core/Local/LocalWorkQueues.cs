@@ -71,7 +71,7 @@ public sealed partial class LocalWorkQueues : IWorkQueues, IDisposable
     internal Action<string, string>? OnSlow { get; init; }
 
     /// <summary>The bound on the memory of queues with work or dead letters.</summary>
-    internal WorkBudget Budget { get; init; } = new(MemoryBudget.ForQueues);
+    internal WorkBudget Budget { get; init; } = new(MemoryBudget.ForTable);
 
     /// <summary>The number of queues with a timer.</summary>
     internal int TimerCount => _queues.Values.Count(queue => queue.Timer is not null);
