@@ -157,6 +157,7 @@ internal static partial class BucketLoader
     {
         var durable = owner.Durable;
         var record = await durable.OpenStorage().ReadAsync();
+        owner.Contents.Reserve(record);
         var earlier = await durable.OpenStorage().RestoreAsync(record, limit);
 
         using var turn = owner.Enter();
