@@ -28,6 +28,7 @@ public sealed partial class ThrottleEngine : IThrottle
     private readonly DecisionMaker _decisions;
     private readonly Overflows _overflows;
     private readonly ExcessCharges _excess;
+    private readonly PlainFallback _fallback;
     private readonly OverflowRefunds _overflowRefunds;
 
     /// <summary>Creates an engine.</summary>
@@ -57,6 +58,7 @@ public sealed partial class ThrottleEngine : IThrottle
         (_shadows, Pauses) = (new(buckets, _allOrNone, _decisions), new(buckets, clock, _allOrNone));
         _overflows = new(buckets, clock, _matcher, _allOrNone, _shadows, Pauses, _decisions);
         _excess = new(buckets, rules.Overrides, clock, instruments);
+        _fallback = new(_allOrNone);
         _overflowRefunds = new(buckets, _matcher, rules.Overrides, _clock);
         instruments.CountUnmatched(watch);
         instruments.MeasureVersion(rules);
@@ -235,6 +237,10 @@ public sealed partial class ThrottleEngine : IThrottle
         if (all.MaxWaitTicks > 0 && await Pauses.MustAskAgainAsync(all, cancellationToken).ConfigureAwait(false))
         {
             all.Answers[0] = Answer<LimiterDecision>.Stale;
+        }
+        else if (PlainFallback.IsNeeded(all))
+        {
+            await _fallback.CountAsync(all).ConfigureAwait(false);
         }
     }
 

@@ -78,6 +78,56 @@ public abstract class MemoryContract
     }
 
     [Fact]
+    public async Task Acquire_NoRoomForIdsUnderFailOpen_StillGrantsExactlyTheLimit()
+    {
+        await using var engine = await StartAsync([LimitBy.FixedWindow("open", 500, "1m", "user")]);
+        var decisions = new List<Decision>();
+
+        for (var call = 0; call < 600; call++)
+        {
+            decisions.Add(await AskAsync("ids", 10 * call));
+        }
+
+        Assert.Equal(FailureReason.NoRoom, decisions[499].Error?.Reason);
+        Assert.Equal(500, decisions.Count(decision => decision.IsAllowed));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Reserve_NoRoomToWaitUnderFailOpen_IsRefusedAndCostsNoOtherRule(bool hasId)
+    {
+        await using var engine = await StartAsync([Hourly with { Id = "wide", Key = ["site"] }, RuleOf("reservations")]);
+        var waiting = await FloodAsync("reservations", step: 10, error: null) / 10;
+        var request = new ThrottleRequest([("user", "0"), ("site", "a")]) { MaxWait = TimeSpan.FromHours(1) };
+
+        var refused = await Limiter.ReserveAsync(request with { Id = hasId ? new("order") : null });
+
+        Assert.InRange(waiting, 500, 1_000);
+        Assert.Equal((null, false), (refused.Error, refused.IsAllowed));
+        Assert.Equal(99_999, (await Limiter.AcquireAsync([("site", "a")])).Remaining);
+    }
+
+    [Theory]
+    [InlineData("ids")]
+    [InlineData("holds")]
+    public async Task Acquire_NoRoomForTheIdOfAPayment_ChargesNothingThatCannotBeRepeatedOrSettled(string kind)
+    {
+        var limit = kind == "ids" ? new CreditsSpec(100_000, 100_000) : Hourly.Limit;
+        await using var engine = await StartAsync([Hourly with { Limit = limit }]);
+        var remembered = 0;
+
+        for (var call = 0; call < 400; call++)
+        {
+            var decision = await AskAsync(kind, 10 * call);
+            remembered += decision.Error is null ? 1 : 0;
+        }
+
+        Assert.InRange(remembered, 150, 399);
+        Assert.Equal(99_999 - remembered, (await Limiter.AcquireAsync([("user", "0")])).Remaining);
+    }
+
+    [Fact]
     public async Task Acquire_NoRoomForMoreLeases_AReturnedOneCanBeTakenAgain()
     {
         await using var engine = await StartWithAsync(RuleOf("leases"));
@@ -127,7 +177,7 @@ public abstract class MemoryContract
         StartAsync([flooded with { Durability = Durability.Memory, OnError = OnError.Deny }, Balance]);
 
     /// <returns>The number of the first call that has found no room.</returns>
-    private async Task<int> FloodAsync(string kind, int step = 1)
+    private async Task<int> FloodAsync(string kind, int step = 1, FailureReason? error = FailureReason.NoRoom)
     {
         for (var call = 0; call < MostCalls * step; call += step)
         {
@@ -136,7 +186,7 @@ public abstract class MemoryContract
             var decision = await AskAsync(kind, call);
             if (!decision.IsAllowed)
             {
-                Assert.Equal(FailureReason.NoRoom, decision.Error?.Reason);
+                Assert.Equal(error, decision.Error?.Reason);
                 return call;
             }
         }
