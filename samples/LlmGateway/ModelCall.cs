@@ -7,11 +7,10 @@ using System.Text.RegularExpressions;
 namespace Throttle.Samples.LlmGateway;
 
 /// <summary>A client's request, checked and ready for the model server.</summary>
-/// <param name="Path">The path of the API.</param>
 /// <param name="Body">The JSON to send; null for a GET.</param>
 /// <param name="Estimate">A token for each four bytes of the question, and as many as the answers may have.</param>
-/// <param name="HidesUsage">Whether only the gateway asked for the usage of a stream, so that the client does not expect that event.</param>
-internal sealed partial record ModelCall(string Path, string? Body, TokenUsage Estimate, bool HidesUsage)
+/// <param name="HidesUsage">Whether only the gateway asked for the usage of a stream.</param>
+internal sealed partial record ModelCall(string? Body, TokenUsage Estimate, bool HidesUsage)
 {
     public const string Chat = "/v1/chat/completions";
     public const int BytesPerToken = 4;
@@ -32,16 +31,28 @@ internal sealed partial record ModelCall(string Path, string? Body, TokenUsage E
 
     /// <summary>Reads the body. The web server limits its size.</summary>
     /// <exception cref="BadHttpRequestException">The body is not a call whose tokens can be counted.</exception>
-    public static async Task<ModelCall> ReadAsync(HttpRequest request, string path)
+    public static async Task<ModelCall> ReadAsync(HttpRequest request)
     {
-        using var bytes = new MemoryStream();
-        await request.Body.CopyToAsync(bytes, request.HttpContext.RequestAborted);
+        if (HttpMethods.IsGet(request.Method))
+        {
+            return new(null, new(0, 0), HidesUsage: false);
+        }
+
+        using var reader = new StreamReader(request.Body);
+        var text = await reader.ReadToEndAsync(request.HttpContext.RequestAborted);
         try
         {
             // Of two equal names, the gateway and the model server could each believe another one.
-            return JsonNode.Parse(bytes.ToArray(), documentOptions: new() { AllowDuplicateProperties = false }) is JsonObject body
-                ? Of(path, body, bytes.Length - UncountedBytes(bytes))
-                : throw new BadHttpRequestException("The body is not a JSON object.");
+            var body = JsonNode.Parse(text, documentOptions: new() { AllowDuplicateProperties = false }) as JsonObject
+                ?? throw new BadHttpRequestException("The body is not a JSON object.");
+            if (FlagOf(body, "background"))
+            {
+                throw new BadHttpRequestException("background is not supported, because its answer has no usage.");
+            }
+
+            var isChatStream = FlagOf(body, "stream") && request.Path.StartsWithSegments(Chat, StringComparison.OrdinalIgnoreCase);
+            var hidesUsage = isChatStream && AskForUsage(body);
+            return new(body.ToJsonString(FewEscapes), EstimateOf(body, text), hidesUsage);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
@@ -49,32 +60,27 @@ internal sealed partial record ModelCall(string Path, string? Body, TokenUsage E
         }
     }
 
-    private static long UncountedBytes(MemoryStream body) =>
-        Base64File().Matches(Encoding.UTF8.GetString(body.ToArray())).Sum(file => Math.Max(0, file.Groups[1].Length - MaxFileBytes));
+    /// <summary>A chat stream reports its usage only on request. Returns false if the client has asked for it already.</summary>
+    private static bool AskForUsage(JsonObject body)
+    {
+        body["stream_options"] ??= new JsonObject();
+        var options = body["stream_options"] as JsonObject ?? throw new BadHttpRequestException("stream_options must be an object.");
+        var wasAsked = FlagOf(options, "include_usage");
+        options["include_usage"] = true;
+        return !wasAsked;
+    }
+
+    private static TokenUsage EstimateOf(JsonObject body, string text)
+    {
+        var uncounted = Base64File().Matches(text).Sum(file => Math.Max(0, file.Groups[1].Length - MaxFileBytes));
+        var input = (Encoding.UTF8.GetByteCount(text) - uncounted) / BytesPerToken;
+        var longest = OutputLimits.Max(name => NumberOf(body, name, 0, MaxOutput)) ?? DefaultOutput;
+        var choices = NumberOf(body, "n", 1, MaxChoices) ?? 1;
+        return new(Math.Min(input, MaxInput), longest * choices);
+    }
 
     [GeneratedRegex("""(?:;base64,|"data": ?")([A-Za-z0-9+/\\]+)""")]
     private static partial Regex Base64File();
-
-    private static ModelCall Of(string path, JsonObject body, long length)
-    {
-        if (FlagOf(body, "background"))
-        {
-            throw new BadHttpRequestException("background is not supported, because its answer has no usage.");
-        }
-
-        var longest = OutputLimits.Max(name => NumberOf(body, name, 0, MaxOutput)) ?? DefaultOutput;
-        var output = longest * (NumberOf(body, "n", 1, MaxChoices) ?? 1);
-        var hidesUsage = false;
-        if (FlagOf(body, "stream") && path == Chat)
-        {
-            // A chat stream reports its usage only on request.
-            var options = (body["stream_options"] ??= new JsonObject()) as JsonObject ?? throw new BadHttpRequestException("stream_options must be an object.");
-            hidesUsage = !FlagOf(options, "include_usage");
-            options["include_usage"] = true;
-        }
-
-        return new(path, body.ToJsonString(FewEscapes), new(Math.Min(length / BytesPerToken, MaxInput), output), hidesUsage);
-    }
 
     private static long? NumberOf(JsonObject body, string name, int least, int most) => body[name] switch
     {

@@ -9,24 +9,32 @@ namespace Throttle.Samples.LlmGateway;
 internal sealed class ModelServer(string? upstream, TimeSpan usageWait) : IDisposable
 {
     private static readonly TimeSpan LongestCall = TimeSpan.FromMinutes(10);
-    private static readonly string[] RequestHeaders = ["Authorization", "X-Api-Key", "Anthropic-Version", "Anthropic-Beta", "OpenAI-Organization", "OpenAI-Project"];
+    private static readonly string[] RequestHeaders =
+        ["Authorization", "X-Api-Key", "Anthropic-Version", "Anthropic-Beta", "OpenAI-Organization", "OpenAI-Project"];
+
     private static readonly string[] ResponseHeaders = ["Retry-After", "Request-Id", "X-Request-Id", "X-Should-Retry"];
 
-    private readonly string _address = Uri.TryCreate(upstream ?? "http://stand-in.invalid", UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
-        ? url.GetLeftPart(UriPartial.Path).TrimEnd('/')
-        : throw new ArgumentException($"Upstream is '{upstream}'; use a URL that starts with http:// or https://.", nameof(upstream));
+    private readonly string _address =
+        Uri.TryCreate(upstream ?? "http://stand-in.invalid", UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
+            ? url.GetLeftPart(UriPartial.Path).TrimEnd('/')
+            : throw new ArgumentException($"Upstream is '{upstream}'; use a URL with http:// or https://.", nameof(upstream));
 
     // The gateway chooses the compression itself. A client could otherwise ask for one that hides the usage.
     private readonly HttpMessageInvoker _client = new(upstream is null
         ? new StandInModel()
-        : new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.All, AllowAutoRedirect = false, UseCookies = false, UseProxy = false });
+        : new SocketsHttpHandler
+        {
+            AutomaticDecompression = DecompressionMethods.All,
+            AllowAutoRedirect = false,
+            UseCookies = false,
+            UseProxy = false,
+        });
 
     public void Dispose() => _client.Dispose();
 
-    /// <summary>Makes the call, and returns the tokens to charge. The call ends when the client leaves.</summary>
-    public async Task<TokenUsage> RelayAsync(HttpContext context, ModelCall call)
+    /// <summary>Makes the call, and shows its answer to the reader. The call ends when the client leaves.</summary>
+    public async Task RelayAsync(HttpContext context, ModelCall call, UsageReader usage)
     {
-        var usage = new UsageReader(call.Estimate);
         using var deadline = new CancellationTokenSource(LongestCall);
 
         // Only the usage shows hidden reasoning. A client that has the whole output must not avoid it by leaving.
@@ -43,13 +51,11 @@ internal sealed class ModelServer(string? upstream, TimeSpan usageWait) : IDispo
             usage.HasFailed |= e is HttpRequestException && !deadline.IsCancellationRequested;
             await SdkError.WriteAsync(context.Response, StatusCodes.Status502BadGateway, "The model server gave no complete answer.");
         }
-
-        return usage.Total();
     }
 
     private HttpRequestMessage RequestOf(HttpRequest from, ModelCall call)
     {
-        var request = new HttpRequestMessage(new(from.Method), $"{_address}{call.Path}{from.QueryString}");
+        var request = new HttpRequestMessage(new(from.Method), $"{_address}{from.Path}{from.QueryString}");
         if (call.Body is not null)
         {
             request.Content = new StringContent(call.Body, Encoding.UTF8, "application/json");
@@ -63,9 +69,11 @@ internal sealed class ModelServer(string? upstream, TimeSpan usageWait) : IDispo
         return request;
     }
 
-    private static async Task CopyAsync(HttpResponseMessage answer, HttpResponse response, UsageReader usage, bool hidesUsage, CancellationToken deadline)
+    private static async Task CopyAsync(
+        HttpResponseMessage answer, HttpResponse response, UsageReader usage, bool hidesUsage, CancellationToken deadline)
     {
-        (response.StatusCode, response.ContentType) = ((int)answer.StatusCode, answer.Content.Headers.ContentType?.ToString());
+        response.StatusCode = (int)answer.StatusCode;
+        response.ContentType = answer.Content.Headers.ContentType?.ToString();
         foreach (var name in ResponseHeaders.Where(answer.Headers.Contains))
         {
             response.Headers[name] = answer.Headers.GetValues(name).ToArray();
@@ -84,8 +92,9 @@ internal sealed class ModelServer(string? upstream, TimeSpan usageWait) : IDispo
         }
     }
 
-    /// <summary>Passes each event on when it is complete. Unlike a parser of events, this keeps the comments that hold a connection open.</summary>
-    private static async Task CopyEventsAsync(StreamReader body, HttpResponse response, UsageReader usage, bool hidesUsage, CancellationToken deadline)
+    /// <summary>Passes each event on when it is complete. SseParser would drop the comments that hold a connection open.</summary>
+    private static async Task CopyEventsAsync(
+        StreamReader body, HttpResponse response, UsageReader usage, bool hidesUsage, CancellationToken deadline)
     {
         const string Data = "data:";
         var lines = new List<string>();

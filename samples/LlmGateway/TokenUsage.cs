@@ -1,4 +1,4 @@
-using System.Globalization;
+using Throttle.Core;
 
 namespace Throttle.Samples.LlmGateway;
 
@@ -6,6 +6,5 @@ namespace Throttle.Samples.LlmGateway;
 internal sealed record TokenUsage(long Input, long Output)
 {
     /// <summary>The attributes that make the cost of the rule <c>tokens</c>.</summary>
-    public IEnumerable<(string Name, string Value)> ToAttributes() =>
-        [("input", Input.ToString(CultureInfo.InvariantCulture)), ("output", Output.ToString(CultureInfo.InvariantCulture))];
+    public Attributes ToAttributes() => [("input", $"{Input}"), ("output", $"{Output}")];
 }

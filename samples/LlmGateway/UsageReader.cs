@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
 namespace Throttle.Samples.LlmGateway;
@@ -7,18 +8,18 @@ namespace Throttle.Samples.LlmGateway;
 /// <summary>Collects the usage of an answer, or of its events. Counts are cumulative, so a later one replaces an earlier one.</summary>
 internal sealed class UsageReader(TokenUsage estimate)
 {
+    // A client can make a model nest its tool calls deeper than the default allows.
+    private static readonly JsonSerializerOptions Json =
+        new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower, MaxDepth = int.MaxValue };
+
     // The fields of a delta that hold the model's output, or lead to it.
     private static readonly string[] OutputFields =
     [
-        "delta", "content", "text", "refusal", "thinking", "reasoning", "reasoning_content",
+        "content", "text", "refusal", "thinking", "reasoning", "reasoning_content",
         "partial_json", "tool_calls", "function", "function_call", "arguments",
     ];
 
-    private long? _input;
-    private long? _output;
-    private long _cacheWrites;
-    private long _cacheReads;
-    private TokenUsage _iterations = new(0, 0);
+    private readonly JsonObject _report = [];
     private long _unreportedBytes;
 
     /// <summary>Whether the model server has reported an error, or could not be reached.</summary>
@@ -30,96 +31,87 @@ internal sealed class UsageReader(TokenUsage estimate)
     /// <summary>The reported tokens, and an estimate of the output that came since. A call that fails before it starts is free.</summary>
     public TokenUsage Total()
     {
-        var output = (_output ?? 0) + (_unreportedBytes / ModelCall.BytesPerToken);
-        var input = _input ?? (HasFailed && output == 0 ? 0 : estimate.Input);
-        return new(input + _cacheWrites + _cacheReads + _iterations.Input, output + _iterations.Output);
+        var output = (UsageReport.OutputOf(_report) ?? 0) + (_unreportedBytes / ModelCall.BytesPerToken);
+        var input = UsageReport.InputOf(_report) ?? (HasFailed && output == 0 ? 0 : estimate.Input);
+        var extra = UsageReport.ExtraOf(_report);
+        return new(input + extra.Input, output + extra.Output);
     }
 
     /// <summary>Reads an answer that is no stream. If it is a success without usage, the estimate stands.</summary>
     public void ReadAnswer(string json)
     {
         ReadEvent(json);
-        _output ??= HasFailed ? 0 : estimate.Output;
+        if (!HasFailed && UsageReport.OutputOf(_report) is null)
+        {
+            _unreportedBytes = estimate.Output * ModelCall.BytesPerToken;
+        }
     }
 
     /// <returns>Whether it is the chunk of a chat stream that carries only usage.</returns>
     public bool ReadEvent(string json)
     {
-        var root = JsonFields.Parse(json);
-        var choices = root.Find("choices");
-        var bytes = OutputBytes(root.Find("delta") ?? choices);
+        if (Parse(json) is not { } next)
+        {
+            return false;
+        }
+
+        var choices = next.Choices ?? [];
+        var bytes = OutputBytes(next.Delta) + choices.Sum(choice => OutputBytes(choice.Delta));
         if (bytes > 0)
         {
             _unreportedBytes += Math.Max(bytes, ModelCall.BytesPerToken);
             ExpectsUsage = false;
         }
 
-        HasFailed |= root.Type() is "error" or "response.failed" || root.Find("error") is not null;
-        ExpectsUsage |= root.Type() == "content_block_stop"
-            || root.Type().EndsWith(".done", StringComparison.Ordinal)
-            || choices.Items().Any(choice => choice.Find("finish_reason") is not null);
+        HasFailed |= next.Type is "error" or "response.failed" || next.Error is not null;
+        ExpectsUsage |= next.Type == "content_block_stop"
+            || next.Type?.EndsWith(".done", StringComparison.Ordinal) == true
+            || choices.Any(choice => choice.FinishReason is not null);
 
-        // The Responses API ends a stream with the whole response. Anthropic starts one with a message whose output has only begun.
-        var usage = root.Find("usage") ?? root.Find("response").Find("usage");
-        ReadInput(usage ?? root.Find("message").Find("usage"));
-        ReadOutput(usage);
-        ReadIterations(usage.Find("iterations"));
-        return usage is not null && choices is not null && !choices.Items().Any();
-    }
-
-    private void ReadInput(JsonElement? usage)
-    {
-        _input = usage.Number("prompt_tokens") ?? usage.Number("input_tokens") ?? _input;
-
-        // Anthropic counts cached input beside input_tokens. OpenAI includes it.
-        if (usage.Find("prompt_tokens") is null)
+        // Anthropic starts a stream with a message whose output has only begun. The Responses API ends one with the whole response.
+        var first = UsageIn(next.Message);
+        first?.Remove("output_tokens");
+        var usage = next.Usage ?? UsageIn(next.Response) ?? first ?? [];
+        foreach (var (name, count) in usage.Where(field => field.Value is not null))
         {
-            _cacheWrites = usage.Number("cache_creation_input_tokens") ?? _cacheWrites;
-            _cacheReads = usage.Number("cache_read_input_tokens") ?? _cacheReads;
-        }
-    }
-
-    private void ReadOutput(JsonElement? usage)
-    {
-        if ((usage.Number("completion_tokens") ?? usage.Number("output_tokens")) is not { } output)
-        {
-            return;
+            _report[name] = count!.DeepClone();
         }
 
-        // OpenAI's output includes the reasoning. That of others does not: it is below the reasoning, or leaves a gap in the total.
-        var details = usage.Find("completion_tokens_details") ?? usage.Find("output_tokens_details");
-        if (details.Number("reasoning_tokens") is { } reasoning && reasoning > output)
-        {
-            output += reasoning;
-        }
-
-        var restOfTotal = usage.Number("total_tokens") - _input - _cacheWrites - _cacheReads;
-        _output = Math.Max(output, restOfTotal ?? 0);
-        if (_output > 0)
+        if (UsageReport.OutputOf(usage) > 0)
         {
             _unreportedBytes = 0;
         }
+
+        return next is { Usage: not null, Choices: [] };
     }
 
-    /// <summary>Anthropic's counts cover the iterations of the message, but not others such as a compaction.</summary>
-    private void ReadIterations(JsonElement? iterations)
+    private static JsonObject? UsageIn(JsonNode? part) => (part as JsonObject)?["usage"] as JsonObject;
+
+    private static ModelEvent? Parse(string json)
     {
-        var others = iterations.Items().Where(iteration => iteration.Type() is not ("message" or "fallback_message"));
-        if (others.Any())
+        try
         {
-            var input = Sum("input_tokens") + Sum("cache_creation_input_tokens") + Sum("cache_read_input_tokens");
-            _iterations = new(input, Sum("output_tokens"));
+            return json.Length == 0 ? null : JsonSerializer.Deserialize<ModelEvent>(json, Json);
         }
-
-        long Sum(string name) => others.Sum(iteration => iteration.Number(name) ?? 0);
+        catch (JsonException)
+        {
+            return null;
+        }
     }
 
-    private static long OutputBytes(JsonElement? part) => part?.ValueKind switch
+    private static long OutputBytes(JsonElement part) => part.ValueKind switch
     {
         // GetString would throw for a delta that ends within a surrogate pair.
-        JsonValueKind.String => Encoding.UTF8.GetByteCount(Regex.Unescape(part.Value.GetRawText()[1..^1])),
-        JsonValueKind.Array => part.Items().Sum(OutputBytes),
-        JsonValueKind.Object => OutputFields.Sum(name => OutputBytes(part.Find(name))),
+        JsonValueKind.String => Encoding.UTF8.GetByteCount(Regex.Unescape(part.GetRawText()[1..^1])),
+        JsonValueKind.Array => part.EnumerateArray().Sum(OutputBytes),
+        JsonValueKind.Object => part.EnumerateObject()
+            .Where(field => OutputFields.Contains(field.Name))
+            .Sum(field => OutputBytes(field.Value)),
         _ => 0,
     };
+
+    private sealed record ModelEvent(
+        string? Type, JsonObject? Usage, JsonNode? Response, JsonNode? Message, JsonElement Delta, Choice[]? Choices, object? Error);
+
+    private sealed record Choice(JsonElement Delta, object? FinishReason);
 }

@@ -102,6 +102,7 @@ public sealed class GatewayTests(GatewayFixture gateway) : IClassFixture<Gateway
     [InlineData(849, """{"response":{"usage":{"input_tokens":279,"output_tokens":95,"output_tokens_details":{"reasoning_tokens":89}}}}""")]
     [InlineData(849, """{"response":{"usage":{"input_tokens":279,"output_tokens":6,"total_tokens":374}}}""")]
     [InlineData(100, """{"message":{"usage":{"input_tokens":100,"output_tokens":1}}}""", """{"type":"error"}""")]
+    [InlineData(4 + 60, """{"response":"text","usage":{"input_tokens":-1,"output_tokens":10.0,"output_tokens_details":0}}""")]
     [InlineData(0, """{"type":"error","message":"Busy"}""")]
     [InlineData(4 + 12, """{"choices":[{"delta":{"tool_calls":[{"id":"call_1","function":{"arguments":"\"a\":\"\u00e9\""}}]}}]}""")]
     [InlineData(4 + 12, """{"delta":{"thinking":"a"}}""", """{"delta":{"signature":"12345678"}}""", """{"delta":{"text":"\ud83d"}}""")]
@@ -169,6 +170,33 @@ public sealed class GatewayTests(GatewayFixture gateway) : IClassFixture<Gateway
 
         Assert.Equal(6000, held);
         await Eventually.IsTrueAsync(async () => await gateway.ChargedAsync(_user) == RealCost, "the real cost is charged");
+    }
+
+    [Theory]
+    [InlineData(10, HttpStatusCode.OK)]
+    [InlineData(100_000, HttpStatusCode.TooManyRequests)]
+    public async Task Refusal_WhileAnotherCallHoldsTheTokens_NamesAShortWait(int used, HttpStatusCode afterwards)
+    {
+        const string Large = """{"max_tokens":100000}""";
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var mayEnd = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        gateway.Answer = async context =>
+        {
+            started.TrySetResult();
+            await mayEnd.Task;
+            await context.Response.WriteAsJsonAsync(new { usage = new { output_tokens = used } });
+        };
+        var running = gateway.PostAsync(_user, "messages", Large);
+        await started.Task.WaitAsync(Patience.OfTest);
+
+        using var refused = await gateway.PostAsync(_user, "messages", Large);
+        mayEnd.SetResult();
+        using var first = await running;
+        using var retried = await gateway.PostAsync(_user, "messages", Large);
+
+        Assert.Equal((HttpStatusCode.TooManyRequests, TimeSpan.FromSeconds(1)), (refused.StatusCode, refused.Headers.RetryAfter?.Delta));
+        Assert.Equal(afterwards, retried.StatusCode);
+        Assert.Equal(!retried.IsSuccessStatusCode, retried.Headers.RetryAfter?.Delta > TimeSpan.FromHours(1));
     }
 
     [Fact]
