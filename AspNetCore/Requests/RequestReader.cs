@@ -18,10 +18,10 @@ internal static class RequestReader
         AttributesBuilder.Create(CollectionsMarshal.AsSpan(all)).Ignoring(ignored).BoundInKeys();
 
     /// <summary>Returns the path of any target, as an ASP.NET Core application reads it.</summary>
-    public static string PathOf(string target) => WrittenPath.ReadingsOf(target)[0];
+    public static string PathOf(string target) => new PathReadings(target).Read(0);
 
     /// <summary>Returns the number of ways in which applications read a value. Only an ambiguous path has more than one.</summary>
-    public static int CountReadings(string name, string written) => IsPath(name, written) ? WrittenPath.ReadingsOf(written).Length : 1;
+    public static int CountReadings(string name, string written) => IsPath(name, written) ? new PathReadings(written).Count : 1;
 
     /// <summary>Returns the normal form of a value. Other values than paths, hosts, methods and addresses stay as they are.</summary>
     /// <param name="name">Our name for the part of the request, or that of HTTP/2, or that of Envoy's attributes.</param>
@@ -32,7 +32,7 @@ internal static class RequestReader
         _ when Spelling.IsHost(name) => NormalForm.HostOf(written) ?? "",
         _ when Spelling.IsMethod(name) => NormalForm.MethodOf(written) ?? written,
         AttributeNames.Ip or "remote_address" or "source.address" => NormalForm.TryEndPoint(written, out var address) ? address.ToString() : written,
-        _ when IsPath(name, written) && WrittenPath.ReadingsOf(written) is var paths => paths[Math.Min(reading, paths.Length - 1)],
+        _ when IsPath(name, written) => new PathReadings(written).Read(reading),
         _ => written,
     };
 

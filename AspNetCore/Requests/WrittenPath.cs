@@ -37,20 +37,6 @@ internal static class WrittenPath
         return path is not null;
     }
 
-    /// <summary>Returns the different paths that applications make of a target. The first is that of ASP.NET Core.</summary>
-    public static string[] ReadingsOf(string target)
-    {
-        if (TryRead(target, EncodedSlash.Refuse, out var only, out _))
-        {
-            return [only];
-        }
-
-        var kept = Decode(WithoutHost(WithoutQuery(target))).Replace("%2f", Slash, StringComparison.Ordinal);
-        var split = kept.Replace(Slash, "/", StringComparison.Ordinal);
-        string[] decoded = [kept, split, kept.Replace('\\', '/'), split.Replace('\\', '/')];
-        return [.. decoded.SelectMany(path => new[] { WithSingleSlashes(WithoutDots(path)), WithoutDots(WithSingleSlashes(path)) }).Distinct(StringComparer.Ordinal)];
-    }
-
     /// <summary>The first fault of a target, in words; null where it can be read.</summary>
     private static string? FaultOf(string written, EncodedSlash encodedSlash)
     {

@@ -3,7 +3,6 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
-using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Server.Http;
 
@@ -13,22 +12,29 @@ namespace Throttle.Server.ForwardAuth;
 /// <c>/v1/forward-auth</c>: Traefik, Caddy and nginx ask this endpoint whether they may forward a request. The status is the answer, and
 /// the proxy can copy its headers. No proxy reports the end of the request, so a concurrency rule holds its permit until the lease expires.
 /// </summary>
-internal sealed class ForwardAuthEndpoint(IThrottle throttle, IRules rules, ThrottleApiOptions options, TrustedProxies proxies, UntrustedProxyLog untrusted)
+internal sealed class ForwardAuthEndpoint(
+    ReadingsThrottle throttle, IRules rules, ThrottleApiOptions options, TrustedProxies proxies, UntrustedProxyLog untrusted)
 {
     /// <summary>The endpoint's path.</summary>
     public const string Path = "/v1/forward-auth";
+
+    private readonly RefusedPreflights _preflights = new(throttle, options.Clock);
 
     public async Task HandleAsync(HttpContext context)
     {
         untrusted.Check(context);
         var query = ForwardAuthQuery.Read(context.Request.Query);
         var attributes = ForwardedAttributes.Of(context, query, proxies);
-        var request = new ThrottleRequest(attributes) { Rule = query.Rule };
-        context.CheckRules(rules.Current, request);
-        var decision = await AskAsync(request, context.RequestAborted).ConfigureAwait(false);
+        var readings = Array.ConvertAll(attributes, reading => new ThrottleRequest(reading) { Rule = query.Rule });
+        foreach (var request in readings)
+        {
+            context.CheckRules(rules.Current, request);
+        }
+
+        var decision = await AskAsync(readings, context.RequestAborted).ConfigureAwait(false);
         var isRefusedPreflight = !decision.IsAllowed
-            && query.Cors?.IsPreflight(context.Request.Headers, attributes.Find(AttributeNames.Method)) == true;
-        if (isRefusedPreflight && await PassesAsPreflightAsync(request, decision, context.RequestAborted).ConfigureAwait(false))
+            && query.Cors?.IsPreflight(context.Request.Headers, attributes[0].Find(AttributeNames.Method)) == true;
+        if (isRefusedPreflight && await _preflights.TryPassAsync(readings, decision, context.RequestAborted).ConfigureAwait(false))
         {
             context.Response.ContentLength = 0;
             return;
@@ -65,42 +71,11 @@ internal sealed class ForwardAuthEndpoint(IThrottle throttle, IRules rules, Thro
         return ProblemJson.WriteAsync(context, problem);
     }
 
-    /// <summary>
-    /// Whether a refused preflight goes on to the application, because a browser hides its refusal from the page. Any client can
-    /// imitate a preflight, so blocks, failures and rules for the method OPTIONS still stop it.
-    /// </summary>
-    private async Task<bool> PassesAsPreflightAsync(ThrottleRequest request, Decision refusal, CancellationToken cancellationToken)
-    {
-        if (refusal.Rule is null || refusal.Rules.Any(StopsPreflight))
-        {
-            return false;
-        }
-
-        // The refusal took no permits from these rules.
-        foreach (var answer in refusal.Rules.Where(answer => IsForPreflights(answer.Rule)))
-        {
-            var decision = await AskAsync(request with { Rule = answer.Rule.Id }, cancellationToken).ConfigureAwait(false);
-            if (!decision.IsAllowed)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private static bool StopsPreflight(RuleDecision answer) =>
-        answer is { IsAllowed: false, Rule.Mode: RuleMode.Enforce }
-        && (answer.Rule.Limit is BlockSpec || answer.Error is not null || IsForPreflights(answer.Rule));
-
-    private static bool IsForPreflights(Rule rule) => rule.Match.Any(condition =>
-        condition is { Attribute: AttributeNames.Method, Kind: ConditionKind.Matches } && condition.Patterns.All(HttpMethods.IsOptions));
-
-    private async ValueTask<Decision> AskAsync(ThrottleRequest request, CancellationToken cancellationToken)
+    private async ValueTask<Decision> AskAsync(ThrottleRequest[] readings, CancellationToken cancellationToken)
     {
         try
         {
-            return await throttle.ReserveAsync(request, cancellationToken).ConfigureAwait(false);
+            return await throttle.ReserveAsync(readings, cancellationToken).ConfigureAwait(false);
         }
         catch (ArgumentException e) when (e is not ArgumentNullException)
         {

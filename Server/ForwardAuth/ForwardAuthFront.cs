@@ -15,7 +15,8 @@ internal sealed class ForwardAuthFront : IFront
     private static readonly QueryParameter[] Parameters =
     [
         new("rule", "The only rule to ask, whatever its conditions. Without it, all matching rules decide."),
-        new("encoded-slash", "The application's reading of %2F in a path: keep (part of a segment), split (a slash), or refuse (answer 400), the default."),
+        new("encoded-slash", "The application's reading of %2F in a path: keep (part of a segment), or split (a slash). "
+            + "By default, the limits of both readings apply. With refuse, every ambiguous path gets 400."),
         new("path-case", "Whether the application treats /LOGIN like /login: ignore, or keep (no), the default."),
         new("last-slash", "Whether the application treats /login/ like /login: ignore, or keep (no), the default."),
         new("proxy-fields", "The headers in which the proxy describes the client: x-forwarded, forwarded, or any, the default, which uses Forwarded if there is no X-Forwarded-For, -Host and -Proto."),
@@ -23,7 +24,7 @@ internal sealed class ForwardAuthFront : IFront
         new("refuse", "The status of a refusal: 429, the default, 403, or 401 for nginx. "
             + "With 401, the headers Throttle-Status and Throttle-Problem have the status and the body for the client."),
         new("cors", "An origin whose pages may read refusals, or * for all pages, without credentials. "
-            + "Their preflights pass an exhausted limit. This parameter can be repeated."),
+            + "A few of their preflights pass an exhausted limit. This parameter can be repeated."),
         new("header", "A header that becomes an attribute. The attribute has the header's name in lower case, or another name as in X-User:user. This parameter can be repeated."),
         new("attribute", "An additional attribute, as name:value. This parameter can be repeated."),
     ];
@@ -33,6 +34,7 @@ internal sealed class ForwardAuthFront : IFront
 
     public void AddServices(IServiceCollection services) => services
         .AddSingleton<IStartupFilter, ForwardedContentType>()
+        .AddSingleton<ReadingsThrottle>()
         .AddSingleton<UntrustedProxyLog>()
         .TryAddSingleton(_options.Proxies);
 

@@ -23,8 +23,8 @@ internal sealed class ForwardAuthQuery
     /// <summary>The origins whose pages may read a refusal; null for none.</summary>
     public CorsOrigins? Cors { get; private set; }
 
-    /// <summary>The way in which the application behind the proxy reads <c>%2F</c>.</summary>
-    public EncodedSlash EncodedSlash { get; private set; }
+    /// <summary>The way in which the application behind the proxy reads <c>%2F</c>; null if both readings count.</summary>
+    public EncodedSlash? SlashReading { get; private set; }
 
     /// <summary>
     /// The differences in spelling that the application behind the proxy ignores: always <see cref="IgnoredSpelling.Names"/>, and others if
@@ -81,7 +81,7 @@ internal sealed class ForwardAuthQuery
                 Cors.Add(value);
                 break;
             case "encoded-slash":
-                EncodedSlash = EncodedSlashOf(name, value);
+                SlashReading = EncodedSlashOf(name, value);
                 break;
             case "path-case":
                 Ignore(IgnoredSpelling.PathCase, name, value);

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Throttle.AspNetCore.Requests;
 using Throttle.Core;
+using Throttle.Core.Rules;
 using Throttle.Server.Http;
 
 namespace Throttle.Server.ForwardAuth;
@@ -11,21 +12,24 @@ namespace Throttle.Server.ForwardAuth;
 /// </summary>
 /// <remarks>
 /// A proxy writes either <c>X-Forwarded-…</c> or <c>X-Original-…</c>, and passes on the client's own headers under the other names. If both
-/// exist and differ, one of them comes from the client, and the request is refused. A request is also refused if its path has two possible
-/// readings, or if it depends on a malformed <c>Forwarded</c>. <c>Forwarded</c> and <c>X-Forwarded-…</c> are not compared, because a client
-/// behind its own proxy may send either; <see cref="ProxyFields"/> selects one.
+/// exist and differ, one of them comes from the client, and the request is refused. A request is also refused if its path is
+/// malformed, or if it depends on a malformed <c>Forwarded</c>. <c>Forwarded</c> and <c>X-Forwarded-…</c> are not compared, because a
+/// client behind its own proxy may send either; <see cref="ProxyFields"/> selects one.
 /// </remarks>
 internal static class ForwardedAttributes
 {
-    public static Attributes Of(HttpContext context, ForwardAuthQuery query, TrustedProxies proxies)
+    /// <summary>Returns the attributes for each reading of the path: usually one set, and never none.</summary>
+    public static Attributes[] Of(HttpContext context, ForwardAuthQuery query, TrustedProxies proxies)
     {
         var headers = context.Request.Headers;
         var all = new List<(string Name, string Value)>(query.Attributes)
         {
             (AttributeNames.Ip, RequestAttributes.ClientOf(context, proxies, query.ProxyFields)),
         };
+        string[] paths = [];
         if (proxies.IsTrusted(context.Connection.RemoteIpAddress))
         {
+            paths = PathsOf(headers, query.SlashReading);
             AddForwarded(all, headers, query);
         }
         else
@@ -45,9 +49,19 @@ internal static class ForwardedAttributes
             }
         }
 
+        return WithEachPath(all, paths, query.Ignored);
+    }
+
+    private static Attributes[] WithEachPath(List<(string Name, string Value)> all, string[] paths, IgnoredSpelling ignored)
+    {
         try
         {
-            return RequestAttributes.Make(all, query.Ignored);
+            if (paths.Length == 0)
+            {
+                return [RequestAttributes.Make(all, ignored)];
+            }
+
+            return Array.ConvertAll(paths, path => RequestAttributes.Make([(AttributeNames.Path, path), .. all], ignored));
         }
         catch (BadHttpRequestException e)
         {
@@ -60,11 +74,6 @@ internal static class ForwardedAttributes
         var url = Uri.TryCreate(Only(headers, "X-Original-URL"), UriKind.Absolute, out var parsed) && parsed.Scheme is "http" or "https" ? parsed : null;
         Add(all, AttributeNames.Method, Agreed(
             "method", ("X-Forwarded-Method", MethodOf(headers, "X-Forwarded-Method")), ("X-Original-Method", MethodOf(headers, "X-Original-Method"))));
-        Add(all, AttributeNames.Path, Agreed(
-            "path",
-            ("X-Forwarded-Uri", PathOf(headers, "X-Forwarded-Uri", query.EncodedSlash)),
-            ("X-Original-URI", PathOf(headers, "X-Original-URI", query.EncodedSlash)),
-            ("X-Original-URL", PathOf(headers, "X-Original-URL", query.EncodedSlash))));
         var isForwarded = TrustedProxies.ReadsForwarded(headers, query.ProxyFields);
         var nearest = isForwarded
             ? LastElement(headers["Forwarded"])
@@ -88,16 +97,21 @@ internal static class ForwardedAttributes
             : throw new ApiProblemException(ApiProblem.InvalidField("Forwarded", line, "the form of RFC 7239, such as for=192.0.2.1;host=example.com;proto=https"));
     }
 
-    private static string? PathOf(IHeaderDictionary headers, string name, EncodedSlash encodedSlash)
+    private static string[] PathsOf(IHeaderDictionary headers, EncodedSlash? encodedSlash)
     {
-        if (Only(headers, name) is not { } uri)
+        string[] paths = [];
+        (string Header, string? Path) previous = ("", null);
+        foreach (var header in (ReadOnlySpan<string>)["X-Forwarded-Uri", "X-Original-URI", "X-Original-URL"])
         {
-            return null;
+            var readings = ForwardedPath.ReadingsOf(header, Only(headers, header), encodedSlash);
+            if (readings.Length > 0)
+            {
+                previous = (header, Agreed("path", previous, (header, readings[0])));
+                paths = [.. paths.Union(readings, StringComparer.Ordinal)];
+            }
         }
 
-        return NormalForm.TryPath(uri, encodedSlash, out var path, out var fault)
-            ? path
-            : throw new ApiProblemException(new ApiProblem(400, "invalid-path", $"{name} is '{ApiProblem.Shorten(uri)}', which {fault}.") { Field = name });
+        return paths;
     }
 
     private static string? MethodOf(IHeaderDictionary headers, string name) => Only(headers, name) is not { } method

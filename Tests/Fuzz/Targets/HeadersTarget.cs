@@ -41,7 +41,7 @@ internal sealed class HeadersTarget() : FuzzTarget("headers", "the query and the
         try
         {
             var query = ForwardAuthQuery.Read(context.Request.Query);
-            foreach (var (name, value) in ForwardedAttributes.Of(context, query, TrustedProxies.Loopback))
+            foreach (var (name, value) in ForwardedAttributes.Of(context, query, TrustedProxies.Loopback).SelectMany(reading => reading))
             {
                 CheckNormal(name, value);
             }

@@ -102,7 +102,11 @@ public sealed class EnvoyLimitTests : IAsyncLifetime
     [Fact]
     public async Task Path_HoweverItIsWritten_CountsOnce()
     {
-        string[] paths = ["/a/login?next", "//a//login", "/a/%6Cogin#x", "/a%2flogin", "/a\\login", "/x//../a/login", "/a/%zz/../login", "/a/%00/../login", "http://h/a/login"];
+        string[] paths =
+        [
+            "/a/login?next", "//a//login", "/a/%6Cogin#x", "/a%2flogin", "/a\\login", "/x//../a/login",
+            "/x%2Fy/../a%2Flogin", "/a/login%0A", "/a/%zz/../login", "/a/%00/../login", "http://h/a/login",
+        ];
         foreach (var (domain, (id, path)) in Domains.SelectMany(domain => paths.Index().Select(path => (domain, path))))
         {
             Assert.Equal((domain, path, 2, 0), (domain, path, await PassedAsync($"{domain}: path={path},id={id}"), await PassedAsync($"{domain}: path=/a/login,id={id}")));

@@ -64,6 +64,37 @@ public sealed class CorsTests
         }
     }
 
+    [Theory]
+    [InlineData("off", 30)]
+    [InlineData("shadow", 30)]
+    [InlineData("enforce", 35)]
+    public async Task Preflights_WithoutAnEnforcedRuleOfTheirOwn_PassThirtyTimesAMinute(string mode, int passing)
+    {
+        await using var node = await TestNode.StartAsync($$"""
+            version: 1
+            rules:
+              - { id: all, key: [ip], limit: { algorithm: token-bucket, capacity: 1, refill: 1/d } }
+              - id: preflights
+                mode: {{mode}}
+                match: { method: OPTIONS }
+                key: [ip]
+                limit: { algorithm: token-bucket, capacity: 35, refill: 1/m }
+            """);
+        foreach (var client in new[] { "X-Forwarded-For: 192.0.2.1", "X-Forwarded-For: 127.0.0.1" })
+        {
+            await AskAsync(node, "", client);
+            for (var i = 0; i < passing; i++)
+            {
+                Assert.Equal(200, await AskAsync(node, "cors=*", Options, Origin, AsksForPut, client));
+            }
+        }
+
+        await node.AdvanceAsync("59s");
+        Assert.Equal(429, await AskAsync(node, "cors=*", Options, Origin, AsksForPut));
+        await node.AdvanceAsync("1s");
+        Assert.Equal(200, await AskAsync(node, "cors=*", Options, Origin, AsksForPut));
+    }
+
     [Fact]
     public async Task Preflight_OfAKeyWhoseBlockEndsBeforeItsLimit_IsRefused()
     {

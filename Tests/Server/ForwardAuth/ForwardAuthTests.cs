@@ -234,11 +234,11 @@ public sealed class ForwardAuthTests
     [InlineData("X-Forwarded-Uri", "/a//../api/x")]
     [InlineData("X-Original-URI", "/api%2Fx")]
     [InlineData("X-Original-URL", "https://shop.example/api%5Cx")]
-    public async Task Path_ThatCanBeReadAsTwo_IsNotGuessedFrom(string header, string value)
+    public async Task Path_ThatCanBeReadAsTwo_IsRefusedOnRequest(string header, string value)
     {
         await using var node = await TestNode.StartAsync(Rules);
 
-        using var answer = await AskAsync(node, "", (header, value));
+        using var answer = await AskAsync(node, "?encoded-slash=refuse", (header, value));
 
         var problem = await TestNode.ProblemAsync(answer, 400);
         Assert.Equal(("invalid-path", header), (problem.GetProperty("code").GetString(), problem.GetProperty("field").GetString()));

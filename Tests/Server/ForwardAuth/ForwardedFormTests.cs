@@ -28,7 +28,8 @@ public sealed class ForwardedFormTests
             "method" => "X-Forwarded-Method",
             _ => "X-Forwarded-For",
         };
-        var (status, text) = await RawHttp.SendAsync(new Uri(app.Urls.Single()).Port, "GET /v1/forward-auth", "Host: x", $"{header}: {written}");
+        const string Ask = "GET /v1/forward-auth?encoded-slash=refuse";
+        var (status, text) = await RawHttp.SendAsync(new Uri(app.Urls.Single()).Port, Ask, "Host: x", $"{header}: {written}");
 
         if (expected == RequestTable.Refused)
         {

@@ -1,6 +1,6 @@
 namespace Throttle.Tests.Server.ForwardAuth;
 
-/// <summary>A real proxy with its shipped sample, on a free port of the loopback address. It has no admin port and calls no other machine.</summary>
+/// <summary>A real proxy with its shipped sample, on a free loopback port. It has no admin port and calls no other machine.</summary>
 internal sealed class SampleProxy(TestProcess process, int port) : IAsyncDisposable
 {
     /// <summary>The name of the access log, which has the proxy's default format.</summary>
@@ -23,18 +23,20 @@ internal sealed class SampleProxy(TestProcess process, int port) : IAsyncDisposa
             .Replace("#open ", failsOpen ? "" : "# ", StringComparison.Ordinal);
     }
 
-    /// <summary>Starts the proxy with its sample, and waits until a request gets through it.</summary>
-    public static Task<SampleProxy> StartAsync(string program, TempFolder folder, int throttle, int application, bool failsOpen) =>
-        StartAsync(program, folder, ReadSample(program, throttle, application, failsOpen));
-
-    /// <summary>Starts the proxy with a configuration in the form of its sample.</summary>
+    /// <summary>Starts the proxy with a configuration in the form of its sample, and waits until a request gets through it.</summary>
     public static async Task<SampleProxy> StartAsync(string program, TempFolder folder, string sample)
     {
         var port = FreePorts.Take();
-        var arguments = program switch { "nginx" => ForNginx(folder, sample, port), "caddy" => ForCaddy(folder, sample, port), _ => ForTraefik(folder, sample, port) };
+        var arguments = program switch
+        {
+            "nginx" => ForNginx(folder, sample, port),
+            "caddy" => ForCaddy(folder, sample, port),
+            _ => ForTraefik(folder, sample, port),
+        };
 
         // The proxy gets an empty environment, so that it reads and writes no settings outside its folder.
-        var proxy = new SampleProxy(TestProcess.StartIn(folder.Root, "env", ["-i", $"HOME={folder.Root}", Programs.Find(program)!, .. arguments]), port);
+        var started = TestProcess.StartIn(folder.Root, "env", ["-i", $"HOME={folder.Root}", Programs.Find(program)!, .. arguments]);
+        var proxy = new SampleProxy(started, port);
         try
         {
             await Eventually.IsTrueAsync(proxy.IsReadyAsync, $"{program} passes a request on");
@@ -55,21 +57,35 @@ internal sealed class SampleProxy(TestProcess process, int port) : IAsyncDisposa
 
     private static string[] ForNginx(TempFolder folder, string sample, int port)
     {
-        var paths = string.Concat(new[] { "client_body", "proxy", "fastcgi", "uwsgi", "scgi" }.Select(name => $"{name}_temp_path {name};\n"));
+        string[] modules = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
+        var paths = string.Concat(modules.Select(name => $"{name}_temp_path {name};\n"));
         var server = sample.Replace("listen 80", $"listen 127.0.0.1:{port}", StringComparison.Ordinal);
-        return ["-p", folder.Root, "-c", folder.Write("nginx.conf", $"daemon off; master_process off; pid pid; error_log stderr; events {{ }}\nhttp {{ access_log {AccessLog};\n{paths}{server}}}\n")];
+        var file = folder.Write("nginx.conf", $$"""
+            daemon off; master_process off; pid pid; error_log stderr; events { }
+            http {
+                access_log {{AccessLog}};
+                {{paths}}
+                {{server}}
+            }
+            """);
+        return ["-p", folder.Root, "-c", file];
     }
 
     private static string[] ForCaddy(TempFolder folder, string sample, int port)
     {
-        var site = sample.Replace("\n:80 {", $"\n:{port} {{\nbind 127.0.0.1\nlog {{\noutput file {AccessLog}\n}}", StringComparison.Ordinal);
+        var head = $"\n:{port} {{\nbind 127.0.0.1\nlog {{\noutput file {AccessLog}\n}}";
+        var site = sample.Replace("\n:80 {", head, StringComparison.Ordinal);
         return ["run", "--adapter", "caddyfile", "--config", folder.Write("Caddyfile", $"{{\nadmin off\nauto_https off\n}}\n{site}")];
     }
 
     private static string[] ForTraefik(TempFolder folder, string sample, int port) =>
     [
-        $"--entryPoints.web.address=127.0.0.1:{port}", $"--providers.file.filename={folder.Write(TraefikFile, sample)}", "--providers.file.watch=false",
-        "--global.checkNewVersion=false", "--global.sendAnonymousUsage=false", $"--accessLog.filePath={folder.PathOf(AccessLog)}",
+        $"--entryPoints.web.address=127.0.0.1:{port}",
+        $"--providers.file.filename={folder.Write(TraefikFile, sample)}",
+        "--providers.file.watch=false",
+        "--global.checkNewVersion=false",
+        "--global.sendAnonymousUsage=false",
+        $"--accessLog.filePath={folder.PathOf(AccessLog)}",
     ];
 
     private async Task<bool> IsReadyAsync()

@@ -10,7 +10,7 @@ using Throttle.Tests.Server.Http;
 
 namespace Throttle.Tests.Server.ForwardAuth;
 
-/// <summary>The same requests through each real proxy: while Throttle runs, in the replay of the proxy's log, and after Throttle has stopped.</summary>
+/// <summary>The same requests through each real proxy: with Throttle, in the replay of its log, and with Throttle down.</summary>
 public sealed class SampleProxyTests
 {
     private const string Rules = """
@@ -56,9 +56,14 @@ public sealed class SampleProxyTests
         {
             await using (await TestNode.StartAsync(Rules, server => server.Options.Urls = [$"http://127.0.0.1:{port}"]))
             {
-                proxy = await SampleProxy.StartAsync(program, folder, port, new Uri(application.Urls.Single()).Port, whileDown == HttpStatusCode.OK);
+                var sample = SampleProxy.ReadSample(program, port, new Uri(application.Urls.Single()).Port, whileDown == HttpStatusCode.OK);
+
+                // nginx would refuse a long path itself.
+                sample = sample.Replace("listen 80;", "listen 80; large_client_header_buffers 4 16k;", StringComparison.Ordinal);
+                proxy = await SampleProxy.StartAsync(program, folder, sample);
                 await ExpectLimitsAsync(proxy, copiesFields: program != "traefik");
-                await Eventually.IsTrueAsync(async () => await RefusalsOfAsync(folder.PathOf(SampleProxy.AccessLog)) == Logins.Length, "the replay refuses the same logins");
+                var log = folder.PathOf(SampleProxy.AccessLog);
+                await Eventually.IsTrueAsync(async () => await RefusalsOfAsync(log) == Logins.Length, "the replay refuses the same logins");
                 await ExpectBadRequestsClosedAsync(proxy);
             }
 
@@ -79,7 +84,8 @@ public sealed class SampleProxyTests
         Assert.Equal((HttpStatusCode.OK, false), (free.StatusCode, free.Headers.Contains("RateLimit")));
         using var first = await proxy.Client.PostAsync("/login", new StringContent("secret"));
         Assert.Equal("POST /login secret", await first.Content.ReadAsStringAsync());
-        Assert.Equal(copiesFields ? "\"login\";r=0;t=86400" : null, first.Headers.TryGetValues("RateLimit", out var values) ? values.Single() : null);
+        first.Headers.TryGetValues("RateLimit", out var values);
+        Assert.Equal(copiesFields ? "\"login\";r=0;t=86400" : null, values?.Single());
         foreach (var (target, header) in Logins)
         {
             var (status, text) = await RawHttp.SendAsync(proxy.Port, $"POST {target}", "Host: shop.example", "Content-Length: 0", header);
@@ -89,12 +95,13 @@ public sealed class SampleProxyTests
         }
     }
 
-    /// <summary>Throttle answers these with 400 and 431. That is no outage, so they must not pass. The application would accept both.</summary>
+    /// <summary>A 400 or 431 of Throttle is no outage, so these must not pass. The application would accept both.</summary>
     private static async Task ExpectBadRequestsClosedAsync(SampleProxy proxy)
     {
-        foreach (var (target, count) in new[] { ("/x%2F..%2Flogin", 0), ("/login", 1500) })
+        foreach (var (target, count) in new[] { ("/".PadRight(9000, 'a'), 0), ("/login", 1500) })
         {
-            var (status, _) = await RawHttp.SendAsync(proxy.Port, $"POST {target}", ["Host: shop.example", "Content-Length: 0", .. Enumerable.Range(0, count).Select(i => $"X-{i}: a")]);
+            string[] headers = ["Host: shop.example", "Content-Length: 0", .. Enumerable.Range(0, count).Select(i => $"X-{i}: a")];
+            var (status, _) = await RawHttp.SendAsync(proxy.Port, $"POST {target}", headers);
             Assert.InRange(status, 400, 502);
         }
     }
@@ -111,12 +118,18 @@ public sealed class SampleProxyTests
     private static async Task<WebApplication> StartEchoAsync()
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0)).ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestHeaderCount = 2000);
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        {
+            kestrel.Listen(IPAddress.Loopback, 0);
+            kestrel.Limits.MaxRequestHeaderCount = 2000;
+            kestrel.Limits.MaxRequestLineSize = 20_000;
+        });
         var app = builder.Build();
         app.Run(async context =>
         {
-            using var body = new StreamReader(context.Request.Body);
-            var echo = Encoding.UTF8.GetBytes($"{context.Request.Method} {context.Request.Path}{context.Request.QueryString} {await body.ReadToEndAsync()}");
+            var request = context.Request;
+            using var body = new StreamReader(request.Body);
+            var echo = Encoding.UTF8.GetBytes($"{request.Method} {request.Path}{request.QueryString} {await body.ReadToEndAsync()}");
 
             // Go's reverse proxy can cut off a chunked answer that begins just after the request's body: traefik/traefik#11767.
             context.Response.ContentLength = echo.Length;

@@ -49,7 +49,8 @@ internal sealed record SiteRequest(int Status, string Line, params string[] Head
     private HttpRequestMessage ToMessage(int port)
     {
         var words = Line.Split(' ');
-        var request = new HttpRequestMessage(new(words[0]), $"http://127.0.0.1:{port}{words[1]}");
+        var asWritten = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
+        var request = new HttpRequestMessage(new(words[0]), new Uri($"http://127.0.0.1:{port}{words[1]}", asWritten));
         if (BodyBytes > 0)
         {
             request.Content = new ByteArrayContent(new byte[BodyBytes]);

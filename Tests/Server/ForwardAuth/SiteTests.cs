@@ -56,6 +56,17 @@ public sealed class SiteTests
         new(200, "GET /utf-8", "Cookie: name=bj\u00C3\u00B8rn", "X-Empty: "),
         new(200, "GET /controls", "Cookie: a=\u0001\u007F") { Proxies = ["nginx"] },
         new(200, "GET /caf%E9/caf%C3%A9/a%20b;c=100%25"),
+        new(200, "GET /api/v4/projects/group%2Fproject/repository/files/src%2Fa.cs"),
+        new(200, "GET /@scope%2fname"),
+        new(200, "PUT /api/queues/%2F/mail") { BodyBytes = 10 },
+        new(200, "GET /users/DOMAIN%5Cann"),
+        new(200, "GET /users/DOMAIN\\ann"),
+        new(200, "GET /images/https%3A%2F%2Fcdn.example%2Fa%2F..%2Fb.png"),
+        new(200, "GET /assets/css//../logo.png"),
+        new(200, "GET /search/two%0D%0Alines%09"),
+        new(200, "GET /gbk/%C1%AA%CF%B5"),
+        new(200, "GET /spa/a%2Fb"),
+        new(400, "GET /search/100%") { Cost = 0 },
         new(200, "GET /spa/caf\u00E9"),
         new(200, "GET /spa/query?q=\u00E9") { Proxies = ["nginx", "caddy"] },
         new(200, "GET /many-headers", [.. Enumerable.Range(0, 950).Select(i => $"X-{i}: a")]),
@@ -132,6 +143,11 @@ public sealed class SiteTests
             Assert.Contains("access-control-allow-credentials: true", refused);
             Assert.Contains("access-control-expose-headers: Retry-After, RateLimit, RateLimit-Policy", refused);
             Assert.Equal(program != "traefik", refused.Contains("x-frame-options: DENY"));
+        }
+
+        foreach (var target in new[] { "/a%2Fb/once.html", "/api%2Fonce.html", "/api%5Conce.html", "/a/b/..%2Fonce.html" })
+        {
+            await ExpectAsync(port, new(429, $"GET {target}"));
         }
 
         // Only the application writes this field.

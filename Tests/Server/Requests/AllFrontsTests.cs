@@ -80,7 +80,8 @@ public sealed class AllFrontsTests : IAsyncLifetime
             var isRefused = front switch
             {
                 "middleware" => application == RequestTable.Refused,
-                "forward auth" => normal == RequestTable.Refused,
+                "forward auth" => (normal, application) is (RequestTable.Refused, RequestTable.Refused)
+                    || written is "/a%zz" or "/a%" or "/a%4" or "/%u0061pi",
                 "replay" => part == "method" && normal == RequestTable.Refused,
                 _ => false,
             };

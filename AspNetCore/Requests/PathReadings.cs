@@ -1,0 +1,99 @@
+using System.Text.RegularExpressions;
+using static Throttle.Core.Text.PathText;
+
+namespace Throttle.AspNetCore.Requests;
+
+/// <summary>The paths that applications make of one target: <c>/a%2Fb</c> has one segment for some, and two for others.</summary>
+/// <remarks>An application takes or omits each of up to six steps. The bits of a reading's number select the steps.</remarks>
+internal sealed partial class PathReadings
+{
+    private const string Slash = "%2F";
+    private const string Backslash = "%5C";
+
+    private readonly List<Func<string, string>> _steps = [];
+    private readonly string? _only;
+    private readonly string _written = "";
+
+    /// <param name="target">Any text that a client wrote.</param>
+    /// <param name="encodedSlash">The application's reading of <c>%2F</c>; both count unless it is Keep or Split.</param>
+    public PathReadings(string target, EncodedSlash encodedSlash = default)
+    {
+        if (WrittenPath.TryRead(target, encodedSlash, out _only, out _))
+        {
+            return;
+        }
+
+        _written = Escape().Replace(WithoutHost(WithoutQuery(target)), escape => escape.Value.ToUpperInvariant());
+        _written = _written.Replace("%2E", ".", StringComparison.Ordinal);
+        if (encodedSlash == EncodedSlash.Split)
+        {
+            _written = SplitAt(Slash, _written);
+        }
+
+        var lenient = ReadLeniently(_written);
+        var hasDots = lenient.Contains("..", StringComparison.Ordinal);
+        var hasSlash = encodedSlash != EncodedSlash.Keep && lenient.Contains(Slash, StringComparison.Ordinal);
+        var hasBackslash = lenient.Contains('\\', StringComparison.Ordinal);
+        var hasAnyBackslash = hasBackslash || lenient.Contains(Backslash, StringComparison.Ordinal);
+
+        // A parser of URLs takes the first two steps before anything is decoded.
+        AddStep(hasBackslash, path => path.Replace('\\', '/'));
+        AddStep(hasDots, WithoutDots);
+        AddStep(lenient != _written, ReadLeniently);
+        AddStep(hasSlash, path => SplitAt(Slash, path));
+        AddStep(hasAnyBackslash, path => SplitAt(Backslash, path).Replace('\\', '/'));
+        AddStep(hasDots, WithSingleSlashes);
+    }
+
+    /// <summary>The number of readings, 1 to 64. Some of them may be equal.</summary>
+    public int Count => 1 << _steps.Count;
+
+    /// <summary>Returns a reading in its normal form. Reading 0 is that of ASP.NET Core, and they repeat after the last.</summary>
+    public string Read(int reading)
+    {
+        if (_only is not null)
+        {
+            return _only;
+        }
+
+        var path = _written;
+        foreach (var (bit, step) in _steps.Index())
+        {
+            if ((reading & (1 << bit)) != 0)
+            {
+                path = step(path);
+            }
+        }
+
+        return NormalForm.PathOf(new(Decode(path)));
+    }
+
+    private void AddStep(bool matters, Func<string, string> step)
+    {
+        if (matters)
+        {
+            _steps.Add(step);
+        }
+    }
+
+    private static string SplitAt(string escape, string path) => path.Replace(escape, "/", StringComparison.Ordinal);
+
+    /// <summary>Drops control characters, and takes overlong UTF-8 for the character that it spells.</summary>
+    private static string ReadLeniently(string path) => Control().Replace(Overlong().Replace(path, Shorten), "");
+
+    private static string Shorten(Match overlong)
+    {
+        var high = Convert.ToInt32(overlong.Groups[1].Value, 16);
+        var low = Convert.ToInt32(overlong.Groups[2].Value, 16) & 0x3F;
+        return char.ToString((char)((high << 6) | low));
+    }
+
+    [GeneratedRegex("%[0-9a-fA-F]{2}")]
+    private static partial Regex Escape();
+
+    [GeneratedRegex(@"%[01][0-9A-F]|%7F|%C2%[89][0-9A-F]|\p{Cc}")]
+    private static partial Regex Control();
+
+    [GeneratedRegex("(?:%C|%E0%8|%F0%80%8)([01])%([89AB][0-9A-F])")]
+    private static partial Regex Overlong();
+}
