@@ -3,6 +3,8 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using Throttle.AspNetCore.Requests;
+using Throttle.Core;
+using Throttle.Core.Rules;
 using Throttle.Server.ForwardAuth;
 using Throttle.Server.Http;
 
@@ -43,7 +45,7 @@ internal sealed class HeadersTarget() : FuzzTarget("headers", "the query and the
             var query = ForwardAuthQuery.Read(context.Request.Query);
             foreach (var (name, value) in ForwardedAttributes.Of(context, query, TrustedProxies.Loopback).SelectMany(reading => reading))
             {
-                CheckNormal(name, value);
+                CheckNormal(name, value, query.Ignored);
             }
 
             return true;
@@ -54,14 +56,14 @@ internal sealed class HeadersTarget() : FuzzTarget("headers", "the query and the
         }
     }
 
-    private static void CheckNormal(string name, string value)
+    private static void CheckNormal(string name, string value, IgnoredSpelling ignored)
     {
         var again = name switch
         {
             AttributeNames.Ip => IPAddress.Parse(value).ToString(),
             AttributeNames.Method => NormalForm.MethodOf(value),
             AttributeNames.Host => NormalForm.HostOf(value),
-            AttributeNames.Path => NormalForm.PathOf(new PathString(value)),
+            AttributeNames.Path => new Attributes(name, NormalForm.PathOf(new PathString(value))).Ignoring(ignored).Find(name),
             AttributeNames.Proto => value.ToLowerInvariant(),
             _ => value,
         };
