@@ -235,6 +235,7 @@ public sealed partial class ThrottleServer : IAsyncDisposable
 
     private void AddTransport(IServiceCollection services)
     {
+        services.AddSingleton<IMemoryPoolFactory<byte>, UnpinnedBuffers>();
         if (_engine.UsesSocketThreads && SocketThreads.AreUsed)
         {
             services.AddSingleton<IConnectionListenerFactory>(provider => ActivatorUtilities.CreateInstance<SocketThreadTransport>(provider, _listeners));

@@ -138,7 +138,8 @@ internal sealed class HttpRoom(ServerOptions options, Func<bool> isBehind)
     private static Task RefuseAsync(HttpContext context, ref long refused)
     {
         Interlocked.Increment(ref refused);
-        var status = GrpcAnswer.IsCall(context.Request.ContentType) ? StatusCodes.Status429TooManyRequests : StatusCodes.Status503ServiceUnavailable;
+        var isGrpc = GrpcAnswer.IsCall(context.Request.ContentType);
+        var status = isGrpc ? StatusCodes.Status429TooManyRequests : StatusCodes.Status503ServiceUnavailable;
         return ProblemJson.WriteAsync(context, Overloaded(status));
     }
 
