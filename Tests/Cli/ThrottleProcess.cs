@@ -17,6 +17,13 @@ internal static class ThrottleProcess
         return TestProcess.StartWithInput(program, arguments);
     }
 
+    /// <summary>Starts it under a heap limit, on Unix.</summary>
+    public static TestProcess StartWithHeap(long bytes, params string[] args)
+    {
+        var (program, arguments) = CommandOf(args);
+        return TestProcess.Start("env", [$"DOTNET_GCHeapHardLimit=0x{bytes:X}", program, .. arguments]);
+    }
+
     private static (string Program, string[] Arguments) CommandOf(string[] args)
     {
         // Nodes of several tests cannot all have the ports that they take unless told otherwise.

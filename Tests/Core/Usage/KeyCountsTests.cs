@@ -16,6 +16,23 @@ public sealed class KeyCountsTests
         Assert.Equal([new("r", "b", 3, 0), new("r", "a", 2, 0)], counts.Read("r", 2).Keys);
     }
 
+    [Fact]
+    public void Add_LongKeys_KeepsFewerOfThemButTheFrequentOne()
+    {
+        var counts = new KeyCounts();
+        var frequent = new string('f', 1_000);
+        var most = 0;
+
+        for (var i = 0; i < 2_000; i++)
+        {
+            counts.Add(i % 4 == 0 ? frequent : $"{i:D1000}", weight: 1, maxKeys: 800);
+            most = Math.Max(most, counts.Count);
+        }
+
+        Assert.Equal(100, most);
+        Assert.Equal([new("r", frequent, 500, 0)], counts.Read("r", 1).Keys);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
