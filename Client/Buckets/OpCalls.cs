@@ -19,6 +19,9 @@ internal sealed class OpCalls(
 
     private int _repeating;
 
+    /// <summary>Whether every silo knows the <see cref="FindRequestOp"/>.</summary>
+    public bool CanFindRequests => format.Has(ClusterFormat.Payers);
+
     /// <summary>Runs an operation. A withdrawal cannot be cancelled.</summary>
     public ValueTask<Answer<TResult>> RunAsync<TResult>(
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>

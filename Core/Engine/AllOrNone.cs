@@ -51,7 +51,7 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
             if (step.Exists(all.Stops))
             {
                 await ReturnAsync(all, order[..done], step.Exists(all.IsRefusal) ? WithdrawCause.Refused : WithdrawCause.Failed).ConfigureAwait(false);
-                await PeekAsync(all, [.. order.Except(step.Where(all.Stops))], isWithPermits: false, cancellationToken).ConfigureAwait(false);
+                await ShowOthersAsync(all, step, unasked: order[(done + count)..], cancellationToken).ConfigureAwait(false);
                 return;
             }
         }
@@ -98,8 +98,10 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     public Task PeekAsync(BucketRequests all, List<int> places, bool isWithPermits, CancellationToken cancellationToken) => Task.WhenAll(
         places.Select(async i =>
         {
-            var peek = isWithPermits ? new PeekOp(all.Calls[i].Permits, all.MaxWaitTicks) : new PeekOp(0);
-            all.Answers[i] = await buckets.RunAsync(all.Calls[i], peek, cancellationToken).ConfigureAwait(false);
+            var peeking = isWithPermits
+                ? buckets.PeekAsync(all.Calls[i], all.MaxWaitTicks, all.Once, cancellationToken)
+                : buckets.RunAsync(all.Calls[i], new PeekOp(0), cancellationToken);
+            all.Answers[i] = await peeking.ConfigureAwait(false);
         }));
 
     private static bool IsLeased(BucketCall call) => call.Rule.Limit is ConcurrencySpec;
@@ -130,6 +132,19 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
 
         await PeekAsync(all, all.Where(i => all.Answers[i].IsGranted()), isWithPermits: false, cancellationToken).ConfigureAwait(false);
         return true;
+    }
+
+    /// <summary>Completes the answers after a step has stopped the request. A later rule may refuse it for longer.</summary>
+    private async Task ShowOthersAsync(BucketRequests all, List<int> step, List<int> unasked, CancellationToken cancellationToken)
+    {
+        var final = step.FindAll(all.Stops);
+        if (step.Exists(all.IsRefusal))
+        {
+            await PeekAsync(all, unasked, isWithPermits: true, cancellationToken).ConfigureAwait(false);
+            final.AddRange(unasked.Where(i => !all.Answers[i].IsGranted()));
+        }
+
+        await PeekAsync(all, all.Where(i => !final.Contains(i)), isWithPermits: false, cancellationToken).ConfigureAwait(false);
     }
 
     private async ValueTask TakeAsync(BucketRequests all, List<int> step, long maxWaitTicks, CancellationToken cancellationToken)

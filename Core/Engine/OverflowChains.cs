@@ -179,7 +179,7 @@ internal sealed class OverflowChains
         link.IsPassedOn = false;
         if (_isLooking)
         {
-            link.Answer = await _buckets.RunAsync(call, new PeekOp(call.Permits, maxWaitTicks), cancellationToken).ConfigureAwait(false);
+            link.Answer = await _buckets.PeekAsync(call, maxWaitTicks, _request.Once, cancellationToken).ConfigureAwait(false);
         }
         else if (_request.Once is { } once)
         {

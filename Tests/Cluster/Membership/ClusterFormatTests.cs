@@ -108,6 +108,25 @@ public sealed class ClusterFormatTests
         }
     }
 
+    [Theory]
+    [InlineData(ClusterFormat.Oldest, "first")]
+    [InlineData(ClusterFormat.Latest, "wallet")]
+    public async Task RefusedId_IsSoughtInLaterRules_OnlyWithoutOldSilos(int format, string decisive)
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Services = services => services.AddSingleton(new SiloFormat(format)),
+        });
+        await cluster.Rules.ReplaceAsync([LimitBy.SlidingLog("first", 1, "1d"), LimitBy.Credits("wallet", 1, 1)]);
+        var throttle = cluster.Client.ServiceProvider.GetRequiredService<IThrottle>();
+        await throttle.AcquireAsync([]);
+
+        var refused = await throttle.AcquireAsync(new ThrottleRequest([]) { Id = new("id") });
+
+        Assert.Equal((false, decisive), (refused.IsAllowed, refused.Rule?.Id));
+    }
+
     [Fact]
     public async Task Refund_OfAnOldClient_ReachesThePlanThatItNames()
     {

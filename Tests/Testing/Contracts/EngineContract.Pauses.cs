@@ -60,6 +60,60 @@ public abstract partial class EngineContract
         await engine.Throttle.AcquireAsync(Wait(0));
 
         Assert.Equal(seconds, (await engine.Throttle.AcquireAsync(Wait(0))).RetryHint.TotalSeconds);
+        Assert.Equal(seconds, (await engine.Throttle.AcquireAsync(Wait(0) with { Id = new("id") })).RetryHint.TotalSeconds);
+    }
+
+    [Theory]
+    [InlineData(true, false, 30)]
+    [InlineData(true, true, 0)]
+    [InlineData(false, false, 30)]
+    [InlineData(false, true, 0)]
+    public async Task RetryHint_WithAnId_IsAsWithoutOne(bool isLeased, bool isBalance, int seconds)
+    {
+        await using var engine = await StartAsync(
+            isLeased ? LimitBy.Concurrency("a", 1, "10m", "user") : LimitBy.SlidingLog("a", 1, "5s", "user"),
+            LimitBy.SlidingLog("b", 2, "1m", "user"),
+            isBalance ? OneCredit("c") : LimitBy.TokenBucket("c", 1, "1/30s", "user"));
+        await engine.Throttle.AcquireAsync(Wait(0));
+
+        var plain = await engine.Throttle.AcquireAsync(Wait(0));
+        var withId = await engine.Throttle.AcquireAsync(Wait(0) with { Id = new("id") });
+
+        Assert.Equal(seconds, withId.RetryHint.TotalSeconds);
+        Assert.Equal((plain.Rule!.Id, plain.RetryAfter, plain.NeverFits), (withId.Rule!.Id, withId.RetryAfter, withId.NeverFits));
+        Assert.Equal([(false, 0), (true, 1), (false, 0)], withId.Rules.Select(rule => (rule.IsAllowed, rule.Limiter.Remaining)));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("c")]
+    public async Task RetryHint_OfARepeat_IgnoresTheRuleThatHasGrantedIt(string? overflow)
+    {
+        var places = LimitBy.Concurrency("a", 1, "10m", "user");
+        var paying = LimitBy.SlidingLog("b", 1, "40s", "user") with { Overflow = overflow };
+        var target = OneCredit("c") with { OnlyByName = true };
+        await using var engine = await StartAsync(places with { OnlyByName = true }, paying, target);
+        var request = Wait(0) with { Id = new("id") };
+        await engine.Throttle.AcquireAsync(request);
+        await engine.Rules.ReplaceAsync([places, paying, target]);
+        await engine.Throttle.AcquireAsync(Wait(0) with { Rule = "c" });
+        var other = await engine.Throttle.AcquireAsync(Wait(0) with { Rule = "a" });
+
+        Assert.Equal(1, (await engine.Throttle.AcquireAsync(request)).RetryHint.TotalSeconds);
+        await engine.Throttle.EndLeaseAsync(other.Lease!);
+        Assert.True((await engine.Throttle.AcquireAsync(request)).IsAllowed);
+    }
+
+    [Fact]
+    public async Task Repeat_ThatMayWaitForALease_IsNotRefusedByItsOwnCharge()
+    {
+        await using var engine = await StartAsync(LimitBy.Concurrency("a", 1, "10m", "user"), OneCredit("b"));
+        var request = Wait(5) with { Id = new("id") };
+        var first = await engine.Throttle.AcquireAsync(request);
+
+        var repeat = await engine.Throttle.AcquireAsync(request);
+
+        Assert.Equal((true, first.Lease), (repeat.IsAllowed, repeat.Lease));
     }
 
     [Theory]
@@ -390,4 +444,6 @@ public abstract partial class EngineContract
     }
 
     private static Rule PausedRule(string limit) => LimitBy.Unlimited("a", "user") with { Limit = PausedLimits[limit].Limit };
+
+    private static Rule OneCredit(string id) => LimitBy.Credits(id, 5, 1, "user");
 }
