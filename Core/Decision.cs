@@ -126,8 +126,19 @@ public sealed partial class Decision
         }
     }
 
-    /// <summary>The time for the reset field of a protocol, for which clients wait when nothing remains.</summary>
-    internal TimeSpan ResetHint => RetryAfter > TimeSpan.Zero ? RetryHint : Single.HintOf(ResetAfter);
+    /// <summary>The time for the reset field of a protocol, for which clients wait when nothing remains; null for never.</summary>
+    internal TimeSpan? ResetHint
+    {
+        get
+        {
+            if (RetryAfter > TimeSpan.Zero)
+            {
+                return RetryHint;
+            }
+
+            return Single.NeverResets ? null : Single.HintOf(ResetAfter);
+        }
+    }
 
     /// <summary>How long until the decisive rule's bucket is fresh again, if nobody takes more.</summary>
     public TimeSpan ResetAfter => Ticks.ToTimeSpan(_limiter.ResetAfterTicks);

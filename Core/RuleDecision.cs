@@ -99,6 +99,9 @@ public readonly record struct RuleDecision
     /// <summary>The lease that holds the permits, or null when the limiter grants no leases.</summary>
     public string? Lease => Limiter.Grant.LeaseId == default ? null : LeaseText.Format(Rule.BucketsId, Key, Limiter.Grant.LeaseId);
 
+    /// <summary>Whether time brings no permits back. An unused balance counts as fresh, even if it is empty.</summary>
+    internal bool NeverResets => Rule?.Limit is CreditsSpec || ResetAfter == TimeSpan.MaxValue;
+
     /// <summary>Shortens a time of this answer that assumes that every lease runs to its end. Most are returned long before.</summary>
     internal TimeSpan HintOf(TimeSpan bound)
     {

@@ -83,16 +83,22 @@ public static class RateLimitFields
             return;
         }
 
-        if (decision.RetryAfter == TimeSpan.Zero && decision.ResetAfter == TimeSpan.MaxValue)
-        {
-            fields = LegacyFields.None;
-        }
-
-        var wait = decision.ResetHint.Ticks;
-        var reset = Seconds(fields == LegacyFields.Seconds ? wait : (Int128)(time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks + wait);
         headers["X-RateLimit-Limit"] = rule.Limit.Quota.Permits.ToString(CultureInfo.InvariantCulture);
         headers["X-RateLimit-Remaining"] = decision.Remaining.ToString(CultureInfo.InvariantCulture);
-        headers["X-RateLimit-Reset"] = reset.ToString(CultureInfo.InvariantCulture);
+        if (decision.ResetHint is not { } wait)
+        {
+            // A balance never resets. The field may be left from an earlier decision.
+            headers.Remove("X-RateLimit-Reset");
+            return;
+        }
+
+        Int128 reset = wait.Ticks;
+        if (fields == LegacyFields.UnixTime)
+        {
+            reset += (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks;
+        }
+
+        headers["X-RateLimit-Reset"] = Seconds(reset).ToString(CultureInfo.InvariantCulture);
     }
 
     private static bool IsIn(ReadOnlySpan<Decision> decisions, Rule rule)
@@ -142,7 +148,7 @@ public static class RateLimitFields
         AppendString(limits, rule.Rule.Id);
         limits.Append(CultureInfo.InvariantCulture, $";r={Math.Min(rule.Limiter.Remaining, MaxInteger)}");
         var seconds = Seconds(rule.RetryAfter > TimeSpan.Zero ? rule.RetryHint.Ticks : rule.HintOf(rule.NextPermitAfter).Ticks);
-        if (rule.ResetAfter < TimeSpan.MaxValue && (retryAfter == 0 || seconds <= retryAfter))
+        if (!rule.NeverResets && (retryAfter == 0 || seconds <= retryAfter))
         {
             limits.Append(CultureInfo.InvariantCulture, $";t={seconds}");
         }

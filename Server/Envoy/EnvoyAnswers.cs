@@ -44,14 +44,22 @@ internal sealed class EnvoyAnswers(EnvoyRules rules, EnvoyOptions options, Envoy
 
         return new(
             verdict,
-            options.Headers && verdict.Nearest is { Limit: { } limit } nearest
-                ?
-                [
-                    EnvoyBodies.EnvoyHeader.Of("RateLimit-Limit", limit.RequestsPerUnit),
-                    EnvoyBodies.EnvoyHeader.Of("RateLimit-Remaining", nearest.Remaining),
-                    EnvoyBodies.EnvoyHeader.Of("RateLimit-Reset", nearest.ResetSeconds),
-                ]
-                : [],
+            options.Headers ? [.. HeadersOf(verdict)] : [],
             options.Metadata ? EnvoyDynamicMetadata.Of(request, plan, verdict) : null);
+    }
+
+    private static IEnumerable<EnvoyBodies.EnvoyHeader> HeadersOf(EnvoyVerdict verdict)
+    {
+        if (verdict.Nearest is not { Limit: { } limit } nearest)
+        {
+            yield break;
+        }
+
+        yield return EnvoyBodies.EnvoyHeader.Of("RateLimit-Limit", limit.RequestsPerUnit);
+        yield return EnvoyBodies.EnvoyHeader.Of("RateLimit-Remaining", nearest.Remaining);
+        if (nearest.ResetSeconds is { } seconds)
+        {
+            yield return EnvoyBodies.EnvoyHeader.Of("RateLimit-Reset", seconds);
+        }
     }
 }

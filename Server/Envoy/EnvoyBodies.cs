@@ -77,7 +77,9 @@ internal static class EnvoyBodies
             CodeOf(status.IsOver),
             status.Limit is { } limit ? new(limit.Name.Length > 0 ? limit.Name : null, limit.RequestsPerUnit, limit.Unit) : null,
             status.Remaining,
-            status.Limit is null ? null : string.Create(CultureInfo.InvariantCulture, $"{status.ResetSeconds}s"));
+            status.Limit is null || status.ResetSeconds is null
+                ? null
+                : string.Create(CultureInfo.InvariantCulture, $"{status.ResetSeconds}s"));
     }
 
     /// <summary>A limit.</summary>

@@ -84,7 +84,7 @@ internal static class EnvoyMessages
                 RequestsPerUnit = limit.RequestsPerUnit,
                 Unit = (RateLimitResponse.Types.RateLimit.Types.Unit)(int)limit.Unit,
             };
-            written.DurationUntilReset = new() { Seconds = status.ResetSeconds };
+            written.DurationUntilReset = status.ResetSeconds is { } seconds ? new() { Seconds = seconds } : null;
         }
 
         return written;

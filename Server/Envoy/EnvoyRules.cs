@@ -2,7 +2,6 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Throttle.Core;
 using Throttle.Core.Rules;
-using Throttle.Core.Time;
 using Throttle.Server.Audit;
 using Throttle.Server.Http;
 
@@ -63,12 +62,8 @@ internal sealed class EnvoyRules(IThrottle throttle, AdminBuckets admin, IRules 
     {
         // Rules have 64-bit numbers and any period. The protocol shows the numbers up to 32 bits, and no unit.
         var limit = decision.Rule is { } rule ? new EnvoyLimit((uint)Math.Min(decision.Limit, uint.MaxValue), default) { Name = rule.Id } : null;
-        var wait = (isOver || decision.IsAllowed ? decision.ResetHint : decision.ResetAfter).Ticks;
-        return new(
-            limit,
-            isOver,
-            (uint)Math.Clamp(decision.Remaining, 0, uint.MaxValue),
-            Math.Min(MostSeconds, (wait / Ticks.PerSecond) + (wait % Ticks.PerSecond > 0 ? 1 : 0)));
+        long? seconds = decision.ResetHint is { } wait ? Math.Min(MostSeconds, RateLimitFields.Seconds(wait.Ticks)) : null;
+        return new(limit, isOver, (uint)Math.Clamp(decision.Remaining, 0, uint.MaxValue), seconds);
     }
 
     /// <remarks>A descriptor with 0 hits asks whether there is room. As by Envoy's configuration, it is over the limit if no hits remain.</remarks>

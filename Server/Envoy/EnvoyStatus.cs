@@ -4,8 +4,8 @@ namespace Throttle.Server.Envoy;
 /// <param name="Limit">The applied limit; null for none.</param>
 /// <param name="IsOver">Whether the descriptor is over its limit.</param>
 /// <param name="Remaining">The remaining hits; the largest possible number if there is no limit.</param>
-/// <param name="ResetSeconds">Whole seconds until the end of the window, rounded up; 0 if there is no limit.</param>
-internal readonly record struct EnvoyStatus(EnvoyLimit? Limit, bool IsOver, uint Remaining, long ResetSeconds)
+/// <param name="ResetSeconds">Whole seconds until the end of the window, rounded up; 0 if there is no limit, null for never.</param>
+internal readonly record struct EnvoyStatus(EnvoyLimit? Limit, bool IsOver, uint Remaining, long? ResetSeconds)
 {
     /// <summary>The result if no limit applies.</summary>
     public static EnvoyStatus NoLimit { get; }

@@ -58,6 +58,8 @@ internal static partial class Bodies
     /// <param name="OutcomeUnknown">True if a rule that gave no answer may have taken permits; otherwise missing.</param>
     /// <param name="Id">If the outcome is unknown: the id with which to repeat the request.</param>
     /// <param name="PaidBy">The rule that has paid because another one overflowed; otherwise missing.</param>
+    /// <param name="RetryHint">Seconds until a retry makes sense, as a lease can come back early. Missing if it
+    /// equals retryAfter.</param>
     public sealed record Answer(
         bool Allowed,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Matched,
@@ -79,7 +81,8 @@ internal static partial class Bodies
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Repeated = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? OutcomeUnknown = null,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Id = null,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PaidBy = null);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PaidBy = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] decimal? RetryHint = null);
 
     /// <summary>The decision of one rule.</summary>
     /// <param name="Rule">The rule's id.</param>

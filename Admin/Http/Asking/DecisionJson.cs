@@ -76,7 +76,7 @@ public static class DecisionJson
 
         WriteDecisive(writer, decision);
         WritePayer(writer, decision.PaidBy);
-        SecondsJson.Write(writer, "retryAfter"u8, decision.RetryAfter.Ticks);
+        WriteRetry(writer, decision);
         SecondsJson.Write(writer, "resetAfter"u8, decision.ResetAfter.Ticks);
         SecondsJson.Write(writer, "delay"u8, decision.Delay.Ticks);
         writer.WriteBoolean("neverFits"u8, decision.NeverFits);
@@ -110,6 +110,16 @@ public static class DecisionJson
         writer.WriteString("rule"u8, rule.Id);
         writer.WriteString("key"u8, decision.Key);
         WriteLevel(writer, decision.Error is null && rule.Limit is not UnlimitedSpec, decision.Limit, decision.Remaining);
+    }
+
+    private static void WriteRetry(Utf8JsonWriter writer, Decision decision)
+    {
+        SecondsJson.Write(writer, "retryAfter"u8, decision.RetryAfter.Ticks);
+        var hint = decision.RetryHint;
+        if (hint != decision.RetryAfter)
+        {
+            SecondsJson.Write(writer, "retryHint"u8, hint.Ticks);
+        }
     }
 
     private static void WriteGrant(Utf8JsonWriter writer, Decision decision)

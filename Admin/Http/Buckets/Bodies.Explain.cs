@@ -64,7 +64,7 @@ internal static partial class Bodies
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public decimal? LostAt { get; init; }
 
-        /// <summary>The end of that presumption, in seconds since 1970.</summary>
+        /// <summary>The end of that presumption, in seconds since 1970; missing if it has none.</summary>
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public decimal? PresumedUntil { get; init; }
 

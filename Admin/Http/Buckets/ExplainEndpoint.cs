@@ -66,7 +66,7 @@ internal sealed class ExplainEndpoint(
         {
             Used = standing?.IsUsed,
             LostAt = presumption is null ? null : Ticks.ToUnixSeconds(presumption.LostAt),
-            PresumedUntil = presumption is null ? null : Ticks.ToUnixSeconds(presumption.Until),
+            PresumedUntil = presumption is null or { Until: Ticks.Never } ? null : Ticks.ToUnixSeconds(presumption.Until),
             Balance = standing?.Balance,
             Plans = bucket.Rule.Override is { Limit.HasBuckets: true } ? null : standing?.PlansIn(found),
             Plan = assumed?.Name,

@@ -18,8 +18,12 @@ internal sealed record Presumption(long LostAt, long Until)
     /// <summary>Leaves out the lease that stands for the presumed permits, because nobody holds it.</summary>
     public Holders Filter(Holders holders) => holders with { Leases = [.. holders.Leases.Where(lease => lease.EndsAt != Until)] };
 
-    public override string ToString() => string.Create(
-        CultureInfo.InvariantCulture,
-        $"The key may not have used these permits: its count was lost with a server at {Ticks.ToInstant(LostAt):yyyy-MM-dd HH:mm:ss} UTC. "
-        + $"The limit fails closed, so it presumes them used until {Ticks.ToInstant(Until):yyyy-MM-dd HH:mm:ss} UTC, or until the key is reset.");
+    public override string ToString()
+    {
+        var end = Until == Ticks.Never ? "" : $"until {TextOf(Until)}, or ";
+        return $"The key may not have used these permits: its count was lost with a server at {TextOf(LostAt)}. "
+            + $"The limit fails closed, so it presumes them used {end}until the key is reset.";
+    }
+
+    private static string TextOf(long ticks) => Ticks.ToInstant(ticks).ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 }

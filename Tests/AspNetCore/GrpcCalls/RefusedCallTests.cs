@@ -64,6 +64,24 @@ public sealed class RefusedCallTests
     [InlineData(Asking.Middleware)]
     [InlineData(Asking.Endpoint)]
     [InlineData(Asking.RateLimiter)]
+    public async Task Call_WithoutAFreePlace_IsToldToWaitASecond(Asking asking)
+    {
+        await using var app = await StartAsync(asking, rules: [LimitBy.Concurrency("calls", 1, "10m")]);
+        var client = app.Client();
+        using var running = client.SayAll();
+        await running.RequestStream.WriteAsync(new() { Text = "hello" });
+        Assert.True(await running.ResponseStream.MoveNext());
+
+        var refused = await Assert.ThrowsAsync<RpcException>(async () => await client.SayAsync(new() { Text = "hello" }));
+
+        Assert.Equal("1000", refused.Trailers.GetValue("grpc-retry-pushback-ms"));
+        Assert.Equal(1, refused.GetRpcStatus()!.GetDetail<RetryInfo>()!.RetryDelay.Seconds);
+    }
+
+    [Theory]
+    [InlineData(Asking.Middleware)]
+    [InlineData(Asking.Endpoint)]
+    [InlineData(Asking.RateLimiter)]
     public async Task Stream_BeyondTheLimit_IsResourceExhausted(Asking asking)
     {
         await using var app = await StartAsync(asking);
@@ -239,8 +257,9 @@ public sealed class RefusedCallTests
         Assert.Equal(StatusCode.PermissionDenied, refused.StatusCode);
     }
 
-    private static Task<GrpcApp> StartAsync(Asking asking, Action<ThrottleMiddlewareOptions>? configure = null) => GrpcApp.StartAsync(
-        Rules,
+    private static Task<GrpcApp> StartAsync(
+        Asking asking, Action<ThrottleMiddlewareOptions>? configure = null, Rule[]? rules = null) => GrpcApp.StartAsync(
+        rules ?? Rules,
         services => services.AddThrottleMiddleware(configure).AddRateLimiter(_ => { }).AddOptions<RateLimiterOptions>().Configure<IThrottle>((options, throttle) =>
         {
             options.GlobalLimiter = ThrottleRequests.Limiter(throttle);

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.AspNetCore.Requests;
+using Throttle.Core;
 using Throttle.Core.Rules;
 
 namespace Throttle.Tests.AspNetCore.Hubs;
@@ -50,6 +51,16 @@ public sealed class HubFilterTests
         // The second call needs the lease that the first one held when it threw.
         await ExpectAsync(socket, "Fail", "broken");
         await ExpectAsync(socket, "Fail", "broken");
+    }
+
+    [Fact]
+    public async Task Invocation_WithoutAFreePlace_IsToldToWaitASecond()
+    {
+        await using var app = await StartAsync();
+        using var socket = await ConnectAsync(app, "/chat");
+        await app.Throttle.AcquireAsync([]);
+
+        await ExpectAsync(socket, "find", "try again in 1 s");
     }
 
     [Fact]

@@ -423,6 +423,35 @@ public sealed class MiddlewareTests
             (TestApp.Header(answer, "X-RateLimit-Limit"), TestApp.Header(answer, "X-RateLimit-Remaining"), TestApp.Header(answer, "X-RateLimit-Reset"));
     }
 
+    [Theory]
+    [InlineData(LegacyFields.Seconds, 1)]
+    [InlineData(LegacyFields.Seconds, 0)]
+    [InlineData(LegacyFields.UnixTime, 1)]
+    public async Task Fields_OfABalance_HaveNoReset(LegacyFields fields, int initial)
+    {
+        await using var app = await StartAsync([LimitBy.Credits("a", 5, initial)], o => o.LegacyFields = fields);
+
+        for (var i = 0; i <= initial; i++)
+        {
+            using var answer = await app.SendAsync("/");
+
+            Assert.Equal("\"a\";r=0", TestApp.Header(answer, "RateLimit"));
+            Assert.Equal("0", TestApp.Header(answer, "X-RateLimit-Remaining"));
+            Assert.Null(TestApp.Header(answer, "X-RateLimit-Reset"));
+        }
+    }
+
+    [Fact]
+    public async Task Request_WithoutAFreePlace_IsToldToWaitASecond()
+    {
+        await using var app = await StartAsync([LimitBy.Concurrency("a", 1, "10m")]);
+        await app.Throttle.AcquireAsync([]);
+
+        using var refused = await app.SendAsync("/");
+
+        Assert.Equal("1", TestApp.Header(refused, "Retry-After"));
+    }
+
     [Fact]
     public async Task Options_OutOfRange_AreAllNamedAtStart()
     {

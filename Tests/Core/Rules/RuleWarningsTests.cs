@@ -28,6 +28,14 @@ public sealed class RuleWarningsTests
         Assert.Contains("up to 14h", Assert.Single(RuleWarnings.Of([rule])).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Of_LimitThatNeverRefills_NamesNoDuration()
+    {
+        var rule = LimitBy.Credits("paid", 5, 1, "ip") with { Durability = Durability.Memory, OnError = OnError.Deny };
+
+        Assert.Contains("used indefinitely;", Assert.Single(RuleWarnings.Of([rule])).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(1, 1, true)]
     [InlineData(19, 1, true)]
