@@ -27,11 +27,13 @@ internal static class RuleNames
         from name in ReadBy(rule)
         let mistake = MistakeOf(name) ?? HeaderMistakeOf(rule, name)
         where mistake is not null
-        select $"the name '{string.Concat(name.Select(c => IsInvisible(c) ? $"\\u{(int)c:X4}" : $"{c}"))}' {mistake}.";
+        select $"the name '{MakeVisible(name)}' {mistake}.";
 
     /// <summary>Whether the rule reads an attribute that only Envoy's front makes.</summary>
     public static bool IsForEnvoy(Rule rule) => ReadBy(rule).Any(
         name => name is "domain" or "remote_address" or [':', ..] || name.StartsWith("request.", StringComparison.Ordinal));
+
+    private static string MakeVisible(string name) => string.Concat(name.Select(c => IsInvisible(c) ? $"\\u{(int)c:X4}" : $"{c}"));
 
     private static string? HeaderMistakeOf(Rule rule, string name)
     {

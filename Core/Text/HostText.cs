@@ -39,10 +39,18 @@ internal static class HostText
     /// <summary>Reads an address without port and brackets. IPv4 must be four decimal numbers.</summary>
     public static bool TryAddress(ReadOnlySpan<char> text, [NotNullWhen(true)] out IPAddress? address)
     {
-        address = IPAddress.TryParse(text, out var parsed)
-            && (text.Contains(':') ? !text.Contains('[') : text.SequenceEqual(parsed.ToString()))
-            ? AddressOf(parsed)
-            : null;
+        address = null;
+        if (!IPAddress.TryParse(text, out var parsed))
+        {
+            return false;
+        }
+
+        var isPlain = text.Contains(':') ? !text.Contains('[') : text.SequenceEqual(parsed.ToString());
+        if (isPlain)
+        {
+            address = AddressOf(parsed);
+        }
+
         return address is not null;
     }
 

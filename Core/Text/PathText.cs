@@ -66,7 +66,11 @@ internal static class PathText
         return $"/{string.Join('/', kept)}{slash}";
     }
 
-    public static string WithoutQuery(string target) => target.AsSpan().IndexOfAny('?', '#') is >= 0 and var end ? target[..end] : target;
+    public static string WithoutQuery(string target)
+    {
+        var end = target.AsSpan().IndexOfAny('?', '#');
+        return end < 0 ? target : target[..end];
+    }
 
     /// <summary>The path as it is written, without the host before it.</summary>
     public static string WithoutHost(string written)

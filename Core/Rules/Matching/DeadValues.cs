@@ -9,7 +9,8 @@ internal static class DeadValues
     /// <summary>Returns one sentence for each such plan or member of a rule.</summary>
     public static IEnumerable<string> Of(Rule rule)
     {
-        var values = rule.Plans?.All.Select(plan => plan.Value) ?? (rule.Limit as FairShareSpec)?.Weights.Select(weight => weight.Member);
+        var values = rule.Plans?.All.Select(plan => plan.Value)
+            ?? (rule.Limit as FairShareSpec)?.Weights.Select(weight => weight.Member);
         foreach (var value in values ?? [])
         {
             var attribute = rule.LimitBy!;
