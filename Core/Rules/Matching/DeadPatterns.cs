@@ -8,7 +8,7 @@ namespace Throttle.Core.Rules.Matching;
 /// </summary>
 internal static partial class DeadPatterns
 {
-    private const int MaxAdviceLength = 300;
+    private const int MaxMistakeLength = 350;
 
     private static readonly string[] Methods = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 
@@ -17,10 +17,22 @@ internal static partial class DeadPatterns
         from condition in rule.Match
         from pattern in condition.Patterns
         where !pattern.StartsWith('\\')
-        let advice = AdviceFor(condition.Attribute, pattern, SeesWrittenValue(rule, condition))
-        where advice is not null
-        let verb = condition.Kind == ConditionKind.Not ? "excludes" : "matches"
-        select $"{condition.Attribute} '{ShownText.Of(pattern)}' {verb} no ordinary request; {ShownText.Of(advice, MaxAdviceLength)}.";
+        let mistake = MistakeOf(condition, pattern, SeesWrittenValue(rule, condition))
+        where mistake is not null
+        select $"{condition.Attribute} '{ShownText.Of(pattern)}' {ShownText.Of(mistake, MaxMistakeLength)}.";
+
+    private static string? MistakeOf(Condition condition, string pattern, bool seesWritten)
+    {
+        var attribute = condition.Attribute;
+        if (Spelling.IsPath(attribute) && ForAmbiguousPath(attribute, pattern, seesWritten) is { } readings)
+        {
+            return readings;
+        }
+
+        var advice = AdviceFor(attribute, pattern, seesWritten);
+        var verb = condition.Kind == ConditionKind.Not ? "excludes" : "matches";
+        return advice is null ? null : $"{verb} no ordinary request; {advice}";
+    }
 
     /// <summary>Envoy's front also tries a value as the client wrote it, if a pattern asks for that.</summary>
     private static bool SeesWrittenValue(Rule rule, Condition condition) =>
@@ -37,27 +49,36 @@ internal static partial class DeadPatterns
         _ => null,
     };
 
+    /// <summary>Names both readings, so that a block of hidden files does not turn into a block of the whole site.</summary>
+    private static string? ForAmbiguousPath(string attribute, string pattern, bool seesWritten)
+    {
+        var (conditions, path) = PathPrefix.Split(pattern);
+        if (AmbiguousPath.Of(path) is not { } readings)
+        {
+            return null;
+        }
+
+        var literal = Quote(RightPaths(attribute, readings.Literal, seesWritten));
+        var advice = Write(RightPaths(attribute, readings.Foreign, seesWritten), conditions);
+        return $"means only {readings.Meaning}, as does {literal}; for any text there, {advice}";
+    }
+
     private static string? ForPath(string attribute, string pattern, bool seesWritten)
     {
-        var (method, path) = ForeignPath.SplitMethod(pattern);
-        var translated = ForeignPath.Translate(path).ToList();
-        var right = translated.ConvertAll(one => seesWritten ? one : Respell(attribute, one));
+        var (conditions, path) = PathPrefix.Split(pattern);
+        var right = RightPaths(attribute, path, seesWritten);
         if (right.SequenceEqual([pattern], StringComparer.Ordinal))
         {
             return null;
         }
 
-        var cause = !seesWritten && WithoutEscapes(translated[0]).Contains('?') ? "a path has no query, so " : "";
-        var addition = method is null ? "" : $", and method: {method}";
-        if (pattern.Contains("/.*", StringComparison.Ordinal))
-        {
-            // A block of hidden files must not turn into a block of the whole site.
-            var literal = pattern.Replace("/.*", @"/\.*", StringComparison.Ordinal);
-            return $"it means names that start with a dot, as does '{literal}'; for all names, {Write(right)}{addition}";
-        }
-
-        return cause + Write(right) + addition;
+        var hasQuery = !seesWritten && WithoutEscapes(ForeignPath.Translate(path).First()).Contains('?');
+        var advice = Write(right, conditions);
+        return hasQuery ? $"a path has no query, so {advice}" : advice;
     }
+
+    private static List<string> RightPaths(string attribute, string path, bool seesWritten) =>
+        [.. ForeignPath.Translate(path).Select(one => seesWritten ? one : Respell(attribute, one))];
 
     private static string? ForHost(string attribute, string pattern, bool seesWritten)
     {
@@ -126,10 +147,13 @@ internal static partial class DeadPatterns
     /// <summary>An escaped character is intended, and a client can encode it. So a harmless one takes its place.</summary>
     private static string WithoutEscapes(string pattern) => Escaped().Replace(pattern, "_");
 
-    private static string Write(List<string> patterns)
+    private static string Write(List<string> patterns, params IEnumerable<string> conditions) =>
+        string.Join(", and ", conditions.Prepend($"write {Quote(patterns)}"));
+
+    private static string Quote(List<string> patterns)
     {
         var quoted = string.Join(", ", patterns.Select(pattern => $"'{pattern}'"));
-        return patterns.Count == 1 ? $"write {quoted}" : $"write [{quoted}]";
+        return patterns.Count == 1 ? quoted : $"[{quoted}]";
     }
 
     [GeneratedRegex(@"\\[\\?#%]", RegexOptions.None, Timeout.Infinite)]

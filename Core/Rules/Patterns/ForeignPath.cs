@@ -9,22 +9,18 @@ internal static partial class ForeignPath
     private const int NoTimeout = Timeout.Infinite;
     private const RegexOptions Options = RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace;
 
-    /// <summary>Splits a text such as <c>GET /a</c> or <c>get:/a</c>. The method is null if the text names none.</summary>
-    public static (string? Method, string Path) SplitMethod(string text)
-    {
-        var match = Method().Match(text);
-        var method = match.Groups["method"];
-        return (method.Success ? method.Value.ToUpperInvariant() : null, text[match.Length..]);
-    }
-
     /// <summary>Returns the patterns that the author most likely means. That is the text itself if it has no foreign syntax.</summary>
-    public static IEnumerable<string> Translate(string text)
+    public static IEnumerable<string> Translate(string text) =>
+        Separator().Split(text).Select(WithWildcards).SelectMany(Expand).Take(MostPatterns).Distinct(StringComparer.Ordinal);
+
+    private static string WithWildcards(string text)
     {
         var path = Decoration().Replace(text, "");
+        path = path.Replace("(/|$)(.*)", "(/**)?", StringComparison.Ordinal);
+        path = Template().Replace(path, "${segments}");
         path = Rest().Replace(path, "**");
         path = Parameter().Replace(path, ParameterOf);
-        path = CharacterClass().Replace(path, "{id}");
-        return Expand(path).Take(MostPatterns);
+        return CharacterClass().Replace(path, "{id}");
     }
 
     /// <summary>Returns a pattern for each choice in a text such as <c>*.{js,css}</c>.</summary>
@@ -38,10 +34,9 @@ internal static partial class ForeignPath
 
         var optional = match.Groups["optional"];
         var choices = optional.Success ? ["", optional.Value] : match.Groups["list"].Value.Split(',', '|');
-        return
-            from choice in choices
-            from rest in Expand(path[(match.Index + match.Length)..])
-            select path[..match.Index] + choice.Trim() + rest;
+        var before = path[..match.Index];
+        var after = path[(match.Index + match.Length)..];
+        return choices.SelectMany(choice => Expand(before + choice.Trim() + after));
     }
 
     private static string ParameterOf(Match match)
@@ -50,8 +45,13 @@ internal static partial class ForeignPath
         return $"{{{name}}}{match.Groups["optional"].Value}";
     }
 
-    [GeneratedRegex(@"^ ( (?<method>(?i:get|head|post|put|patch|delete|options)) | \* | ANY ) [:\s]+ (?=[/*])", Options, NoTimeout)]
-    private static partial Regex Method();
+    /// <summary>The text between two paths, outside of brackets: <c>/a /b</c>, <c>/a|/b</c>, <c>/a or /b</c>.</summary>
+    [GeneratedRegex(@"(?<=^/.*) (?<![\\\s]) ( \s*\|\s* | ;?\s+ (or\s+)? ) (?=/) (?! [^({]* [)}] )", Options, NoTimeout)]
+    private static partial Regex Separator();
+
+    /// <summary>A variable of gRPC transcoding, such as <c>{name=projects/*}</c>.</summary>
+    [GeneratedRegex(@"(?<!\\) \{ [\w.]+ = (?= [^{}]* [/*] ) (?<segments>[^{}]+) \}", Options, NoTimeout)]
+    private static partial Regex Template();
 
     [GeneratedRegex(
         """
@@ -69,7 +69,7 @@ internal static partial class ForeignPath
             \{ ( \*\*?\w* | \w+ ( \+ | \* | \.\.\. | :path | =\*\* | :\.[*+] ) ) \}   # {*rest} {proxy+} {rest...} {rest:path}
           | <path:\w+> | \[\[? \.\.\. \w+ \]\]?                                       # <path:rest> [...rest]
           | (?<=/) :\w+ ( [*+] | \( \.?\* \) \*? )                                    # :rest* :rest(.*)
-          | \( \.[*+] \) | \.\+ | (?<=/) \.\.\. $                                     # (.*) .+ /...
+          | \( (\?P?<\w+>)? \.[*+] \) | \.\+ | (?<=/) \.\.\. $                        # (.*) (?<rest>.*) .+ /...
           | (?<=^|/) (?<!\*\*/) \.\*+                                                 # .*, but **/.* means hidden files
         )
         """,
@@ -88,7 +88,8 @@ internal static partial class ForeignPath
           | \( \?P?< (?<name>\w+) > [^()]* \)                                         # (?P<id>\d+)
           | < (\w+:)? (?<name>[\w-]+) >                                               # <int:id>
           | (?<=/) \[ (?<name>[A-Za-z_]\w*) \] (?![*+])                               # [id]
-          | (?<=/) : (?<name>[A-Za-z_]\w*) (?![\w:]) ( \( [^()]* \) )?                # :id :id(\d+)
+          | (?<=/v?|[-._@~]) : (?<name>(?>[A-Za-z_](-?\w)*)) (?!:) ( \( [^()]* \) )?  # :id :id(\d+) v:n :a-:b
+          | %[dsv] (?![0-9A-Za-z])                                                    # %d
         )
         """,
         Options,
@@ -106,9 +107,9 @@ internal static partial class ForeignPath
         (?<!\\) (
             \{ (?<list> [^{},|":]* ( [,|] [^{},|":]* )+ ) \}                          # {js,css}
           | \( (\?:)? (?<list> [^()|]* ( \| [^()|]* )+ ) \)                           # (js|css)
-          | ^ (?<list> /[^|]* ( \|\s*/ [^|]* )+ ) $                                   # /a|/b
           | (?<optional> / ( \{[\w-]+\} )? ) \? (?=/|$)                               # /{id}? /?
-          | \( (?<optional> [^()]+ ) \) \?                                            # (/edit)?
+          | \( (\?:)? (?<optional> [^()]+ ) \) \?                                     # (/edit)?
+          | [(\[{] (?<optional> / ( [\w/*-] | \{[\w-]+\} )+ ) [)\]}]                  # (/{id}) [/{id}] {/{id}}
         )
         """,
         Options,

@@ -22,7 +22,6 @@ public sealed class DeadPatternTests
     [InlineData("path", "/a/{proxy+}", "'/a/**'")]
     [InlineData("path", "/a/[...rest]", "'/a/**'")]
     [InlineData("path", "/a/:rest*", "'/a/**'")]
-    [InlineData("path", "/api/.*", "'/api/**'")]
     [InlineData("path", "/api/(.*)", "'/api/**'")]
     [InlineData("path", "/s/*.{js,css}", "['/s/*.js', '/s/*.css']")]
     [InlineData("path", "/(v1|v2)/a", "['/v1/a', '/v2/a']")]
@@ -65,15 +64,13 @@ public sealed class DeadPatternTests
         Assert.All(right.Split('\'').Where((_, i) => i % 2 == 1), advised => Assert.Empty(WarningsOf(new(attribute, advised))));
     }
 
-    [Fact]
-    public void Of_DotAndStar_NamesBothReadings() =>
-        Assert.EndsWith(
-            @"as does '/\.*'; for all names, write '/**'.", Assert.Single(WarningsOf(new("path", "/.*"))), StringComparison.Ordinal);
-
     [Theory]
     [InlineData("path", @"/ * ** /** *.js */a/* **/a /a/**/b /A/ /a/{id}.json")]
-    [InlineData("path", @"/.env /.well-known/** /**/.* /\.* /a.* /a%2Fb /100% /c++ /~ada")]
+    [InlineData("path", @"/.env /.well-known/** /**/.* /\.* /a%2Fb /100% /c++ /~ada")]
     [InlineData("path", @"/v1/{name}:cancel /v1/*:batchGet /$metadata /Products(*) /@me /a;v=1 /a/\:id \bucket/key /a/\{id} /ip/::1 /a\/b")]
+    [InlineData("path", "/odata/$metadata /odata/A/$count /$batch /Patient/*/$everything /v1/things:batch /wiki/Special:Search/*")]
+    [InlineData("path", "/img/*.png /favicon.* /index.* /img/hero.* /*.* /.env.* /a/{name}.* /*Service/* /*-admin /*admin* /example.com/a")]
+    [InlineData("host", "api.* www.example.*")]
     [InlineData(":path", "/search?q=* /a%20b")]
     [InlineData("host", "example.com Example.COM. *.example.com api-* bücher.example [::1] 10.0.0.1 10.0.0.0/8 localhost *")]
     [InlineData("method", "GET get P* SendMessage get_user /pkg.Service/Get M-SEARCH")]
