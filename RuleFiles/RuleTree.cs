@@ -92,6 +92,11 @@ internal sealed class RuleTree
             return Fault(line, $"This is not valid YAML: the indentation contains a tab; use spaces (column {column}).");
         }
 
+        if (UnquotedValue.Find(_text, e.Start.Index) is { } value)
+        {
+            cause = $"a bracket ends a value here; write '{ShownText.Of(value)}' in quotes";
+        }
+
         return Fault(LineOf(e.Start), $"This is not valid YAML: {cause} (column {Math.Max(1, e.Start.Column)}).");
     }
 
