@@ -80,7 +80,20 @@ internal sealed class PatternFormat : IReplayFormat
             dollar = next;
         }
 
-        return (start, [.. variables]);
+        return (start, [.. variables.Select((variable, i) => variable with { Words = TimeWordsOf(variables, i) })]);
+    }
+
+    /// <summary>Returns null unless a variable is a time that only a blank ends, and the next one is not its zone.</summary>
+    private static TimeWords? TimeWordsOf(List<Variable> variables, int index)
+    {
+        var isOpenTime = variables[index] is { Field.Kind: PartKind.At or PartKind.RoughAt, After: [(byte)' '] };
+        var next = variables.ElementAtOrDefault(index + 1);
+        if (!isOpenTime || next is null or { Name: "tz" or "zone" or "timezone" or "time_zone" })
+        {
+            return null;
+        }
+
+        return new(next.Field, variables.Skip(index).Sum(variable => variable.After.AsSpan().Count((byte)' ')));
     }
 
     private static (string Name, int End) NameAt(string pattern, int start)
@@ -142,6 +155,8 @@ internal sealed class PatternFormat : IReplayFormat
     /// <param name="After">The text behind it, up to the next one.</param>
     private sealed record Variable(string Name, LogField? Field, byte[] After)
     {
+        public TimeWords? Words { get; init; }
+
         /// <summary>The index after the value, or -1 where it does not end. Inside quotes a backslash escapes the character after it.</summary>
         public int EndIn(ReadOnlySpan<byte> text, bool isLast)
         {
@@ -179,10 +194,12 @@ internal sealed class PatternFormat : IReplayFormat
             return -1;
         }
 
-        /// <summary>A time can have blanks of its own: after its date, and before its offset.</summary>
+        /// <summary>A time can have blanks of its own: after its date, and before its offset or zone.</summary>
         private int EndOfTime(ReadOnlySpan<byte> text)
         {
-            var inside = text is [_, _, _, _, (byte)'-' or (byte)'/', _, _, _, _, _, (byte)' ', _, _, (byte)':', ..] ? "yyyy-MM-dd ".Length : 0;
+            var hasBlankAfterDate = text is [_, _, _, _, (byte)'-' or (byte)'/', _, _, _, _, _, (byte)' ', .. var clock]
+                && clock is [_, (byte)':', ..] or [_, _, (byte)':', ..];
+            var inside = hasBlankAfterDate ? "yyyy-MM-dd ".Length : 0;
             var blank = text[inside..].IndexOf((byte)' ');
             if (blank >= 0 && text[..(inside + blank)].Contains((byte)':')
                 && text[(inside + blank + 1)..] is [(byte)'+' or (byte)'-', (byte)'0' or (byte)'1', >= (byte)'0' and <= (byte)'9', _, _, ..])
@@ -190,7 +207,9 @@ internal sealed class PatternFormat : IReplayFormat
                 inside += blank + 1;
             }
 
-            return EndFrom(text, inside);
+            var end = EndFrom(text, inside);
+            var hasTimeOfDay = end > 0 && text[..end].Contains((byte)':');
+            return hasTimeOfDay && Words is not null ? Words.Extend(text, end) : end;
         }
 
         private int EndFrom(ReadOnlySpan<byte> text, int start) => text[start..].IndexOf(After) is >= 0 and var end ? start + end : -1;
