@@ -10,6 +10,7 @@ internal sealed class Floods(SmallServer server, Func<long, string> commandOf)
     private const long Heap = 96L << 20;
     private const int Connections = 8;
     private const int Pipeline = 32;
+    private const int Crowd = 900;
 
     private static readonly (string Name, Func<long, string> CommandOf)[] Kinds =
     [
@@ -78,7 +79,11 @@ internal sealed class Floods(SmallServer server, Func<long, string> commandOf)
         }
 
         await flooding;
-        return [.. _answers.Select(count => $"{count:N0}"), $"{unready} of {checks}", $"{refused} of {checks}"];
+
+        // The full server must still have memory for new connections.
+        var crowd = await Task.WhenAll(Enumerable.Range(0, Crowd).Select(_ => server.IsReadyAsync()));
+        unready += crowd.Count(isReady => !isReady);
+        return [.. _answers.Select(count => $"{count:N0}"), $"{unready} of {checks + Crowd:N0}", $"{refused} of {checks}"];
     }
 
     private async Task FloodAsync(CancellationToken end)
