@@ -104,7 +104,10 @@ public sealed class ApiProblem : ProblemDetails
         }
 
         var refusal = decision.IsPaused ? "is paused for this key" : "refuses the request for now";
-        return decision is { NeverFits: true, ResetAfter: var resetAfter } && resetAfter == TimeSpan.MaxValue
+
+        // A balance that starts empty counts as fresh, and so has nothing to reset.
+        var lacksCredit = decision.ResetAfter == TimeSpan.MaxValue || decision is { Rule.Limit: CreditsSpec, Remaining: 0 };
+        return decision.NeverFits && lacksCredit
             ? Quota(decision, "credits-used-up", $"Rule '{rule}' has {decision.Remaining} permits left for this key. They do not come back by time; add a credit.")
             : decision.NeverFits
             ? Quota(decision, "never-fits", $"The request costs more than rule '{rule}' can ever allow: its limit is {decision.Limit}.")

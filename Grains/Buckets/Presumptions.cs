@@ -42,7 +42,12 @@ internal sealed class Presumptions : IHealthWarning
                 return null;
             }
 
-            var outcome = end is null ? "" : $" Limits that fail closed presume them used until {TextOf(end.Value)} at the latest.";
+            var outcome = end switch
+            {
+                null => "",
+                Ticks.Never => " Limits that fail closed presume them used, some until their keys are reset.",
+                _ => $" Limits that fail closed presume them used until {TextOf(end.Value)} at the latest.",
+            };
             return $"A server's buckets in memory were lost at {TextOf(lostAt)}.{outcome}";
         }
     }

@@ -81,6 +81,20 @@ public sealed class RetryHintTests
         }
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Refusal_ByAnEmptyBalance_AsksForACredit(int initial)
+    {
+        await using var node = await ProtocolNode.StartAsync();
+        await node.Server.Rules.ReplaceAsync([LimitBy.Credits("a", 99, initial)]);
+        await node.SendAsync("GET /v1/forward-auth");
+
+        var refused = await node.SendAsync("GET /v1/forward-auth");
+
+        Assert.Contains("credits-used-up", refused.Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Presumption_WithoutAnEnd_NamesNoDate() =>
         Assert.EndsWith("used until the key is reset.", $"{new Presumption(Ticks.UnixEpoch, Ticks.Never)}", StringComparison.Ordinal);
