@@ -16,10 +16,13 @@ internal static partial class DeadPatterns
     public static IEnumerable<string> Of(Rule rule) =>
         from condition in rule.Match
         from pattern in condition.Patterns
-        where !pattern.StartsWith('\\')
+        where !pattern.StartsWith('\\') || IsEnding(pattern)
         let mistake = MistakeOf(condition, pattern, SeesWrittenValue(rule, condition))
         where mistake is not null
         select $"{condition.Attribute} '{ShownText.Of(pattern)}' {ShownText.Of(mistake, MaxMistakeLength)}.";
+
+    /// <summary>A regular expression such as <c>\.php$</c>. Any other backslash at the start marks a pattern as intended.</summary>
+    private static bool IsEnding(string pattern) => pattern is ['\\', '.', .., '$'];
 
     private static string? MistakeOf(Condition condition, string pattern, bool seesWritten)
     {
@@ -66,7 +69,12 @@ internal static partial class DeadPatterns
     private static string? ForPath(string attribute, string pattern, bool seesWritten)
     {
         var (conditions, path) = PathPrefix.Split(pattern);
-        var right = RightPaths(attribute, path, seesWritten);
+        if (ForeignPath.Translate(path).Any(one => ForeignPath.HasUnknownSyntax(one.Split('?')[0])))
+        {
+            return "write {name} for one segment, ** for several, and a backslash before a literal character";
+        }
+
+        var right = RightPaths(attribute, IsEnding(path) ? $"**{path[1..]}" : path, seesWritten);
         if (right.SequenceEqual([pattern], StringComparer.Ordinal))
         {
             return null;
@@ -87,7 +95,17 @@ internal static partial class DeadPatterns
             return null;
         }
 
+        if (pattern == "_")
+        {
+            return "for all hosts, remove the condition";
+        }
+
         var hosts = ForeignPath.Translate(pattern).SelectMany(one => one.Split(['|', ' '], StringSplitOptions.RemoveEmptyEntries));
+        if (pattern is ['.', not ('*' or '+'), ..])
+        {
+            hosts = hosts.SelectMany(one => new[] { one.TrimStart('.'), one }).Distinct(StringComparer.Ordinal);
+        }
+
         var right = hosts.Select(one => AnyLabel().Replace(one, "*")).Select(one => seesWritten ? one : Respell(attribute, one)).ToList();
         return right.SequenceEqual([pattern], StringComparer.Ordinal) ? null : Write(right);
     }
@@ -164,6 +182,6 @@ internal static partial class DeadPatterns
     private static partial Regex EncodedSyntax();
 
     /// <summary>The first label of <c>{tenant}.example.com</c>, <c>:tenant.example.com</c> and <c>.example.com</c>.</summary>
-    [GeneratedRegex(@"(?<!\\)\{[\w-]+\}|^(:\w+)?(?=\.)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    [GeneratedRegex(@"(?<!\\)\{[\w-]+\}|^(:\w+)?(?=\.)|^\\(?=\.)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex AnyLabel();
 }

@@ -13,9 +13,14 @@ internal static partial class ForeignPath
     public static IEnumerable<string> Translate(string text) =>
         Separator().Split(text).Select(WithWildcards).SelectMany(Expand).Take(MostPatterns).Distinct(StringComparer.Ordinal);
 
+    /// <summary>Whether a translated text still has braces or quotes of an unknown syntax. No ordinary request has them.</summary>
+    public static bool HasUnknownSyntax(string pattern) => Known().Replace(pattern, "").AsSpan().ContainsAny("{}<>`");
+
     private static string WithWildcards(string text)
     {
-        var path = Decoration().Replace(text, "");
+        var path = Matcher().Replace(text, ArgumentOf);
+        path = Decoration().Replace(path, "");
+        path = OptionalRest().Replace(path, "(/**)?");
         path = path.Replace("(/|$)(.*)", "(/**)?", StringComparison.Ordinal);
         path = Template().Replace(path, "${segments}");
         path = Rest().Replace(path, "**");
@@ -45,6 +50,19 @@ internal static partial class ForeignPath
         return $"{{{name}}}{match.Groups["optional"].Value}";
     }
 
+    private static string ArgumentOf(Match matcher) => matcher.Result(matcher.Groups["prefix"].Success ? "${text}**" : "${text}");
+
+    [GeneratedRegex(@"\\ \{ [^{}]* \} | \\ . | \{ [\w-]+ \}", Options, NoTimeout)]
+    private static partial Regex Known();
+
+    /// <summary>A rule of Traefik, such as <c>PathPrefix(`/a`)</c>.</summary>
+    [GeneratedRegex(@"^ ( Host | Path (?<prefix>Prefix)? ) \( ` (?<text>[^`]+) ` \) $", Options, NoTimeout)]
+    private static partial Regex Matcher();
+
+    /// <summary>An end that may be missing, with its slash: <c>/:rest*</c>, <c>/[[...rest]]</c>.</summary>
+    [GeneratedRegex(@"(?<=[^/\\]) / ( :\w+\* | \[\[ \.\.\. \w+ \]\] ) $", Options, NoTimeout)]
+    private static partial Regex OptionalRest();
+
     /// <summary>The text between two paths, outside of brackets: <c>/a /b</c>, <c>/a|/b</c>, <c>/a or /b</c>.</summary>
     [GeneratedRegex(@"(?<=^/.*) (?<![\\\s]) ( \s*\|\s* | ;?\s+ (or\s+)? ) (?=/) (?! [^({]* [)}] )", Options, NoTimeout)]
     private static partial Regex Separator();
@@ -57,6 +75,7 @@ internal static partial class ForeignPath
         """
           ^ ( [=\s“‘`] | \(\?i\) \^? )+                                               # = /a, (?i)/a and pasted quotes
         | (?<!\\) ( [\s”’`]+ | \$ | \{\$\} | \(\.:format\) ) $                        # /a$ /{$} /a(.:format)
+        | (?<!\\) \{ [?&\#] [\w,*]+ \}                                                # /a{?query}
         | [\u200B\uFEFF]                                                              # invisible characters
         """,
         Options,
@@ -67,6 +86,7 @@ internal static partial class ForeignPath
         """
         (?<!\\) (
             \{ ( \*\*?\w* | \w+ ( \+ | \* | \.\.\. | :path | =\*\* | :\.[*+] ) ) \}   # {*rest} {proxy+} {rest...} {rest:path}
+          | \{ \+ \w+ \} | \(:any\)                                                   # {+rest} (:any)
           | <path:\w+> | \[\[? \.\.\. \w+ \]\]?                                       # <path:rest> [...rest]
           | (?<=/) :\w+ ( [*+] | \( \.?\* \) \*? )                                    # :rest* :rest(.*)
           | \( (\?P?<\w+>)? \.[*+] \) | \.\+ | (?<=/) \.\.\. $                        # (.*) (?<rest>.*) .+ /...
@@ -89,6 +109,7 @@ internal static partial class ForeignPath
           | < (\w+:)? (?<name>[\w-]+) >                                               # <int:id>
           | (?<=/) \[ (?<name>[A-Za-z_]\w*) \] (?![*+])                               # [id]
           | (?<=/v?|[-._@~]) : (?<name>(?>[A-Za-z_](-?\w)*)) (?!:) ( \( [^()]* \) )?  # :id :id(\d+) v:n :a-:b
+          | (?<=/) \( : (?<name>\w+) \)                                               # (:num)
           | %[dsv] (?![0-9A-Za-z])                                                    # %d
         )
         """,

@@ -46,6 +46,10 @@ public sealed class PathAdviceTests
     [InlineData("/a[/{id}]", "/a /a/1")]
     [InlineData("/a(?:/b)?", "/a /a/b")]
     [InlineData("/a(/(b|c))?", "/a /a/b /a/c")]
+    [InlineData("/a/:rest*", "/a /a/b/c")]
+    [InlineData("/a/[[...rest]]", "/a /a/b/c")]
+    [InlineData("/a/{id}{?q,page}", "/a/1")]
+    [InlineData("/a/(:num)/{+rest}", "/a/1/b/c")]
     [InlineData("/a/{**rest}", "/a/b/c")]
     [InlineData("/s/*.{js,css}", "/s/a.js /s/a.css")]
     [InlineData("/a//b%21?q=*", "/a/b!")]
@@ -66,6 +70,8 @@ public sealed class PathAdviceTests
     [InlineData("/a or /b", "/a /b")]
     [InlineData("/a$|/b/:id?", "/a /b /b/1")]
     [InlineData("/a/*rest /b.{js,css}", "/a/1 /b.js /b.css")]
+    [InlineData("PathPrefix(`/a`)", "/a /a/b")]
+    [InlineData(@"\.(php|asp)$", "/a.php /a/b.asp")]
     [InlineData("(/a|/b)/c", "/a/c /b/c")]
     public Task Advice_ForSeveralPaths_Works(string pattern, string meant) =>
         ExpectAsync(FormAfter("write ", Assert.Single(RuleWarnings.MistakesOf(RuleOf(pattern)))), meant.Split(' '), "/other");
@@ -82,6 +88,18 @@ public sealed class PathAdviceTests
 
         Assert.DoesNotContain("no ordinary request", warning, StringComparison.Ordinal);
         await ExpectAsync(FormAfter("as does ", warning), [literal], other);
+    }
+
+    [Theory]
+    [InlineData("path", "/a{;id}", "write {name} for one segment")]
+    [InlineData("path", "/a/<id..>", "write {name} for one segment")]
+    [InlineData("path", "PathRegexp(`/a`)", "write {name} for one segment")]
+    [InlineData("host", "_", "remove the condition")]
+    public void Advice_WithoutATranslation_DescribesTheRightForm(string attribute, string pattern, string advice)
+    {
+        var rule = LimitBy.Block("a") with { Match = [new(attribute, pattern)] };
+
+        Assert.Contains(advice, Assert.Single(RuleWarnings.MistakesOf(rule)), StringComparison.Ordinal);
     }
 
     private static Rule RuleOf(params string[] patterns) => LimitBy.Block("a") with { Match = [new("path", [.. patterns])] };
