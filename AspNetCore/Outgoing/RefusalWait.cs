@@ -21,6 +21,9 @@ public static partial class RefusalWait
     /// <summary>A number of seconds from here on is an instant since 1970: as a duration it would be 31 years.</summary>
     private const decimal FirstUnixTime = 1_000_000_000;
 
+    /// <summary>Anthropic's status for an overloaded API.</summary>
+    private const HttpStatusCode Overloaded = (HttpStatusCode)529;
+
     /// <summary>From here on an instant is in milliseconds.</summary>
     private const decimal FirstUnixMilliseconds = 100_000_000_000;
 
@@ -73,7 +76,7 @@ public static partial class RefusalWait
         // A gRPC status needs a time, because RESOURCE_EXHAUSTED is also the answer to a message that is too long.
         wait = answer.StatusCode switch
         {
-            HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable => OfRefusal(answer, time, refusals),
+            HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable or Overloaded => OfRefusal(answer, time, refusals),
             HttpStatusCode.Forbidden => OfRetryAfter(answer, time) ?? OfSpentLimit(answer, time, refusals),
             _ when GrpcStatusOf(answer) is GrpcAnswer.ResourceExhausted or GrpcAnswer.Unavailable => OfRefusal(answer, time, refusals),
             _ => null,
@@ -256,7 +259,8 @@ public static partial class RefusalWait
     /// <summary>A number of zero or more, perhaps with parts; one with more digits than a decimal has is the largest.</summary>
     private static decimal? SecondsOf(string text)
     {
-        var number = text.AsSpan().Trim();
+        // A proxy joins repeated fields. APIs with several windows list the shortest first.
+        var number = text.Split(", ", 2)[0].AsSpan().Trim();
         if (number.IsEmpty || !char.IsAsciiDigit(number[0]) || number.ContainsAnyExcept("0123456789.") || number.Count('.') > 1)
         {
             return null;

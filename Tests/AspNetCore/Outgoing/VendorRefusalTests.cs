@@ -15,6 +15,9 @@ public sealed class VendorRefusalTests
 
     [Theory]
     [InlineData(429, "Server: any", "", "1 2 4 8 16 32 60 60")]
+    [InlineData(529, "Retry-After: 40", "", "40 40")]
+    [InlineData(429, "Retry-After: 40, 40", "", "40 40")]
+    [InlineData(429, "X-RateLimit-Remaining: 0, 1999|X-RateLimit-Reset: 40, 1419704", "", "40 40")]
     [InlineData(429, "X-RateLimit-Remaining: 0|X-RateLimit-Reset: 19100", "", "19.1 30 60 60")]
     [InlineData(429, "X-RateLimit-Reset: 60", "", "60 60")]
     [InlineData(429, "X-Rate-Limit-Reset: 61", "", "15 30 60")]
