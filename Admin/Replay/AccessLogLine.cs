@@ -148,7 +148,10 @@ internal readonly ref struct AccessLogLine
     private static bool TryParseOtherTime(ReadOnlySpan<byte> time, out long at)
     {
         at = 0;
-        return (time is [_, _, _, _, (byte)'-', ..] || time.Contains((byte)'.') || time.IndexOf(":60"u8) >= 0)
+
+        // Python's servers write a blank after the date.
+        var hasBlank = time.IndexOf((byte)' ') == "dd/MMM/yyyy".Length;
+        return (hasBlank || time is [_, _, _, _, (byte)'-', ..] || time.Contains((byte)'.') || time.IndexOf(":60"u8) >= 0)
             && RecordedTime.TryParse(Encoding.UTF8.GetString(time), out at);
     }
 
