@@ -15,7 +15,7 @@ internal sealed class UsageReader(TokenUsage estimate)
     // The fields of a delta that hold the model's output, or lead to it.
     private static readonly string[] OutputFields =
     [
-        "content", "text", "refusal", "thinking", "reasoning", "reasoning_content",
+        "content", "text", "refusal", "thinking", "reasoning", "reasoning_content", "audio", "transcript",
         "partial_json", "tool_calls", "function", "function_call", "arguments",
     ];
 

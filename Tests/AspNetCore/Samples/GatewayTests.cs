@@ -105,6 +105,7 @@ public sealed class GatewayTests(GatewayFixture gateway) : IClassFixture<Gateway
     [InlineData(4 + 60, """{"response":"text","usage":{"input_tokens":-1,"output_tokens":10.0,"output_tokens_details":0}}""")]
     [InlineData(0, """{"type":"error","message":"Busy"}""")]
     [InlineData(4 + 12, """{"choices":[{"delta":{"tool_calls":[{"id":"call_1","function":{"arguments":"\"a\":\"\u00e9\""}}]}}]}""")]
+    [InlineData(4 + 12, """{"choices":[{"delta":{"audio":{"transcript":"12345678","data":"AAAAAAAAAAAA"}}}]}""")]
     [InlineData(4 + 12, """{"delta":{"thinking":"a"}}""", """{"delta":{"signature":"12345678"}}""", """{"delta":{"text":"\ud83d"}}""")]
     [InlineData(4 + 6, """{"delta":"word"}""", """{"type":"response.output_text.done","text":"word"}""")]
     [InlineData(4 + 60, """{"delta":"word","usage":{"output_tokens":9}}""", """{"delta":"word"}""")]
