@@ -44,7 +44,7 @@ public sealed class NginxTests
         Assert.Equal([HttpStatusCode.TooManyRequests, HttpStatusCode.TooManyRequests], [slashesFirst.StatusCode, encoded.StatusCode]);
 
         // Nobody asks the node himself.
-        Assert.Equal(HttpStatusCode.NotFound, (await nginx.Client.GetAsync("/throttle")).StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, (await nginx.Client.GetAsync("/_throttle_auth")).StatusCode);
         await node.AdvanceAsync("10s");
         Assert.Equal(HttpStatusCode.OK, (await nginx.Client.GetAsync("/health")).StatusCode);
     }

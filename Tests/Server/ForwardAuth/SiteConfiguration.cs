@@ -37,7 +37,7 @@ internal static class SiteConfiguration
     private static string AddToNginx(string configuration, string root, string lines)
     {
         var isLimited = configuration.Contains("auth_request", StringComparison.Ordinal);
-        var ask = isLimited ? "auth_request /throttle;" : "";
+        var ask = isLimited ? "auth_request /_throttle_auth;" : "";
         var repeated = isLimited ? "error_page 401 = @throttled;" : "";
         var server = InsertAfter(configuration, "listen 80;", $$"""
             root {{root}};
