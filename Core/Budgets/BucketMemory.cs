@@ -7,7 +7,7 @@ internal sealed class BucketMemory(long bytes, bool countsKeys)
 {
     /// <summary>The warning of a server that has no room, with the places Rule and Max.</summary>
     public const string NoRoomWarning =
-        "There is no room for a new bucket, id or lease of {Rule}, so the rule's on-error decides. The limit is {Max} buckets, and each "
+        "There is no room for a new bucket, id or lease of {Rule}, so the rule's on-error decides. About {Max} buckets fit, and each "
         + "rule leaves room for the others. Give the process more memory, or raise --max-buckets if you have set it. This warning appears "
         + "at most once a minute; /metrics counts each case in throttle_buckets_refused_total";
 
