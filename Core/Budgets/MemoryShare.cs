@@ -24,8 +24,10 @@ internal sealed class MemoryShare(BucketMemory all)
     private long _smallContents;
 
     /// <summary>Whether a new key fits. Keys that each bring an id must leave room for the ids of known ones.</summary>
-    public bool HasRoomForKey =>
-        !all.CountsKeys || HasRoom(Math.Max(Volatile.Read(ref _keys), Volatile.Read(ref _smallContents)), KeyFactor);
+    public bool HasRoomForKey => !all.CountsKeys || HasRoom(KeysOrSmallContents, KeyFactor);
+
+    /// <summary>The bytes that new keys can still take, without an overdraft.</summary>
+    public long FreeForKeys => all.CountsKeys ? ((KeyFactor * all.Free) - KeysOrSmallContents) / (KeyFactor + 1) : long.MaxValue;
 
     /// <summary>Whether a stored bucket with large contents may be read.</summary>
     public bool HasRoomToLoad => HasRoom(Contents, KeyFactor);
@@ -34,6 +36,8 @@ internal sealed class MemoryShare(BucketMemory all)
     public bool HasPlenty => MayGrow(Contents);
 
     private long Contents => Volatile.Read(ref _contents);
+
+    private long KeysOrSmallContents => Math.Max(Volatile.Read(ref _keys), Volatile.Read(ref _smallContents));
 
     // Saving or moving a bucket copies it as a whole.
     private long LargestBucket => all.Max / 4;

@@ -9,6 +9,7 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
 {
     // A sweep is short, so that no request waits long behind the activations that it ends.
     private const int MostChecked = 8_000;
+    private const int MostCheckedEarly = 32;
     private static readonly TimeSpan CrowdedPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -45,10 +46,9 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
     /// <summary>Watches an owner until <see cref="Remove"/>.</summary>
     public LinkedListNode<BucketOwner> Add(BucketOwner owner)
     {
-        // Keys that come twice could fill a small silo before they count as idle. Two leave for each, because some cannot.
-        for (var i = 0; i < 2 && !owner.Tenancy.IsBrief && owned.Room.IsCrowdedBy(_owners.Count) && Next() is { } oldest; i++)
+        if (!owner.Tenancy.IsBrief && CrowdsMemory(owner))
         {
-            oldest.Activation.Post(oldest.LeaveIfIdle);
+            EvictEarly();
         }
 
         lock (_gate)
@@ -78,6 +78,23 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
             {
                 owner.Activation.Post(owner.LeaveIfIdle);
                 excess--;
+            }
+        }
+    }
+
+    // A rule's share fills up before the silo does. Its flood must not evict the busy keys of other rules.
+    private bool CrowdsMemory(BucketOwner owner) => owner.Tenancy.Table!.IsCrowded || owned.Room.IsCrowdedBy(_owners.Count);
+
+    /// <summary>Keys that come twice could fill a small silo before they count as idle. Two leave for each, because some cannot.</summary>
+    private void EvictEarly()
+    {
+        var asked = 0;
+        for (var left = Math.Min(_owners.Count, MostCheckedEarly); left > 0 && asked < 2 && Next() is { } oldest; left--)
+        {
+            if (CrowdsMemory(oldest))
+            {
+                oldest.Activation.Post(oldest.LeaveIfIdle);
+                asked++;
             }
         }
     }

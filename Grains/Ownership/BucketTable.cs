@@ -28,6 +28,9 @@ internal sealed class BucketTable(string owner, BucketRoom room)
     /// <summary>The number of rows in the table's share.</summary>
     public long Asleep => _share?.Asleep ?? 0;
 
+    /// <inheritdoc cref="RoomShare.IsCrowded"/>
+    public bool IsCrowded => _share?.IsCrowded == true;
+
     public BucketEntries Entries { get; } = new(owner);
 
     /// <summary>The entries that have a bucket in memory. A bucket that wakes or falls asleep meanwhile is not missed.</summary>

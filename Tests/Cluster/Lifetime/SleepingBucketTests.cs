@@ -104,15 +104,13 @@ public class SleepingBucketTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Acquire_FloodOfTenTimesTheActivationsThatFit_CountsEveryKey(int callsOfKey)
+    public async Task Acquire_FloodWhoseRowsNearlyFillTheRoom_CountsEveryKey(int callsOfKey)
     {
         await using var cluster = await StartAsync(options => FitActivations(options, 200));
-        var room = cluster.Silos[0].Owned().Room;
 
-        for (var call = 0; call < 2_000 * callsOfKey; call++)
+        for (var call = 0; call < 2_700 * callsOfKey; call++)
         {
-            // Evicted activations end in the background. In so small a room, a busy thread pool lets the caller outrun them.
-            await Eventually.IsTrueAsync(() => !room.IsCrowdedBy(activations: 2), "the evicted activations have freed their room");
+            await KeepUpAsync(cluster);
             Assert.Equal(9 - (call % callsOfKey), await cluster.TakeAsync($"{call / callsOfKey}"));
         }
 
@@ -120,10 +118,29 @@ public class SleepingBucketTests
     }
 
     [Fact]
+    public async Task Acquire_FloodFillsTheShareOfItsRule_EvictsNoKeyOfAnotherRule()
+    {
+        await using var cluster = await StartAsync(options => FitActivations(options, 200));
+        await cluster.UseAsync(Slow, Slow with { Id = "other", Key = ["site"] });
+        var owned = cluster.Silos[0].Owned();
+        await FallAsleepAsync(cluster, 2_600);
+        await cluster.Bucket("other", "a").AcquireAsync();
+        await cluster.SweepUntilAsync();
+        await cluster.Bucket("other", "a").AcquireAsync();
+
+        for (var call = 0; call < 300; call++)
+        {
+            await KeepUpAsync(cluster);
+            await cluster.TakeAsync($"new {call / 3}");
+        }
+
+        Assert.True(owned.IsAwake("other", "a"));
+    }
+
+    [Fact]
     public async Task Acquire_ManyRowsReturnWithIds_SleepAgainAndKnowTheirIds()
     {
         await using var cluster = await StartAsync(options => FitActivations(options, 100));
-        var room = cluster.Silos[0].Owned().Room;
         await FallAsleepAsync(cluster, 400);
 
         foreach (var isRepeat in new[] { false, true })
@@ -131,7 +148,7 @@ public class SleepingBucketTests
             await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
             for (var key = 0; key < 400; key++)
             {
-                await Eventually.IsTrueAsync(() => !room.IsCrowdedBy(activations: 15), "the evicted activations have freed their room");
+                await KeepUpAsync(cluster);
                 var decision = await cluster.Throttle.AcquireAsync(new([("user", $"{key}")]) { Id = new("order") });
                 Assert.Equal((null, 6, isRepeat), (decision.Error, decision.Remaining, decision.IsRepeated));
             }
@@ -272,10 +289,19 @@ public class SleepingBucketTests
         options.AreRowsLight = true;
     }
 
+    // Evicted activations end in the background. In so small a room, a busy thread pool lets the caller outrun them.
+    private static Task KeepUpAsync(ThrottleCluster cluster)
+    {
+        var memory = cluster.Silos[0].Owned().Room.ShareOf(Slow.Id).Memory;
+        return Eventually.IsTrueAsync(
+            () => memory.FreeForKeys > 2 * BucketGrainOptions.BytesPerBucket, "the evicted activations have freed their room");
+    }
+
     private static async Task FallAsleepAsync(ThrottleCluster cluster, int keys)
     {
         for (var key = 0; key < keys; key++)
         {
+            await KeepUpAsync(cluster);
             Assert.Equal(7, await cluster.TakeAsync($"{key}", 3));
         }
 
