@@ -16,6 +16,7 @@ internal sealed class Overflows(
     MonotonicClock clock,
     RequestMatcher matcher,
     AllOrNone allOrNone,
+    PlainFallback fallback,
     ShadowRules shadows,
     Pauses pauses,
     DecisionMaker decisions)
@@ -135,9 +136,15 @@ internal sealed class Overflows(
             await allOrNone.AcquireAsync(others, cancellationToken).ConfigureAwait(false);
         }
 
+        var isPaid = !others.IsRefused(Range.All) && await TakeAsync(others, chains, cancellationToken).ConfigureAwait(false);
+        if (isPaid && PlainFallback.IsNeeded(others))
+        {
+            isPaid = await CountPlainlyAsync(others, chains).ConfigureAwait(false);
+        }
+
         BucketRequests shown;
         BucketRequests deciding;
-        if (!others.IsRefused(Range.All) && await TakeAsync(others, chains, cancellationToken).ConfigureAwait(false))
+        if (isPaid)
         {
             shown = ShowPaid(others, chains) with { WaitUntilDue = all.WaitUntilDue };
             await allOrNone.WaitUntilDueAsync(shown, cancellationToken).ConfigureAwait(false);
@@ -179,6 +186,19 @@ internal sealed class Overflows(
                 await allOrNone.ReturnAsync(others, others.PlacesOf(Range.All), cause).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>Counts a paid request in the other rules that had no room. If one refuses it, the chains get their permits back.</summary>
+    private async Task<bool> CountPlainlyAsync(BucketRequests others, OverflowChains chains)
+    {
+        await fallback.CountAsync(others).ConfigureAwait(false);
+        var isRefused = others.IsRefused(Range.All);
+        if (isRefused)
+        {
+            await chains.ReturnAsync().ConfigureAwait(false);
+        }
+
+        return !isRefused;
     }
 
     /// <summary>Combines the answers. Only one rule of each chain can be decisive.</summary>

@@ -56,9 +56,9 @@ public sealed partial class ThrottleEngine : IThrottle
         (_rules, _buckets, _clock, _instruments, _monitor) = (rules, buckets, clock, instruments, instruments.Usage.Monitor);
         (_matcher, _allOrNone, _decisions) = (new(rules.Overrides, clock), new(buckets, clock), new(clock, instruments, rules, watch));
         (_shadows, Pauses) = (new(buckets, _allOrNone, _decisions), new(buckets, clock, _allOrNone));
-        _overflows = new(buckets, clock, _matcher, _allOrNone, _shadows, Pauses, _decisions);
-        _excess = new(buckets, rules.Overrides, clock, instruments);
         _fallback = new(_allOrNone);
+        _overflows = new(buckets, clock, _matcher, _allOrNone, _fallback, _shadows, Pauses, _decisions);
+        _excess = new(buckets, rules.Overrides, clock, instruments);
         _overflowRefunds = new(buckets, _matcher, rules.Overrides, _clock);
         instruments.CountUnmatched(watch);
         instruments.MeasureVersion(rules);

@@ -93,6 +93,30 @@ public abstract class MemoryContract
     }
 
     [Theory]
+    [InlineData(1, 100)]
+    [InlineData(2, 98)]
+    public async Task Acquire_NoRoomForIdsBesideAnOverflow_KeepsTheRateLimitAndChargesOnlyGrants(long cost, long balance)
+    {
+        var quota = LimitBy.FixedWindow("quota", 2, "1d", "customer") with { Overflow = "balance" };
+        await using var engine = await StartAsync([LimitBy.FixedWindow("open", 400 + (2 * cost), "1m", "user"), quota, Balance]);
+        for (var call = 0; call < 400; call++)
+        {
+            await AskAsync("ids", 10 * call);
+        }
+
+        var request = new ThrottleRequest([("user", "0"), ("customer", "ann")], cost);
+        var allowed = new List<bool>();
+        foreach (var id in new[] { "a", "b", "c", "d", "b" })
+        {
+            var decision = await Limiter.AcquireAsync(request with { Id = new(id) });
+            allowed.Add(decision.IsAllowed);
+        }
+
+        Assert.Equal([true, true, false, false, false], allowed);
+        Assert.Equal(balance - 1, (await Limiter.AcquireAsync([("customer", "ann")])).Remaining);
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Reserve_NoRoomToWaitUnderFailOpen_IsRefusedAndCostsNoOtherRule(bool hasId)
