@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Playwright;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 using Throttle.Tests.Server.Applications;
 using static Microsoft.Playwright.Assertions;
 
@@ -33,6 +34,26 @@ public sealed class ApplicationTests(Chromium chromium) : BrowserTest(chromium)
 
         await ConsoleServer.ShowAsync(page, "Audit");
         await Expect(page.GetByRole(AriaRole.Row).Filter(new() { HasText = "Our fault." })).ToContainTextAsync("olga");
+    }
+
+    [BrowserFact]
+    public async Task Overview_LiveStreamMissesASecond_StillShowsItsDecisions()
+    {
+        var clock = new VirtualTimeProvider(TimeProvider.System.GetUtcNow());
+        await using var app = new ConsoleApplication { AddServices = services => services.AddSingleton<TimeProvider>(clock) };
+        await app.StartAsync(user: null);
+        var page = await Browser.OpenAsync();
+        await page.RouteAsync("**/v1/live*", async route =>
+        {
+            await app.AcquireAsync("acme");
+            clock.Advance(TimeSpan.FromSeconds(2));
+            await route.ContinueAsync();
+        });
+
+        await page.GotoAsync($"{app.Address}/throttle");
+        await LogInAsync(page);
+
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Rules that changed most" })).ToContainTextAsync("api");
     }
 
     [BrowserTheory]

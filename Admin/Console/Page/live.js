@@ -5,7 +5,6 @@ import { sum } from './charts.js';
 
 const slots = 600;
 const fields = ['allowed', 'refused', 'shadowRefused', 'errors'];
-const mostMissed = 5;
 const none = () => Object.fromEntries(fields.map(field => [field, new Array(slots).fill(0)]));
 
 /**
@@ -19,21 +18,20 @@ export async function follow(rule, signal, onChange, onState) {
   const load = async () => {
     const series = await get('v1/series', { rule, span: '10m' }, signal);
     recent.from = series.from;
-    recent.requests = [];
     recent.nodes = series.nodes;
     recent.latency = series.latency;
     recent.rules = new Map(series.rules.map(({ rule: id, ...lists }) => [id, Object.fromEntries(fields.map(field =>
       [field, [...new Array(slots - lists[field].length).fill(0), ...lists[field]]]))]));
     onChange(recent);
   };
+  const passedUntil = frame => Math.round(frame.at - (recent.from + slots - 1));
   await load();
   await listen('v1/live', { rule }, signal, async (_, frame) => {
-    const passed = Math.round(frame.at - (recent.from + slots - 1));
-    if (passed > mostMissed) {
+    // A second without a frame may still have had decisions.
+    if (passedUntil(frame) > 1) {
       await load();
-      return;
     }
-    move(recent, passed, frame);
+    move(recent, passedUntil(frame), frame);
     onChange(recent);
   }, onState);
 }
