@@ -7,6 +7,9 @@ internal sealed class WaitingRequests(IThrottle throttle) : IDisposable
 {
     private readonly CancellationTokenSource _cut = new();
 
+    /// <summary>Whether <see cref="CutShort"/> was called.</summary>
+    public bool AreCut => _cut.IsCancellationRequested;
+
     /// <summary>Decides all waiting and later requests as if they allowed no wait. An error would let callers fail open.</summary>
     public void CutShort() => _cut.Cancel();
 

@@ -16,6 +16,9 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
 {
     private static readonly DateTimeOffset NeverExpires = Ticks.ToInstant(Ticks.Never);
 
+    /// <summary>Whether the server stops, and lets no request wait any more.</summary>
+    public bool AreWaitsCut => waiting.AreCut;
+
     /// <summary>Writes a decision.</summary>
     /// <param name="decision">The decision.</param>
     /// <param name="withGrants">Whether the caller needs the grants.</param>

@@ -16,6 +16,8 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
     private const int MaxUnsent = 1_000;
     private const int MaxUnflushed = 100;
 
+    private static readonly Wire.AcquireEachResponse StopNotice = new();
+
     private readonly ConcurrentDictionary<ulong, CancellationTokenSource> _open = new();
     private readonly Channel<Wire.AcquireEachResponse> _answered = Channel.CreateBounded<Wire.AcquireEachResponse>(MaxUnsent);
 
@@ -29,7 +31,7 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
         try
         {
             using var stopping = context.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested
-                .UnsafeRegister(_ => _answered.Writer.TryWrite(new()), null);
+                .UnsafeRegister(_ => _answered.Writer.TryWrite(StopNotice), null);
             while (await requests.MoveNext(aborted).ConfigureAwait(false))
             {
                 if (failClosed.TakeChange() is { } rules)
@@ -130,10 +132,19 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
     {
         var buffered = new WriteOptions(WriteFlags.BufferHint);
         var unflushed = 0;
+        var isStopAnnounced = false;
         try
         {
             await foreach (var answer in _answered.Reader.ReadAllAsync(aborted).ConfigureAwait(false))
             {
+                // Only after the notice does a client continue a refused wait at another server.
+                isStopAnnounced |= ReferenceEquals(answer, StopNotice);
+                if (!isStopAnnounced && answers.AreWaitsCut)
+                {
+                    await responses.WriteAsync(StopNotice, aborted).ConfigureAwait(false);
+                    isStopAnnounced = true;
+                }
+
                 unflushed = _answered.Reader.TryPeek(out _) && unflushed < MaxUnflushed ? unflushed + 1 : 0;
                 responses.WriteOptions = unflushed > 0 ? buffered : WriteOptions.Default;
                 await responses.WriteAsync(answer, aborted).ConfigureAwait(false);

@@ -50,8 +50,10 @@ public sealed class WaitsAtStopTests
         Assert.Equal((false, null), (decision.IsAllowed, decision.Error));
     }
 
-    [Fact]
-    public async Task Stop_WhileAGrpcCallerWaits_LetsItGoOnAtAnotherServer()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Stop_WhileAGrpcCallerWaits_LetsItGoOnAtAnotherServer(bool isCutBeforeConnectionsClose)
     {
         await using var one = await StartSpentAsync(Token);
         await using var other = await StartSpentAsync(Token);
@@ -59,8 +61,17 @@ public sealed class WaitsAtStopTests
         var waiting = throttle.AcquireAsync([("job", "1")], maxWait: TimeSpan.FromMinutes(30)).AsTask();
         await Eventually.IsTrueAsync(() => HasWaiter(one) || HasWaiter(other), "the request waits at a server");
         var staying = HasWaiter(one) ? other : one;
+        var leaving = staying == one ? other : one;
 
-        await StopAsync(staying == one ? other : one);
+        if (isCutBeforeConnectionsClose)
+        {
+            leaving.Node.Services.GetRequiredService<WaitingRequests>().CutShort();
+        }
+        else
+        {
+            await StopAsync(leaving);
+        }
+
         await Eventually.IsTrueAsync(() => HasWaiter(staying), "the request waits at the other server");
         staying.Node.VirtualClock!.Advance(TimeSpan.FromMinutes(1));
 
