@@ -107,6 +107,7 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
         var (throttle, rules, isShared) = (cluster.ThrottleOf(cluster.Silos[0]), ThrottleCluster.RulesOf(cluster.Silos[0]), sized(1).Limit is FairShareSpec);
         var maxWait = sized(1).Limit is ConcurrencySpec ? TimeSpan.Zero : TimeSpan.FromSeconds(9);
         var isInUse = false;
+        var previous = default(ThrottleRequest);
         await cluster.UseAsync(RuleOf(6));
         for (var step = 0; step < 80; step++)
         {
@@ -128,6 +129,7 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
                 11 => $"reserve {cost} as {plan}: {Keep(await throttle.ReserveAsync(request with { MaxWait = maxWait }))}",
                 _ => $"take {cost} as {plan}: {Keep(await throttle.AcquireAsync(request))}",
             });
+            previous = request;
         }
 
         return log;
@@ -139,7 +141,20 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
             Plans = seed % 2 == 0 || isShared ? null : new("plan", [new("pro", sized(size + 2).Limit)]),
         };
 
-        async Task<string> ShowAfterAsync(string what, Task doing) => $"{await DoAsync(what, doing)}: {Show((await throttle.InspectAsync("r", user))!.Value)}";
+        async Task<string> ShowAfterAsync(string what, Task doing)
+        {
+            await doing;
+            var state = (await throttle.InspectAsync("r", user))!.Value;
+
+            // The change itself can fill the bucket, which may then forget its plan. So the look names that plan.
+            if (state.Limiter.ResetAfterTicks == 0)
+            {
+                var look = await throttle.PeekAsync(new(previous.Attributes, 0));
+                return $"{what}, now full: {Show(look.Rules[0])}";
+            }
+
+            return $"{what}: {Show(state)}";
+        }
 
         string Keep(Decision decision)
         {
