@@ -77,8 +77,11 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
     public void Participate(ISiloLifecycle observer)
     {
         observer.Subscribe(nameof(ClockWatch), JoinStage, token => JoinAsync(MostTriesWithoutAnswer, token), _ => Task.CompletedTask);
-        observer.Subscribe(nameof(ClockWatch), ServiceLifecycleStage.Active, Start, _ => _loops.StopAsync());
+        observer.Subscribe(nameof(ClockWatch), ServiceLifecycleStage.Active, Start, _ => StopAsync());
     }
+
+    /// <summary>Ends the regular comparisons, and waits for the last one.</summary>
+    public Task StopAsync() => _loops.StopAsync();
 
     public void Dispose() => _loops.Dispose();
 
@@ -91,7 +94,7 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
     /// </summary>
     public Task EnsureClusterTimeAsync(CancellationToken cancellationToken) => _hasClusterTime ? Task.CompletedTask : JoinAsync(MostTries, cancellationToken);
 
-    /// <summary>Compares the silo's time with that of the others, and approaches it.</summary>
+    /// <summary>Compares the silo's time with that of the others, and approaches it. Calls must not overlap.</summary>
     public async Task CompareAsync(CancellationToken cancellationToken)
     {
         var others = await AskAsync([.. _agents.ActiveSilos.Where(silo => !silo.Equals(_self.SiloAddress))], cancellationToken).ConfigureAwait(false);

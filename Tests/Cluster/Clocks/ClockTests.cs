@@ -163,10 +163,13 @@ public sealed class ClockTests
         await using var cluster = await StartAsync(secondsAhead: 0);
         foreach (var paused in cluster.Silos)
         {
+            // A comparison in the background would add the missed time a second time.
+            var watch = paused.ServiceProvider.GetRequiredService<ClockWatch>();
+            await watch.StopAsync();
             var clock = paused.ServiceProvider.GetRequiredService<MonotonicClock>();
             clock.Set(clock.Now - (5 * Ticks.PerSecond));
 
-            await paused.ServiceProvider.GetRequiredService<ClockWatch>().CompareAsync(CancellationToken.None);
+            await watch.CompareAsync(CancellationToken.None);
 
             Assert.Equal(cluster.Time.GetUtcNow().UtcTicks, clock.Now);
         }
