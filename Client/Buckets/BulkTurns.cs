@@ -7,26 +7,50 @@ namespace Throttle.Client.Buckets;
 /// Lets large batches of cold keys take turns, before their time-outs begin. Such keys need activations and reads. If all were sent at once, as after a
 /// restart, most would be late, and so would the single requests among them. Safe for concurrent use.
 /// </summary>
+/// <remarks>
+/// A new process is tens of times slower until its code is compiled. So it has a slow start: smaller batches take turns, too,
+/// within a window that grows with each answer.
+/// </remarks>
 /// <param name="send">Answers a batch.</param>
 /// <param name="time">Measures the waits.</param>
 /// <param name="mostUnderWay">A batch waits while this many cold buckets of other batches are under way.</param>
 /// <param name="mostWaiting">Beyond this many waiting buckets, the oldest batch is sent, and load shedding decides.</param>
 internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider time, int mostUnderWay, int mostWaiting = 250_000)
 {
-    /// <summary>A batch with no more cold buckets than this never waits.</summary>
+    /// <summary>A batch with no more cold buckets than this does not wait after the slow start.</summary>
     public const int Few = 32;
+
+    /// <summary>The same during the slow start. It lets a single request with its rules pass.</summary>
+    public const int FewAtStart = 7;
+
+    /// <summary>The cold buckets that may be under way before the first answer.</summary>
+    public const int FirstWindow = 64;
+
+    /// <summary>The slow start ends after this many buckets have had their turns.</summary>
+    public const int BucketsOfStart = 10_000;
 
     /// <summary>After this time, a batch goes with the end of any other, so that a slow store delays nobody for minutes.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
+
+    private const int AnswersToWiden = 4;
 
     private readonly Lock _gate = new();
     private readonly Queue<(TaskCompletionSource Turn, int Buckets, long Since)> _line = [];
     private int _underWay;
     private int _waiting;
+    private volatile int _answered;
+
+    private bool IsStarting => _answered < BucketsOfStart;
+
+    private int Window => IsStarting ? Math.Min(mostUnderWay, FirstWindow + (_answered / AnswersToWiden)) : mostUnderWay;
 
     /// <summary>Sends the first calls to some buckets when it is their turn.</summary>
-    public Task SendAsync(List<RemoteCall> firsts) =>
-        firsts.Count > Few && firsts.Count(IsCold) is > Few and var cold ? SendInTurnAsync(firsts, cold) : send(firsts);
+    public Task SendAsync(List<RemoteCall> firsts)
+    {
+        var few = IsStarting ? FewAtStart : Few;
+        var cold = firsts.Count > few ? firsts.Count(IsCold) : 0;
+        return cold > few ? SendInTurnAsync(firsts, cold) : send(firsts);
+    }
 
     // Nobody waits for a shadow rule, so its batches would fill the line. Permits that go back may be missing elsewhere.
     private static bool IsCold(RemoteCall ask) =>
@@ -63,13 +87,14 @@ internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider 
         lock (_gate)
         {
             _underWay -= buckets;
+            _answered = isOutage ? BucketsOfStart : Math.Min(BucketsOfStart, _answered + buckets);
             LetGo(all: isOutage);
         }
     }
 
     private void LetGo(bool all)
     {
-        while (_line.TryPeek(out var next) && (all || _underWay < mostUnderWay || _waiting > mostWaiting || time.GetElapsedTime(next.Since) >= LongestWait))
+        while (_line.TryPeek(out var next) && (all || _underWay < Window || _waiting > mostWaiting || time.GetElapsedTime(next.Since) >= LongestWait))
         {
             _line.Dequeue();
             (_underWay, _waiting) = (_underWay + next.Buckets, _waiting - next.Buckets);

@@ -36,8 +36,9 @@ public sealed class BulkTurnsTests
     [InlineData(200, 7, RuleMode.Enforce, 2)]
     [InlineData(200, 0, RuleMode.Shadow, 2)]
     [InlineData(301, 0, RuleMode.Enforce, 2)]
-    public void Send_BehindALargeBatch_WaitsOnlyIfLargeColdEnforcedAndTheLineHasRoom(int count, int owner, RuleMode mode, int sent)
+    public async Task Send_BehindALargeBatch_WaitsOnlyIfLargeColdEnforcedAndTheLineHasRoom(int count, int owner, RuleMode mode, int sent)
     {
+        await AnswerAsync(BulkTurns.BucketsOfStart);
         _ = _turns.SendAsync(BatchOf(100));
 
         _ = _turns.SendAsync(BatchOf(count, owner, mode));
@@ -58,6 +59,34 @@ public sealed class BulkTurnsTests
         (await _sent.Reader.ReadAsync()).Done.SetResult();
 
         Assert.Equal(101 + 102, (await _sent.Reader.ReadAsync()).Count + (await _sent.Reader.ReadAsync()).Count);
+    }
+
+    [Theory]
+    [InlineData(0, 16, 4)]
+    [InlineData(64, 16, 5)]
+    [InlineData(BulkTurns.BucketsOfStart - 1, 16, 7)]
+    [InlineData(BulkTurns.BucketsOfStart, 16, 20)]
+    [InlineData(0, BulkTurns.FewAtStart, 20)]
+    public async Task Send_PipelinesToANewProcess_GoInAWindowThatGrowsWithTheAnswers(int answered, int count, int sent)
+    {
+        await AnswerAsync(answered);
+
+        Task[] batches = [.. Enumerable.Range(0, 20).Select(_ => _turns.SendAsync(BatchOf(count)))];
+
+        Assert.Equal(sent, _sent.Reader.Count);
+        foreach (var _ in batches)
+        {
+            (await _sent.Reader.ReadAsync()).Done.SetResult();
+        }
+
+        await Task.WhenAll(batches);
+    }
+
+    private async Task AnswerAsync(int count)
+    {
+        var sending = _turns.SendAsync(BatchOf(count));
+        (await _sent.Reader.ReadAsync()).Done.SetResult();
+        await sending;
     }
 
     private static List<RemoteCall> BatchOf(int count, int owner = 0, RuleMode mode = RuleMode.Enforce)
