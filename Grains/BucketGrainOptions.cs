@@ -105,7 +105,7 @@ public sealed class BucketGrainOptions
     /// <summary>Whether to treat any grain storage as one whose records expire without an activation.</summary>
     internal bool IsStoreSwept { get; set; }
 
-    /// <summary>The time for which the silos must stay the same before shards move to a new one.</summary>
+    /// <summary>The time for which the silos must stay the same before shards with buckets move to a new one.</summary>
     internal TimeSpan RebalanceInterval { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Whether shards open before their first key.</summary>

@@ -35,12 +35,42 @@ internal sealed partial class Rebalancer(
     {
         var beforePause = default(MembershipVersion);
         silo.Loops.Repeat("The rebalancing of shards", NextPause, () => RebalanceAsync(beforePause));
+        if (silo.Options.RebalanceInterval != Timeout.InfiniteTimeSpan)
+        {
+            silo.Loops.Run("The spreading of empty shards", SpreadAtJoinsAsync);
+        }
+
         return Task.CompletedTask;
 
         TimeSpan NextPause()
         {
             beforePause = hosts.CurrentSnapshot.Version;
             return silo.Options.RebalanceInterval;
+        }
+    }
+
+    /// <summary>
+    /// Gives a new silo its empty shards at once. Otherwise the first silo of a cluster would get all keys, and hand most of
+    /// them over under load.
+    /// </summary>
+    private async Task SpreadAtJoinsAsync()
+    {
+        await memory.Restored.WaitAsync(silo.Loops.Stopping).ConfigureAwait(false);
+        SiloAddress[] before = [self.SiloAddress];
+        await foreach (var members in hosts.MembershipUpdates.WithCancellation(silo.Loops.Stopping).ConfigureAwait(false))
+        {
+            if (!IsSettled(members.Version) || directory.UsesGrains)
+            {
+                continue;
+            }
+
+            var silos = homes.Staying;
+            var hasGrown = silos.Except(before).Any();
+            before = silos;
+            if (hasGrown)
+            {
+                await TryMoveEmptyAsync([.. owned.Shards.All.Where(shard => IsStray(shard, silos))]).ConfigureAwait(false);
+            }
         }
     }
 

@@ -49,6 +49,32 @@ public sealed class RebalancingTests
     }
 
     [Fact]
+    public async Task Join_GetsItsEmptyShardsAtOnce_AndTheOthersOnlyAfterThePause()
+    {
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = [Burst],
+            Buckets = options =>
+            {
+                options.RebalanceInterval = TimeSpan.FromDays(1);
+                options.OpensUnusedShards = true;
+            },
+        });
+        await cluster.Throttle.ReserveEachAsync([.. Enumerable.Range(0, 30).Select(i => new ThrottleRequest([("user", $"{i}")]))]);
+        var first = cluster.Silos[0].ServiceProvider.GetRequiredService<OwnedBuckets>();
+        var empty = first.Shards.All.Where(shard => !shard.HasBuckets).Select(shard => shard.Number).ToList();
+
+        var joined = (await cluster.Host.StartSilosAsync(1))[0];
+
+        var second = joined.ServiceProvider.GetRequiredService<OwnedBuckets>();
+        SiloAddress[] addresses = [.. cluster.Silos.Select(silo => silo.SiloAddress)];
+        var share = empty.FindAll(shard => ShardHome.Of(shard, addresses).Equals(joined.SiloAddress));
+        await Eventually.IsTrueAsync(() => share.TrueForAll(shard => second.Shards[shard].State == ShardState.Open), "its shards are open");
+        Assert.Equal(30, KeysOf(first, Burst).Length);
+    }
+
+    [Fact]
     public async Task Acquire_MoreStoredKeysThanRoom_CountsEveryOneExactly()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [Burst, Daily], Buckets = options => options.MaxBuckets = 24 });
