@@ -6,7 +6,6 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
-using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Client.Buckets;
@@ -25,8 +24,7 @@ internal sealed class Dispatcher(
     Prefetcher prefetcher,
     ILocalSilo? silo = null)
 {
-    // For fewer calls, single messages are cheaper than a batch, which takes one message more.
-    private const int LeastTogether = 4;
+    private const int UnknownSilo = 0;
 
     private readonly RecentCache<(int Silo, bool IsInline, string? Whose), SiloBatcher> _batchers = new(4096);
     private BulkTurns? _turns;
@@ -70,26 +68,9 @@ internal sealed class Dispatcher(
         }
     }
 
-    /// <summary>Returns the unanswered calls that pass a test, for each bucket up to the first that does not.</summary>
-    private static RemoteCall[] OpenOf(RemoteCall[] firsts, Predicate<RemoteCall> fits)
-    {
-        var open = new List<RemoteCall>(firsts.Length);
-        foreach (var first in firsts)
-        {
-            for (var ask = first.FirstOpen; ask is not null && fits(ask); ask = ask.Next?.FirstOpen)
-            {
-                open.Add(ask);
-            }
-        }
-
-        return [.. open];
-    }
-
-    /// <summary>A single call to a stored bucket travels alone, so that it does not wait for the storage of another one.</summary>
-    private static bool MayShare(RemoteCall[] firsts) =>
-        firsts.Length > 1 || (firsts is [{ Bucket.IsCold: true, Inline: null, MayBeImmediate: true } only] && !only.Call.Rule.IsPersisted());
-
-    private static void Fail(RemoteCall[] asks, Failure error) => Array.ForEach(asks, ask => ask.Answer = Answer<LimiterDecision>.Failed(error));
+    /// <summary>Fails all unanswered calls to some buckets.</summary>
+    private static void Fail(RemoteCall[] firsts, Failure error) =>
+        Array.ForEach(RemoteCall.OpenOf(firsts, static _ => true), ask => ask.Answer = Answer<LimiterDecision>.Failed(error));
 
     /// <summary>Calls that may wait for an activation or for storage share messages only within their rule.</summary>
     private SiloBatcher BatcherFor(int owner, RemoteCall ask, bool isImmediate = true) =>
@@ -97,7 +78,7 @@ internal sealed class Dispatcher(
             ? known
             : _batchers.Add(name, new(owner, isImmediate, batches, calls, options.Value));
 
-    private bool IsRemote(int owner) => owner != 0 && silo?.Is(owner) != true;
+    private bool IsRemote(int owner) => owner != UnknownSilo && silo?.Is(owner) != true;
 
     /// <summary>Answers the calls to the shards of one silo, or to those whose silo is unknown.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
@@ -105,52 +86,69 @@ internal sealed class Dispatcher(
     {
         if (calls.IsUnreachable(firsts[0].Bucket))
         {
-            Fail(OpenOf(firsts, static _ => true), Failure.Of(FailureReason.OwnerUnreachable));
+            Fail(firsts, Failure.Of(FailureReason.OwnerUnreachable));
             return;
         }
 
         var deadline = calls.Deadline(CancellationToken.None).Token;
-        var batcher = IsRemote(owner) ? BatcherFor(owner, firsts[0]) : null;
-        var isBypassed = firsts is [{ Next: null, MayBeImmediate: true }] && batcher?.TryBypass() == true;
-        if (batcher is not null && !isBypassed && Array.Exists(firsts, static ask => !ask.Bucket.IsCold)
-            && OpenOf(firsts, static ask => ask.MayBeImmediate) is { Length: > 0 } asks)
+        var isRemote = IsRemote(owner);
+        var route = CallRoutes.Choose(firsts, isRemote);
+        if (route == CallRoute.Bypass)
         {
-            Accept(asks, await batcher.AskAsync(asks, deadline).ConfigureAwait(false));
+            var batcher = BatcherFor(owner, firsts[0]);
+            if (batcher.TryBypass())
+            {
+                await AskRuleAsync(owner, firsts, from: CallRoute.Grain, deadline).ConfigureAwait(false);
+                batcher.EndBypass();
+                return;
+            }
+
+            route = CallRoutes.Choose(firsts, isRemote, from: CallRoute.Immediate);
+        }
+
+        if (route == CallRoute.Immediate)
+        {
+            var asks = CallRoutes.CallsOn(route, firsts);
+            Accept(asks, await BatcherFor(owner, asks[0]).AskAsync(asks, deadline).ConfigureAwait(false));
             firsts = Array.FindAll(firsts, static ask => ask.FirstOpen is not null);
         }
 
-        if (firsts.Length == 1)
-        {
-            await AskUnlessOverloadedAsync(isBypassed ? 0 : owner, firsts, deadline).ConfigureAwait(false);
-        }
-        else if (firsts.Length > 1)
-        {
-            await AskEachRuleAsync(owner, firsts, deadline).ConfigureAwait(false);
-        }
-
-        if (isBypassed)
-        {
-            batcher!.EndBypass();
-        }
+        await AskEachRuleAsync(owner, firsts, deadline).ConfigureAwait(false);
     }
 
-    private Task AskEachRuleAsync(int owner, RemoteCall[] firsts, CancellationToken deadline) => Task.WhenAll(
-        firsts.GroupBy(static ask => ask.Whose, StringComparer.Ordinal).Select(group => AskUnlessOverloadedAsync(owner, [.. group], deadline).AsTask()));
+    private ValueTask AskEachRuleAsync(int owner, RemoteCall[] firsts, CancellationToken deadline) => firsts.Length switch
+    {
+        0 => default,
+        1 => AskRuleAsync(owner, firsts, from: CallRoute.Shared, deadline),
+        _ => new(AskSeveralRulesAsync(owner, firsts, deadline)),
+    };
+
+    private Task AskSeveralRulesAsync(int owner, RemoteCall[] firsts, CancellationToken deadline)
+    {
+        var rules = firsts.GroupBy(static ask => ask.Whose, StringComparer.Ordinal);
+        return Task.WhenAll(rules.Select(rule => AskRuleAsync(owner, [.. rule], from: CallRoute.Shared, deadline).AsTask()));
+    }
 
     /// <summary>Asks grains of one rule, unless they have more calls than they can answer in time. Returns are never shed.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask AskUnlessOverloadedAsync(int owner, RemoteCall[] firsts, CancellationToken deadline)
+    private async ValueTask AskRuleAsync(int owner, RemoteCall[] firsts, CallRoute from, CancellationToken deadline)
     {
-        var isReturn = firsts[0].Return is not null;
-        (firsts, var load) = isReturn ? (firsts, default) : await AdmitAsync(firsts, deadline).ConfigureAwait(false);
-        if (!isReturn && IsRemote(owner) && MayShare(firsts) && OpenOf(firsts, static ask => ask.FitsBatch) is { Length: > 0 } shared)
+        var load = default(Admission);
+        if (firsts[0].Return is null)
         {
-            Accept(shared, await BatcherFor(owner, shared[0], isImmediate: false).AskAsync(shared, deadline).ConfigureAwait(false));
+            (firsts, load) = await AdmitAsync(firsts, deadline).ConfigureAwait(false);
         }
-        else if ((isReturn || (firsts.Length >= LeastTogether && Array.Exists(firsts, static ask => ask.Bucket.IsCold)))
-            && OpenOf(firsts, static ask => ask.FitsBatch) is { Length: >= LeastTogether } asks)
+
+        var route = CallRoutes.Choose(firsts, IsRemote(owner), from);
+        if (route == CallRoute.Shared)
         {
-            Accept(asks, await batches.AskAsync(asks, owner: 0, isImmediate: false, deadline).ConfigureAwait(false));
+            var asks = CallRoutes.CallsOn(route, firsts);
+            Accept(asks, await BatcherFor(owner, asks[0], isImmediate: false).AskAsync(asks, deadline).ConfigureAwait(false));
+        }
+        else if (route == CallRoute.Split)
+        {
+            var asks = CallRoutes.CallsOn(route, firsts);
+            Accept(asks, await batches.AskAsync(asks, UnknownSilo, isImmediate: false, deadline).ConfigureAwait(false));
         }
 
         // The calls run at the same time, although they are awaited one by one.
@@ -183,7 +181,7 @@ internal sealed class Dispatcher(
             return first;
         }
 
-        Fail(OpenOf([first], static _ => true), calls.ExplainOverload(first.Whose));
+        Fail([first], calls.ExplainOverload(first.Whose));
         return null;
     }
 
@@ -220,11 +218,11 @@ internal sealed class Dispatcher(
             if (error is not null)
             {
                 calls.Check(ask.Bucket, error);
-                Fail(OpenOf([ask], static _ => true), error);
+                Fail([ask], error);
             }
         }
 
-        static RemoteCall[] RowOf(RemoteCall ask) => OpenOf([ask], other => other.Call.Caller == ask.Call.Caller);
+        static RemoteCall[] RowOf(RemoteCall ask) => RemoteCall.OpenOf([ask], other => other.Call.Caller == ask.Call.Caller);
     }
 
     /// <summary>Sends one message. The deadline stays here, because a call that takes permits must not be cancelled on its way.</summary>

@@ -68,6 +68,21 @@ internal sealed class RemoteCall(KnownBucket bucket, in BucketCall call)
     public bool MayBeImmediate => Return is null && FitsBatch
         && (Inline is { } inline ? inline.Wire.Action is null : !Call.Rule.AcrossRegions && !CallerText.HasCycle(Call.Caller));
 
+    /// <summary>Returns the unanswered calls that pass a test, for each bucket up to the first that does not.</summary>
+    public static RemoteCall[] OpenOf(RemoteCall[] firsts, Predicate<RemoteCall> fits)
+    {
+        var open = new List<RemoteCall>(firsts.Length);
+        foreach (var first in firsts)
+        {
+            for (var ask = first.FirstOpen; ask is not null && fits(ask); ask = ask.Next?.FirstOpen)
+            {
+                open.Add(ask);
+            }
+        }
+
+        return [.. open];
+    }
+
     /// <summary>Sends calls for one bucket to its grain, in one message.</summary>
     public static async Task<BucketReply[]> SendToGrainAsync(RemoteCall[] asks)
     {
