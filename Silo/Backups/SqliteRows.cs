@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
+using Throttle.Silo.Data;
+using static Throttle.Silo.Data.SqlitePages;
 
 namespace Throttle.Silo.Backups;
 
@@ -46,21 +48,6 @@ internal sealed class SqliteRows(SqlitePages pages)
         return Enumerable.Range(0, Math.Min(ShortAt(3), (page.Length - head) / 2)).Select(i => ShortAt(head + (2 * i)));
 
         int ShortAt(int offset) => BinaryPrimitives.ReadUInt16BigEndian(page.AsSpan(offset));
-    }
-
-    private static long ReadVarint(byte[] bytes, ref int at)
-    {
-        var value = 0L;
-        for (var i = 0; i < 8; i++)
-        {
-            value = (value << 7) + (bytes[at] & 0x7F);
-            if (bytes[at++] < 0x80)
-            {
-                return value;
-            }
-        }
-
-        return (value << 8) + bytes[at++];
     }
 
     /// <summary>Reads a text, an integer and a blob. The head of a row gives the type and the length of each column as one number.</summary>
@@ -124,13 +111,13 @@ internal sealed class SqliteRows(SqlitePages pages)
     /// <summary>A long row continues in a chain of overflow pages. The size of the part in the leaf follows from the file format.</summary>
     private byte[]? Gather(byte[] page, int at, int length)
     {
-        var (most, least, onPage) = (pages.Size - 35, ((pages.Size - 12) * 32 / 255) - 23, pages.Size - sizeof(uint));
-        if (length <= most)
+        var local = pages.CountLocalBytes(length, isIndex: false);
+        if (local == length)
         {
             return page[at..(at + length)];
         }
 
-        var local = least + ((length - least) % onPage) is var fitting && fitting <= most ? fitting : least;
+        var onPage = pages.Size - sizeof(uint);
         var (row, seen) = (new List<byte>(page[at..(at + local)]), new HashSet<uint>());
         for (var next = SqlitePages.NumberAt(page, at + local); row.Count < length; next = SqlitePages.NumberAt(page, 0))
         {

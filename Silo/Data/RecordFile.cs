@@ -13,6 +13,12 @@ namespace Throttle.Silo.Data;
 /// </summary>
 internal sealed class RecordFile : IRecords, IDisposable
 {
+    /// <summary>From this size on, a <see cref="PageCheck"/> is faster than SQLite's own check.</summary>
+    public const long LargeFileBytes = 16 << 20;
+
+    /// <summary>The size to which the log shrinks after a long read, such as a backup.</summary>
+    public const long UsualLogBytes = 48 << 20;
+
     private const int LockPatienceSeconds = 1;
     private const long Format = 1;
 
@@ -30,7 +36,7 @@ internal sealed class RecordFile : IRecords, IDisposable
     private readonly Batcher<RecordName, RawRecord?> _reads;
     private readonly RecordFileWriter _writer;
 
-    private RecordFile(SqliteConnection writing, SqliteConnection reading)
+    private RecordFile(SqliteConnection writing, SqliteConnection reading, long lastVersion)
     {
         (_writing, _reading) = (writing, reading);
         (_beginReads, _endReads) = (new("SAVEPOINT reads", reading), new("RELEASE reads", reading));
@@ -39,7 +45,7 @@ internal sealed class RecordFile : IRecords, IDisposable
         SQLitePCL.raw.sqlite3_busy_timeout(reading.Handle, LockPatienceSeconds * 1_000);
         _find = new(reading, $"SELECT {Columns} FROM records WHERE key = ?1");
         _reads = new(names => Task.FromResult(Use(_readingGate, () => FindAll(names))));
-        _writer = new(writing, _writingGate, (long)Ask(writing, "SELECT ifnull(max(version), 0) FROM records")!);
+        _writer = new(writing, _writingGate, lastVersion);
     }
 
     /// <summary>Whether the file was missing or had no table, and was set up by <see cref="Open"/>.</summary>
@@ -55,15 +61,22 @@ internal sealed class RecordFile : IRecords, IDisposable
         var connections = new List<SqliteConnection>();
         try
         {
+            var lastVersion = new FileInfo(path) is { Exists: true, Length: >= LargeFileBytes } ? PageCheck.Run(new(path)) : null;
             connections.Add(Connect(path, isSnapshot));
-            var isNew = Check(connections[0], path, mayCreate: !isSnapshot);
+            if (lastVersion is null || !HasUsualSchema(connections[0]))
+            {
+                CheckRecords(connections[0]);
+            }
+
+            var isNew = CheckFormat(connections[0], path, mayCreate: !isSnapshot);
+            lastVersion ??= (long)Ask(connections[0], "SELECT ifnull(max(version), 0) FROM records")!;
             connections.Add(Connect(path, isSnapshot));
             if (isSnapshot)
             {
                 Ask(connections[1], "BEGIN; SELECT 1 FROM records LIMIT 1");
             }
 
-            return new(connections[0], connections[1]) { IsNew = isNew };
+            return new(connections[0], connections[1], lastVersion.Value) { IsNew = isNew };
         }
         catch (Exception e)
         {
@@ -158,6 +171,7 @@ internal sealed class RecordFile : IRecords, IDisposable
                 // Each key of a transaction changes another page of the index. The defaults would spill and checkpoint almost every time.
                 Ask(connection, "PRAGMA cache_size = -16384");
                 Ask(connection, "PRAGMA wal_autocheckpoint = 8000");
+                Ask(connection, $"PRAGMA journal_size_limit = {UsualLogBytes}");
             }
 
             return connection;
@@ -169,8 +183,14 @@ internal sealed class RecordFile : IRecords, IDisposable
         }
     }
 
-    /// <returns>Whether the table had to be created.</returns>
-    private static bool Check(SqliteConnection connection, string path, bool mayCreate)
+    private static bool HasUsualSchema(SqliteConnection connection)
+    {
+        var roots = Ask(connection, "SELECT group_concat(type || rootpage) FROM sqlite_schema") as string;
+        return roots == $"table{PageCheck.TableRoot},index{PageCheck.IndexRoot}"
+            && Ask(connection, "PRAGMA quick_check(sqlite_schema)") is "ok";
+    }
+
+    private static void CheckRecords(SqliteConnection connection)
     {
         // The full check is slow, so it only confirms and names a fault. A server may write meanwhile, so all checks share one transaction.
         Ask(connection, "BEGIN");
@@ -181,6 +201,11 @@ internal sealed class RecordFile : IRecords, IDisposable
         }
 
         Ask(connection, "COMMIT");
+    }
+
+    /// <returns>Whether the table had to be created.</returns>
+    private static bool CheckFormat(SqliteConnection connection, string path, bool mayCreate)
+    {
         var format = (long)Ask(connection, "PRAGMA user_version")!;
         if (format > Format)
         {

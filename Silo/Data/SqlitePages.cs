@@ -1,9 +1,8 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using Microsoft.Win32.SafeHandles;
-using Throttle.Silo.Data;
 
-namespace Throttle.Silo.Backups;
+namespace Throttle.Silo.Data;
 
 /// <summary>The pages of a SQLite database, with the committed changes of its write-ahead log. Either file may be damaged or missing.</summary>
 internal sealed class SqlitePages : IDisposable
@@ -34,9 +33,54 @@ internal sealed class SqlitePages : IDisposable
 
     public static uint NumberAt(byte[] bytes, int offset) => BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(offset));
 
+    public static long ReadVarint(ReadOnlySpan<byte> bytes, ref int at)
+    {
+        var value = 0L;
+        for (var i = 0; i < 8; i++)
+        {
+            var next = bytes[at++];
+            value = (value << 7) | (next & 0x7FL);
+            if (next < 0x80)
+            {
+                return value;
+            }
+        }
+
+        return (value << 8) | bytes[at++];
+    }
+
+    /// <summary>Returns the bytes of a row that lie in its own page. The rest follows in a chain of overflow pages.</summary>
+    public int CountLocalBytes(int length, bool isIndex)
+    {
+        var most = isIndex ? ((Size - 12) * 64 / 255) - 23 : Size - 35;
+        if (length <= most)
+        {
+            return length;
+        }
+
+        var least = ((Size - 12) * 32 / 255) - 23;
+        var fitting = least + ((length - least) % (Size - sizeof(uint)));
+        return fitting <= most ? fitting : least;
+    }
+
     /// <summary>Returns a page. A missing one is all zeros.</summary>
-    public byte[] Read(uint number) =>
-        _logged.TryGetValue(number, out var offset) ? Read(_log, offset, Size) : Read(number is 0 || number > Count ? null : _file, (number - 1L) * Size, Size);
+    public byte[] Read(uint number)
+    {
+        var page = new byte[Size];
+        TryRead(number, page);
+        return page;
+    }
+
+    /// <summary>Reads a page into a buffer of its size. Safe for concurrent use.</summary>
+    public bool TryRead(uint number, Span<byte> page)
+    {
+        if (_logged.TryGetValue(number, out var offset))
+        {
+            return RandomAccess.Read(_log!, page, offset) == Size;
+        }
+
+        return _file is not null && number > 0 && number <= Count && RandomAccess.Read(_file, page, (number - 1L) * Size) == Size;
+    }
 
     public void Dispose()
     {
@@ -44,7 +88,7 @@ internal sealed class SqlitePages : IDisposable
         _log?.Dispose();
     }
 
-    private static SafeFileHandle? Open(string path) => File.Exists(path) ? File.OpenHandle(path) : null;
+    private static SafeFileHandle? Open(string path) => File.Exists(path) ? File.OpenHandle(path, share: FileShare.ReadWrite) : null;
 
     private static byte[] Read(SafeFileHandle? file, long offset, int length)
     {

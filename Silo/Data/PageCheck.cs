@@ -1,0 +1,115 @@
+using static Throttle.Silo.Data.SqlitePages;
+
+namespace Throttle.Silo.Data;
+
+/// <summary>
+/// Checks a <see cref="RecordFile"/> by reading each page once, many times as fast as SQLite does. It knows only the layout that
+/// Throttle writes, so it can only pass a file. SQLite judges all others.
+/// </summary>
+/// <remarks>
+/// No part of this can wait until after the start. A damaged index makes a stored balance look new, and only the whole table shows that.
+/// </remarks>
+internal sealed class PageCheck
+{
+    public const uint TableRoot = 2;
+    public const uint IndexRoot = 3;
+
+    // Offsets in the head of the file; see https://www.sqlite.org/fileformat.html.
+    private const int ReservedBytesAt = 20;
+    private const int PageCountAt = 28;
+    private const int FreeListAt = 32;
+    private const int FreeCountAt = 36;
+    private const int AutoVacuumAt = 52;
+    private const int IncrementalVacuumAt = 64;
+
+    // SQLite leaves the page at this offset to its file locks.
+    private const uint LocksAt = 1 << 30;
+
+    private readonly bool[] _isUsed;
+
+    private PageCheck(SqlitePages pages)
+    {
+        Pages = pages;
+        _isUsed = new bool[pages.Count];
+    }
+
+    public SqlitePages Pages { get; }
+
+    /// <summary>Checks the file. Call it before this process connects to the file, because closing it drops SQLite's locks.</summary>
+    /// <returns>The highest version of a record; null if the file does not pass.</returns>
+    public static long? Run(DatabaseFiles files)
+    {
+        try
+        {
+            using var pages = new SqlitePages(files);
+            return new PageCheck(pages).Run();
+        }
+        catch (Exception e) when (IsFault(e))
+        {
+            return null;
+        }
+    }
+
+    public static void Require(bool isTrue)
+    {
+        if (!isTrue)
+        {
+            throw new InvalidDataException();
+        }
+    }
+
+    /// <summary>Reads a page that nothing else in the file may use. Safe for concurrent use.</summary>
+    public void Read(uint number, byte[] page)
+    {
+        Claim(number);
+        Require(Pages.TryRead(number, page));
+    }
+
+    // A damaged length or offset leads beyond its page.
+    private static bool IsFault(Exception e) => e is AggregateException all
+        ? all.InnerExceptions.All(IsFault)
+        : e is InvalidDataException or ArgumentOutOfRangeException or IndexOutOfRangeException or OverflowException;
+
+    private long Run()
+    {
+        var head = new byte[Pages.Size];
+        Read(1, head);
+        Require(head[ReservedBytesAt] == 0 && NumberAt(head, AutoVacuumAt) == 0 && NumberAt(head, IncrementalVacuumAt) == 0);
+        Require(NumberAt(head, PageCountAt) == Pages.Count);
+        Require(NumberAt(head, FreeCountAt) == ClaimFreePages(NumberAt(head, FreeListAt)));
+        var lockPage = (LocksAt / (uint)Pages.Size) + 1;
+        if (lockPage <= Pages.Count)
+        {
+            Claim(lockPage);
+        }
+
+        // Each thread creates its own walk, so that the two share no cache line.
+        TreeWalk? table = null;
+        TreeWalk? index = null;
+        Parallel.Invoke(() => table = TreeWalk.Run(this, TableRoot), () => index = TreeWalk.Run(this, IndexRoot));
+        Require(table!.Digest == index!.Digest);
+        Require(!_isUsed.Contains(false));
+        return table.LastVersion;
+    }
+
+    private long ClaimFreePages(uint firstTrunk)
+    {
+        var page = new byte[Pages.Size];
+        var count = 0L;
+        for (var trunk = firstTrunk; trunk > 0; trunk = NumberAt(page, 0))
+        {
+            Read(trunk, page);
+            var leaves = NumberAt(page, sizeof(uint));
+            for (var i = 0; i < leaves; i++)
+            {
+                Claim(NumberAt(page, (2 + i) * sizeof(uint)));
+            }
+
+            count += 1 + leaves;
+        }
+
+        return count;
+    }
+
+    private void Claim(uint number) => Require(!Interlocked.Exchange(ref _isUsed[number - 1], true));
+}
