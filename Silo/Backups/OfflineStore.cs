@@ -32,8 +32,8 @@ internal sealed record OfflineStore(string? Folder, StoreAddress? Address = null
         try
         {
             files.RequireContent(hadRules: false);
-            using var snapshot = files.Exists ? RecordFile.OpenSnapshot(files.Path) : throw new IOException($"'{files.Path}' does not exist.");
-            return await read(snapshot).ConfigureAwait(false);
+            var snapshot = files.Exists ? new FolderSnapshot(files) : throw new IOException($"'{files.Path}' does not exist.");
+            return await snapshot.ReadAsync(read).ConfigureAwait(false);
         }
         catch (InvalidDataException e)
         {

@@ -25,7 +25,9 @@ internal sealed record DatabaseFiles(string Path)
     /// </summary>
     public SqliteOpenMode ReadingMode => File.Exists(LogPath) ? SqliteOpenMode.ReadOnly : SqliteOpenMode.ReadWrite;
 
-    private bool HasLog => new FileInfo(LogPath) is { Exists: true, Length: > 0 };
+    public long LogBytes => new FileInfo(LogPath) is { Exists: true } log ? log.Length : 0;
+
+    private bool HasLog => LogBytes > 0;
 
     public static DatabaseFiles In(string folder) => new(System.IO.Path.Combine(folder, "throttle.db"));
 
@@ -94,6 +96,16 @@ internal sealed record DatabaseFiles(string Path)
         MoveTo(new(aside));
         return aside;
     }
+
+    /// <summary>Copies all pages as of one instant, damaged ones too. The copy is not flushed to its disk.</summary>
+    public void CopyTo(DatabaseFiles copy) => Use(ReadingMode, from => copy.Use(SqliteOpenMode.ReadWriteCreate, to =>
+    {
+        using var settings = new SqliteCommand("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF", to);
+        settings.ExecuteNonQuery();
+        SQLitePCL.raw.sqlite3_busy_timeout(from.Handle, 1_000);
+        from.BackupDatabase(to);
+        return true;
+    }));
 
     public void MoveTo(DatabaseFiles other)
     {

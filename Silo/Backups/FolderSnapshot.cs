@@ -1,0 +1,98 @@
+using Throttle.Grains.Storage;
+using Throttle.Silo.Data;
+
+namespace Throttle.Silo.Backups;
+
+/// <summary>Reads a database as of one instant, without filling the disk of a server that uses it.</summary>
+/// <remarks>While a read is open, SQLite's log grows by some pages with each write. So a slow reader gets a quick copy.</remarks>
+internal sealed class FolderSnapshot(DatabaseFiles files)
+{
+    // A temporary folder in memory counts against the limit of the server's container.
+    private const long MostInMemory = 64 << 20;
+
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The most bytes that a copy may take.</summary>
+    public long RoomForCopy { get; init; } = FindRoomForCopy();
+
+    /// <summary>The size of the log at which a read without a copy gives up.</summary>
+    public long RoomForLog { get; init; } = files.LogBytes + (new DriveInfo(Path.GetFullPath(files.Path)).AvailableFreeSpace / 2);
+
+    /// <exception cref="InvalidDataException">The database is damaged.</exception>
+    /// <exception cref="IOException">There is room for neither the copy nor the log, or a disk has failed.</exception>
+    public async Task<T> ReadAsync<T>(Func<IRecords, Task<T>> read)
+    {
+        var isInUse = File.Exists(files.LogPath);
+        var fits = new FileInfo(files.Path).Length + files.LogBytes <= RoomForCopy;
+        if (!isInUse || !fits || TryCreateFolder() is not { } folder)
+        {
+            return await ReadInPlaceAsync(read).ConfigureAwait(false);
+        }
+
+        try
+        {
+            var copy = DatabaseFiles.In(folder.FullName);
+            files.CopyTo(copy);
+            using var records = RecordFile.OpenSnapshot(copy.Path);
+
+            // An open file needs no name, so even a kill leaves no copy behind from here on.
+            if (!OperatingSystem.IsWindows())
+            {
+                copy.Delete();
+            }
+
+            return await read(records).ConfigureAwait(false);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private static long FindRoomForCopy()
+    {
+        var drive = new DriveInfo(Path.GetTempPath());
+        if (!drive.IsReady)
+        {
+            return 0;
+        }
+
+        // The server may use the same disk.
+        var room = drive.AvailableFreeSpace / 2;
+        return drive.DriveType == DriveType.Ram ? Math.Min(room, MostInMemory) : room;
+    }
+
+    private static DirectoryInfo? TryCreateFolder()
+    {
+        try
+        {
+            return Directory.CreateTempSubdirectory("throttle-export-");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<T> ReadInPlaceAsync<T>(Func<IRecords, Task<T>> read)
+    {
+        using var records = RecordFile.OpenSnapshot(files.Path);
+
+        // The reader may block on its output.
+        var reading = Task.Run(() => read(records));
+        while (!reading.IsCompleted)
+        {
+            if (files.LogBytes > RoomForLog)
+            {
+                reading.Ignore();
+                throw new IOException(
+                    $"The read of '{files.Path}' was stopped before the server's write-ahead log could fill its disk. "
+                    + "Set TMPDIR to a folder on a disk with twice the size of that file free, and try again.");
+            }
+
+            await Task.WhenAny(reading, Task.Delay(LookInterval, TimeProvider.System)).ConfigureAwait(false);
+        }
+
+        return await reading.ConfigureAwait(false);
+    }
+}
