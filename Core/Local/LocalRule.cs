@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Usage;
 
 namespace Throttle.Core.Local;
 
@@ -12,12 +14,16 @@ public sealed class LocalRule
 {
     private readonly LocalThrottle _throttle;
     private readonly string _ruleId;
+    private readonly KeyOverrides _overrides;
+    private readonly UsageMeter _usage;
     private volatile Place _place;
 
     internal LocalRule(LocalThrottle throttle, string ruleId)
     {
         (_throttle, _ruleId) = (throttle, ruleId);
-        _place = new(RuleSet.Empty, -1);
+        _overrides = throttle.Rules.Overrides;
+        _usage = throttle.Instruments.Usage;
+        _place = new(RuleSet.Empty, -1, IsPlain: false);
     }
 
     /// <summary>Takes permits now, or refuses.</summary>
@@ -34,12 +40,28 @@ public sealed class LocalRule
     public LimiterDecision Acquire(string key, long permits = 1)
     {
         ArgumentNullException.ThrowIfNull(key);
-        while (true)
+        var place = PlaceNow();
+        var isPlain = place.IsPlain && _overrides.Count == 0;
+        if (isPlain && _throttle.TryAcquire(new(place.Set, place.Index, key, permits), out var decision))
+        {
+            _usage.Count(place.Set, place.Index, decision.IsAllowed ? UsageOutcome.Allowed : UsageOutcome.Refused, decision.Grant.Permits);
+            _usage.Requests.Count(decision.IsAllowed);
+            return decision;
+        }
+
+        return AcquireAny(key, permits, hasTried: isPlain);
+    }
+
+    // Inlined, its variables would have to be cleared for every call.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private LimiterDecision AcquireAny(string key, long permits, bool hasTried)
+    {
+        for (; ; hasTried = false)
         {
             var place = PlaceNow();
             key = place.Set.Rules[place.Index].NormalizeKey(key);
-            var call = new BucketCall(place.Set, place.Index, key, permits).By(null).With(_throttle.Rules.Overrides, _throttle.Buckets.Clock);
-            if (_throttle.TryAcquire(call, out var decision))
+            var call = new BucketCall(place.Set, place.Index, key, permits).By(null).With(_overrides, _throttle.Buckets.Clock);
+            if (!hasTried && _throttle.TryAcquire(call, out var decision))
             {
                 _throttle.Instruments.CountOnly(call, decision);
                 return decision;
@@ -76,10 +98,13 @@ public sealed class LocalRule
             throw new InvalidOperationException($"Rule '{_ruleId}' is gone from the rules, version {set.Version}.");
         }
 
-        var place = new Place(set, index);
+        var rule = set.Rules[index];
+        var isAsWritten = !set.HasVariants(index) && rule.Key.All(part => part.IsPlain);
+        var place = new Place(set, index, isAsWritten && rule.Mode == RuleMode.Enforce && _usage.Monitor is null);
         _place = place;
         return place;
     }
 
-    private sealed record Place(RuleSet Set, int Index);
+    /// <summary>A plain rule takes keys as they are, has one limit for all, and only counts its answers.</summary>
+    private sealed record Place(RuleSet Set, int Index, bool IsPlain);
 }

@@ -181,6 +181,22 @@ public sealed class LocalThrottleTests
     }
 
     [Fact]
+    public async Task For_APlainRule_AllocatesNothing_AndStillSeesALaterBlockAndAnotherSpelling()
+    {
+        await using var engine = new LocalHarness([LimitBy.TokenBucket("a", 100, "1/h", "user")]);
+        var rule = engine.Local.For("a");
+        Assert.Equal(0, Allocations.LeastOf(() => rule.Acquire("bob")));
+
+        await engine.Rules.ReplaceAsync([LimitBy.TokenBucket("a", 100, "1/h", "user|lower")]);
+        Assert.Equal(rule.Acquire("ann").Remaining - 1, rule.Acquire("ANN").Remaining);
+
+        await engine.Rules.ReplaceAsync([LimitBy.TokenBucket("a", 100, "1/h", "user")]);
+        Assert.True(rule.Acquire("bob").IsAllowed);
+        engine.Rules.Overrides.Set(new("a", "bob", LimitBy.Block("a").Limit, EditNote.Program));
+        Assert.False(rule.Acquire("bob").IsAllowed);
+    }
+
+    [Fact]
     public async Task For_NoRoomForAnotherBucket_SaysSo()
     {
         await using var engine = new LocalHarness([LimitBy.TokenBucket("a", 3, "1/h", "user")], maxBuckets: 1);
