@@ -12,6 +12,7 @@ internal static class RequestHashes
 {
     private const int GuidBytes = 16;
     private const int StackChars = 256;
+    private const int FewAttributes = 16;
 
     [ThreadStatic]
     private static IncrementalHash? _hasher;
@@ -39,8 +40,12 @@ internal static class RequestHashes
         text.AppendFormatted(request.Rule);
         text.AppendLiteral("\n");
         text.AppendFormatted(request.Key);
-        foreach (var (name, value, _) in Sorted(request.Attributes))
+        var attributes = request.Attributes;
+        var places = attributes.Count <= FewAttributes ? SortFew(attributes, stackalloc int[FewAttributes]) : SortMany(attributes);
+        foreach (var place in places)
         {
+            var (name, value) = attributes[place];
+
             // Each length, so that no two lists of attributes make the same text.
             text.AppendLiteral("\n");
             text.AppendFormatted(name.Length);
@@ -69,17 +74,25 @@ internal static class RequestHashes
         return new(random.AsSpan(_randomLeft -= GuidBytes, GuidBytes));
     }
 
-    /// <summary>Sorts the attributes of a request by name. Those with the same name keep their order.</summary>
-    private static (string Name, string Value, int Place)[] Sorted(Attributes attributes)
+    /// <summary>Returns the indexes of attributes in the order of their names. Those with the same name keep their order.</summary>
+    private static int[] SortMany(Attributes attributes) =>
+        [.. Enumerable.Range(0, attributes.Count).OrderBy(place => attributes[place].Name, StringComparer.Ordinal)];
+
+    /// <summary>The same by insertion, which allocates nothing.</summary>
+    private static Span<int> SortFew(Attributes attributes, Span<int> places)
     {
-        var sorted = new (string Name, string Value, int Place)[attributes.Count];
-        for (var i = 0; i < sorted.Length; i++)
+        for (var next = 0; next < attributes.Count; next++)
         {
-            sorted[i] = (attributes[i].Name, attributes[i].Value, i);
+            var at = next;
+            for (; at > 0 && string.CompareOrdinal(attributes[places[at - 1]].Name, attributes[next].Name) > 0; at--)
+            {
+                places[at] = places[at - 1];
+            }
+
+            places[at] = next;
         }
 
-        Array.Sort(sorted, static (a, b) => string.CompareOrdinal(a.Name, b.Name) is not 0 and var order ? order : a.Place - b.Place);
-        return sorted;
+        return places[..attributes.Count];
     }
 
     private static void Hash(ReadOnlySpan<char> text, Span<byte> hash)

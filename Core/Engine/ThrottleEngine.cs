@@ -229,6 +229,10 @@ public sealed partial class ThrottleEngine : IThrottle
             // Only here does a caller wait in the bucket's own queue, where it moves up if others leave.
             all.Answers[0] = await _buckets.AcquireAsync(all.Calls[0], all.MaxWaitTicks, all.WaitUntilDue, cancellationToken).ConfigureAwait(false);
         }
+        else if (all is { Calls.Length: 1, MaxWaitTicks: 0, Once: { } once })
+        {
+            all.Answers[0] = await once.AcquireAsync(all.Calls[0], 0, cancellationToken).ConfigureAwait(false);
+        }
         else
         {
             await _allOrNone.AcquireAsync(all, cancellationToken).ConfigureAwait(false);

@@ -27,6 +27,20 @@ public sealed class RequestHashesTests
         Assert.Equal(new(Sha256($"refund\n{value}")[16..]), RequestNote.ReceiptId("refund", value));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(16)]
+    [InlineData(17)]
+    public void OfContent_FewOrManyAttributes_SortsThemAlike(int count)
+    {
+        (string Name, string Value)[] attributes = [.. Enumerable.Range(0, count).Select(i => ($"{i * 7 % 5}", $"{99 - i}"))];
+
+        var hash = RequestHashes.OfContent(new([.. attributes]));
+
+        var lines = attributes.OrderBy(each => each.Name, StringComparer.Ordinal).Select(each => $"\n1{each.Name}=2{each.Value}");
+        Assert.Equal(BinaryPrimitives.ReadInt64LittleEndian(Sha256($"1\n\n{string.Concat(lines)}")), hash);
+    }
+
     [Fact]
     public void NextSecret_OnSeveralThreads_NeverRepeats()
     {
