@@ -77,8 +77,13 @@ internal sealed class BucketOwner
     /// </returns>
     /// <exception cref="ArgumentException">There is no such rule, and the caller has no rules.</exception>
     /// <exception cref="SiloUnavailableException">Another silo may own the bucket by now. The caller asks again.</exception>
-    public async ValueTask<(TResult? Result, BucketReply? Failure)> ExecuteAsync<TResult>(
-        BucketAccess access, Func<BucketTransaction, TResult> operation, CancellationToken cancellationToken)
+    public ValueTask<(TResult? Result, BucketReply? Failure)> ExecuteAsync<TResult>(
+        BucketAccess access, Func<BucketTransaction, TResult> operation, CancellationToken cancellationToken) =>
+        ExecuteAsync(access, operation, static (transaction, operation) => operation(transaction), cancellationToken);
+
+    /// <summary>The same for an operation with an argument, which then needs no closure.</summary>
+    public async ValueTask<(TResult? Result, BucketReply? Failure)> ExecuteAsync<TArgument, TResult>(
+        BucketAccess access, TArgument argument, Func<BucketTransaction, TArgument, TResult> operation, CancellationToken cancellationToken)
     {
         var rules = Context.Silo.Rules;
         if (!rules.Ready.IsCompletedSuccessfully)
@@ -98,7 +103,7 @@ internal sealed class BucketOwner
 
         TResult? result;
         ValueTask<Failure?> stored;
-        while (!TryRun(access, operation, cancellationToken, out result, out stored))
+        while (!TryRun(access, argument, operation, cancellationToken, out result, out stored))
         {
             if (Key.Rule is null && !MayHaveLeftState(access))
             {
@@ -258,13 +263,25 @@ internal sealed class BucketOwner
 
     /// <summary>Runs an operation in one turn, and requests the write for its changes.</summary>
     /// <returns>False if the bucket must be loaded first.</returns>
-    private bool TryRun<TResult>(
-        in BucketAccess access, Func<BucketTransaction, TResult> operation, CancellationToken token, out TResult? result, out ValueTask<Failure?> stored)
+    private bool TryRun<TArgument, TResult>(
+        in BucketAccess access,
+        TArgument argument,
+        Func<BucketTransaction, TArgument, TResult> operation,
+        CancellationToken token,
+        out TResult? result,
+        out ValueTask<Failure?> stored)
     {
         using var turn = Enter();
-        var transaction = TryBegin(access, turn.Now);
-        (result, stored) = transaction is null ? default : (operation(transaction), Durable.ConfirmAsync(transaction.Changes, token));
-        return transaction is not null;
+        if (TryBegin(access, turn.Now) is not { } transaction)
+        {
+            result = default;
+            stored = default;
+            return false;
+        }
+
+        result = operation(transaction, argument);
+        stored = Durable.ConfirmAsync(transaction.Changes, token);
+        return true;
     }
 
     /// <summary>Gives the bucket the limit that the key has for this operation.</summary>

@@ -34,7 +34,10 @@ internal static class PermitCalls
         ArgumentNullException.ThrowIfNull(permits);
         Array.ForEach(permits, static each => CheckPermits(each));
         var (replies, failure) = await owner.ExecuteAsync(
-            Request(owner, maxWait, rulesVersion, caller), transaction => TakeEach(transaction, permits, maxWait), cancellationToken);
+            Request(owner, maxWait, rulesVersion, caller),
+            (permits, maxWait),
+            static (transaction, asked) => TakeEach(transaction, asked.permits, asked.maxWait),
+            cancellationToken);
         return failure is null ? replies! : Fail(replies, permits.Length, failure.Value);
     }
 

@@ -21,8 +21,10 @@ internal sealed class TokenBucketGrain(BucketContext context)
         // Load. At the first call, the owner reads the bucket from storage, or creates a full one. It gives the bucket the limit that the key has now.
         var (reply, failure) = await Owner.ExecuteAsync(
             PermitCalls.Request(Owner, maxWait, rulesVersion, caller),
-            transaction =>
+            (permits, maxWait),
+            static (transaction, asked) =>
             {
+                var (permits, maxWait) = asked;
                 if (transaction.CheckRoom(new(permits, maxWait.Ticks)) is { } noRoom)
                 {
                     return noRoom;
