@@ -46,6 +46,7 @@ internal static class Cluster
         var batches = Enumerable.Range(0, Math.Max(1, keyCount / BatchSize))
             .Select(b => Enumerable.Range(b * BatchSize, BatchSize).Select(i => requests[i % keyCount]).ToArray()).ToArray();
         var empty = Array.ConvertAll(keys, key => grains.GetGrain<IEmptyGrain>(BucketGrainKey.Of(BenchmarkCluster.RuleId, key)));
+        var buckets = Array.ConvertAll(keys, key => grains.GetGrain<ITokenBucketGrain>(BucketGrainKey.Of(BenchmarkCluster.RuleId, key)));
 
         // Activate every grain before the clock starts.
         foreach (var some in Enumerable.Range(0, keyCount).Chunk(BatchSize))
@@ -58,6 +59,7 @@ internal static class Cluster
             Loops.ByCallers("`IThrottle`", callers, async i => Loops.Must((await throttle.AcquireAsync(requests[i % keyCount])).IsAllowed)),
             Loops.ByCallers(
                 $"`IThrottle`, {BatchSize} at once", callers, async i => (await throttle.ReserveEachAsync(batches[i % batches.Length])).Sum(d => Loops.Must(d.IsAllowed))),
+            Loops.ByCallers("`ITokenBucketGrain`", callers, async i => Loops.Must((await buckets[i % keyCount].AcquireAsync()).IsAllowed)),
             Loops.ByCallers(BareCall, callers, async i => Loops.Must(await empty[i % keyCount].DoAsync())),
         ];
     }

@@ -13,7 +13,7 @@ namespace Throttle.Benchmarks.Scenarios;
 /// </summary>
 internal static class Local
 {
-    private const string Theirs = "System.Threading.RateLimiting";
+    private const string Theirs = "`PartitionedRateLimiter`";
     private const string PlainRule = "a plain rule";
     private const int Capacity = 1_000_000_000;
 
@@ -40,12 +40,6 @@ internal static class Local
     public static bool Take(LocalThrottle throttle, string key) =>
         throttle.AcquireAsync(new ThrottleRequest(new Attributes("user", key))).Result.IsAllowed;
 
-    public static bool Take(RateLimiter limiter)
-    {
-        using var lease = limiter.AttemptAcquire();
-        return lease.IsAcquired;
-    }
-
     public static bool Take(PartitionedRateLimiter<string> limiter, string key)
     {
         using var lease = limiter.AttemptAcquire(key);
@@ -56,7 +50,6 @@ internal static class Local
     {
         var keys = Loops.ShuffledKeys(keyCount);
         await using var ours = Ours();
-        await using var single = new TokenBucketRateLimiter(Options());
         await using var many = TheirMany();
         var rule = ours.For("per-user");
 
@@ -67,7 +60,7 @@ internal static class Local
             [
                 Loops.OnThreads("`LocalThrottle`, a request", keys, threads, key => Take(ours, key)),
                 Loops.OnThreads("`LocalThrottle`, a rule and a key", keys, threads, key => rule.Acquire(key).IsAllowed),
-                Loops.OnThreads(Theirs, keys, threads, keyCount == 1 ? _ => Take(single) : key => Take(many, key)),
+                Loops.OnThreads(Theirs, keys, threads, key => Take(many, key)),
             ]);
     }
 
