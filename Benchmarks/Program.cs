@@ -20,6 +20,12 @@ rounds.Validators.Add(result =>
 });
 var processorTime = new Option<bool>("--processor-time") { Description = "Measure rates by the processor time of the contender, for a machine with other load." };
 var markdown = new Option<FileInfo?>("--markdown") { Description = "Print Markdown. With a file, replace the tables between the file's markers instead; 'all' then runs only those.", HelpName = "FILE", Arity = ArgumentArity.ZeroOrOne };
+var baseline = new Option<FileInfo>("--baseline")
+{
+    Description = "The throttle.dll of another release, which traffic, cold-start and ten-million then measure too.",
+    HelpName = "FILE",
+};
+baseline.AcceptExistingOnly();
 
 var root = new RootCommand("Compare Throttle with other rate limiters. The contenders take turns within one run, and the figures are medians.");
 root.Add(scenarios);
@@ -27,12 +33,16 @@ root.Add(quick);
 root.Add(rounds);
 root.Add(processorTime);
 root.Add(markdown);
+root.Add(baseline);
 root.SetAction(async (parsed, cancellationToken) =>
 {
     var names = parsed.GetValue(scenarios)!;
     var effort = parsed.GetValue(quick) ? Effort.Quick : Effort.Full;
     var session = new Session(
-        effort with { Rounds = parsed.GetValue(rounds) ?? effort.Rounds, IsByProcessorTime = parsed.GetValue(processorTime) }, cancellationToken);
+        effort with { Rounds = parsed.GetValue(rounds) ?? effort.Rounds, IsByProcessorTime = parsed.GetValue(processorTime) }, cancellationToken)
+    {
+        Baseline = parsed.GetValue(baseline)?.FullName,
+    };
     var output = new Output(parsed.GetResult(markdown) is not null, parsed.GetValue(markdown));
     foreach (var scenario in Scenario.All.Where(s => (s.MeasuresSpeed && output.HasPlaceFor(s) && names.Contains("all", StringComparer.Ordinal)) || names.Contains(s.Name, StringComparer.Ordinal)))
     {

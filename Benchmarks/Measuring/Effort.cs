@@ -21,6 +21,9 @@ internal sealed record Effort(int Rounds, int WarmUpRounds, TimeSpan RoundTime)
     /// <summary>The time for which a cluster is kept busy.</summary>
     public TimeSpan BusyTime { get; init; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>The number of keys in a filled store.</summary>
+    public long StoredKeys { get; init; } = 1_000_000;
+
     /// <summary>Enough rounds for published figures.</summary>
     public static Effort Full { get; } = new(9, 8, TimeSpan.FromMilliseconds(400));
 
@@ -29,5 +32,9 @@ internal sealed record Effort(int Rounds, int WarmUpRounds, TimeSpan RoundTime)
     {
         FaultTime = TimeSpan.FromSeconds(13),
         BusyTime = TimeSpan.FromMinutes(1),
+        StoredKeys = 20_000,
     };
+
+    /// <summary>Returns a time of a full run, shortened as much as the rounds are.</summary>
+    public TimeSpan Scale(double seconds) => TimeSpan.FromSeconds(seconds * (RoundTime / Full.RoundTime));
 }

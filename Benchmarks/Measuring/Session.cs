@@ -8,6 +8,9 @@ internal sealed class Session(Effort effort, CancellationToken cancellationToken
     /// <summary>The number and the length of the rounds.</summary>
     public Effort Effort => effort;
 
+    /// <summary>The <c>throttle.dll</c> of another release to measure beside this build; null for none.</summary>
+    public string? Baseline { get; init; }
+
     /// <summary>The tables of the current scenario.</summary>
     public List<ResultTable> Tables { get; } = [];
 
@@ -16,6 +19,13 @@ internal sealed class Session(Effort effort, CancellationToken cancellationToken
     {
         Tables.Add(new(columns));
         return Tables[^1];
+    }
+
+    /// <summary>Adds a row to a table, and reports it as progress.</summary>
+    public void AddRow(ResultTable table, string[] cells)
+    {
+        table.Rows.Add(cells);
+        Progress(string.Join(" | ", cells));
     }
 
     /// <summary>Reports the current measurement on standard error.</summary>

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using System.Text;
 
 namespace Throttle.Benchmarks.Programs;
 
@@ -21,21 +20,6 @@ internal sealed class OpenLoop(int port, byte[][] requests, OpenLoop.IsWhole isW
     /// <summary>Tells whether the received bytes are a complete answer.</summary>
     public delegate bool IsWhole(ReadOnlySpan<byte> received);
 
-    /// <summary>Creates requests to <c>POST /v1/acquire</c>.</summary>
-    public static OpenLoop Http(int port, int keys) => new(port, Make(keys, user =>
-    {
-        var body = $$$"""{"attributes":{"user":"{{{user}}}"}}""";
-        return FormattableString.Invariant($"POST /v1/acquire HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n{body}");
-    }), IsWholeHttp);
-
-    /// <summary>Creates commands of the Redis protocol.</summary>
-    /// <param name="port">The server's port.</param>
-    /// <param name="keys">The number of keys.</param>
-    /// <param name="lines">The number of lines in each answer.</param>
-    /// <param name="command">Returns the command for a key.</param>
-    public static OpenLoop Redis(int port, int keys, int lines, Func<string, string> command) =>
-        new(port, Make(keys, user => $"{command(user)}\r\n"), received => received.Count((byte)'\n') == lines);
-
     /// <summary>Sends requests for some time.</summary>
     /// <returns>The response times in microseconds.</returns>
     public async Task<long[]> RunAsync(int perSecond, TimeSpan time)
@@ -47,17 +31,6 @@ internal sealed class OpenLoop(int port, byte[][] requests, OpenLoop.IsWhole isW
         var all = await Task.WhenAll(Enumerable.Range(0, Connections).Select(c => Task.Factory.StartNew(
             () => Send(c, each, start, Stopwatch.Frequency / (double)perSecond), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
         return [.. all.SelectMany(latencies => latencies)];
-    }
-
-    private static byte[][] Make(int keys, Func<string, string> text) =>
-        [.. Enumerable.Range(0, keys).Select(i => Encoding.ASCII.GetBytes(text(FormattableString.Invariant($"user-{i * 7919L % keys:D7}"))))];
-
-    private static bool IsWholeHttp(ReadOnlySpan<byte> received)
-    {
-        var head = received.IndexOf("\r\n\r\n"u8);
-        var length = received.IndexOf("Content-Length: "u8);
-        return head > 0 && length > 0 && System.Buffers.Text.Utf8Parser.TryParse(received[(length + 16)..], out int body, out _)
-            && received.Length >= head + 4 + body;
     }
 
     private long[] Send(int connection, int count, long start, double interval)

@@ -26,6 +26,9 @@ internal sealed record RunningServer(int HttpPort, int RedisPort, params IReadOn
     /// <summary>Chooses free ports for a node or a silo that is about to start.</summary>
     public static RunningServer OnFreePorts() => new(FreePorts.Take(), FreePorts.Take());
 
+    /// <summary>Returns the ports of the first server, with the processes of all.</summary>
+    public static RunningServer Together(RunningServer[] all) => all[0] with { Processes = [.. all.SelectMany(each => each.Processes)] };
+
     /// <summary>Returns the arguments that nodes and silos have in common.</summary>
     public string[] Arguments(string rules) =>
         ["--urls", $"http://127.0.0.1:{HttpPort}", "--redis-port", ServerProcess.Text(RedisPort), "--grpc-port", ServerProcess.Text(GrpcPort), "--rules", rules];

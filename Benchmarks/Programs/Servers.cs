@@ -63,7 +63,7 @@ internal sealed class Servers : IDisposable
             all.Add(server with { Processes = [process] });
         }
 
-        return all[0] with { Processes = [.. all.SelectMany(silo => silo.Processes)] };
+        return RunningServer.Together([.. all]);
     }
 
     /// <summary>Starts a Redis server that writes nothing to disk.</summary>

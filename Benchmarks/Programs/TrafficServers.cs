@@ -16,8 +16,10 @@ internal sealed class TrafficServers : IDisposable
     /// <summary>Further options of each silo.</summary>
     public string[] Options { get; init; } = [];
 
-    /// <summary>The size of the files of all servers.</summary>
-    public long Bytes => _folder.EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+    /// <summary>The <c>throttle.dll</c> to run; null for that of this build.</summary>
+    public string? Program { get; init; }
+
+    public string DataFolder => Path.Combine(_folder.FullName, "data");
 
     /// <summary>Adds up the samples of a server's metrics whose names and labels contain all of some texts.</summary>
     public static async Task<double> MetricAsync(RunningServer server, params string[] texts) =>
@@ -34,12 +36,13 @@ internal sealed class TrafficServers : IDisposable
         JsonNode.Parse(await Http.GetStringAsync(new Uri($"http://127.0.0.1:{server.HttpPort}/v1/cluster")))!["nodes"]!.AsArray()
         .Sum(node => (long?)node!["storage"]?["writes"] ?? 0);
 
-    /// <param name="isDurable">Whether each write reaches the disk before its answer.</param>
-    public async Task<RunningServer> StartRedisAsync(bool isDurable)
+    /// <param name="fsync">The setting <c>appendfsync</c>; null for no log.</param>
+    public async Task<RunningServer> StartRedisAsync(string? fsync = "always")
     {
         var port = FreePorts.Take();
+        string[] log = fsync is null ? [] : ["--appendonly", "yes", "--appendfsync", fsync];
         _processes.Add(await ServerProcess.StartAsync(
-            port, "redis-server", "--port", $"{port}", "--bind", "127.0.0.1", "--dir", NewFolder(), "--save", "", "--appendonly", isDurable ? "yes" : "no", "--appendfsync", "always"));
+            port, ["redis-server", "--port", $"{port}", "--bind", "127.0.0.1", "--dir", NewFolder(), "--save", "", .. log]));
         return new(0, port, _processes[^1].Id);
     }
 
@@ -51,22 +54,18 @@ internal sealed class TrafficServers : IDisposable
         var (server, rules) = (RunningServer.OnFreePorts() with { GatewayPort = FreePorts.Take() }, Path.Combine(NewFolder(), "rules.yaml"));
         await File.WriteAllTextAsync(rules, TrafficRules.Yaml);
         string[] store = redis is null
-            ? ["--data", Path.Combine(_folder.FullName, "data")]
+            ? ["--data", DataFolder]
             : ["--redis", $"127.0.0.1:{redis.RedisPort}", "--silo-port", $"{FreePorts.Take()}", "--advertised-address", "127.0.0.1"];
         string[] options = ["--gateway-port", $"{server.GatewayPort}", .. store, .. Options, .. server.Arguments(rules)];
         _processes.Add(await ServerProcess.StartAsync(
             server.RedisPort,
-            ["env", .. variables, "dotnet", Path.Combine(AppContext.BaseDirectory, "throttle.dll"), "serve", .. options]));
+            ["env", .. variables, "dotnet", Program ?? Path.Combine(AppContext.BaseDirectory, "throttle.dll"), "serve", .. options]));
         return server with { Processes = [_processes[^1].Id] };
     }
 
-    /// <summary>Starts three silos on a durable Redis, and returns the ports of the first.</summary>
-    public async Task<RunningServer> StartThreeAsync()
-    {
-        var redis = await StartRedisAsync(isDurable: true);
-        RunningServer[] all = [await StartAsync(redis), await StartAsync(redis), await StartAsync(redis), redis];
-        return all[0] with { Processes = [.. all.SelectMany(server => server.Processes)] };
-    }
+    /// <summary>Starts three silos, one after the other.</summary>
+    public async Task<RunningServer[]> StartThreeAsync(RunningServer redis) =>
+        [await StartAsync(redis), await StartAsync(redis), await StartAsync(redis)];
 
     /// <summary>Stops a silo with SIGTERM.</summary>
     public Task StopAsync(RunningServer server)

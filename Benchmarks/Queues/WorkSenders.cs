@@ -34,11 +34,11 @@ internal sealed class WorkSenders : IDisposable
         }
 
         var port = FreePorts.Take();
-        var redis = await _onRedis.StartRedisAsync(isDurable: true);
+        var redis = await _onRedis.StartRedisAsync();
         var script = Path.Combine(clients, "bullmq-peer.mjs");
         _node = await ServerProcess.StartAsync(port, "node", script, $"{port}", $"{redis.RedisPort}", receiver);
         var alone = await _onFolder.StartAsync(redis: null);
-        var silo = await _onRedis.StartAsync(await _onRedis.StartRedisAsync(isDurable: true));
+        var silo = await _onRedis.StartAsync(await _onRedis.StartRedisAsync());
         return
         [
             new ThrottleSender("`--data`", _http, alone.HttpPort, receiver),

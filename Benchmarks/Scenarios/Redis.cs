@@ -1,43 +1,21 @@
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
-using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 
 /// <summary>
-/// Compares <c>CL.THROTTLE</c> on a node, a silo and a cluster of three silos with a token bucket in Lua, and with <c>INCR</c>, which
+/// Compares <c>CL.THROTTLE</c> on a node, a silo and a cluster of three silos with <c>INCR</c>, which
 /// limits nothing. All servers share the machine with the load generator, redis-benchmark.
 /// </summary>
 internal static class Redis
 {
     private const string Node = "one node";
-    private const string Lua = "Lua on Redis";
     private const string Incr = "`INCR` on Redis";
     private const string Garnet = "`INCR` on Garnet";
 
-    // This is the usual token bucket in Lua: two fields of a hash, the server's time, and a time to live.
-    private const string Script = """
-        local state = redis.call('HMGET', KEYS[1], 'tokens', 'at')
-        local capacity, rate, cost = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
-        local time = redis.call('TIME')
-        local now = tonumber(time[1]) + tonumber(time[2]) / 1000000
-        local tokens = capacity
-        if state[1] then
-          tokens = math.min(capacity, tonumber(state[1]) + (now - tonumber(state[2])) * rate)
-        end
-        local allowed = 0
-        if tokens >= cost then
-          allowed = 1
-          tokens = tokens - cost
-        end
-        redis.call('HSET', KEYS[1], 'tokens', tokens, 'at', now)
-        redis.call('PEXPIRE', KEYS[1], math.ceil((capacity - tokens) / rate * 1000) + 1)
-        return {allowed, math.floor(tokens)}
-        """;
-
     public static async Task RunAsync(Session session)
     {
-        var table = new Comparison(session, "Pipeline, keys", Node, Lua, Incr, Garnet);
+        var table = new Comparison(session, "Pipeline, keys", Node, Incr, Garnet);
         if (Servers.IsMissing("redis-benchmark", out var reason))
         {
             table.Skip("everything", reason);
@@ -60,16 +38,13 @@ internal static class Redis
 
     private static async Task AddPeersAsync(List<Func<Load, Contender>> asked, Servers servers, Comparison table)
     {
-        if (Servers.IsMissing("redis-server", out var reason) || Servers.IsMissing("redis-cli", out reason))
+        if (Servers.IsMissing("redis-server", out var reason))
         {
             table.Skip("Redis", reason);
         }
         else
         {
             var redis = await servers.StartRedisAsync();
-            var script = (await InstalledPrograms.RunAsync("redis-cli", "-p", ServerProcess.Text(redis.RedisPort), "SCRIPT", "LOAD", Script)).Trim();
-            asked.Add(load => RedisBenchmark.Ask(
-                Lua, redis, load.Pipeline, load.Keys, ["EVALSHA", script, "1", $"lua:{load.Key}", .. load.IsFull ? new[] { "1000000", "1000000", "1" } : ["1000000000", "0.016666", "1"]]));
             asked.Add(load => RedisBenchmark.Ask(Incr, redis, load.Pipeline, load.Keys, "INCR", $"incr:{load.Key}"));
         }
 

@@ -32,7 +32,7 @@ internal static class Scaling
         var table = session.AddTable("Step", "Seconds", "Requests meanwhile", "Failed", "Live keys of each silo");
         var taken = new int[session.Effort.RoundTime < Effort.Full.RoundTime ? 50_000 : 500_000];
         using var servers = new TrafficServers();
-        var redis = await servers.StartRedisAsync(isDurable: true);
+        var redis = await servers.StartRedisAsync();
         List<RunningServer> silos = [await servers.StartAsync(redis)];
         var (failed, wrong, next, doubtful) = (0, 0, 0L, new int[taken.Length]);
         await Load(silos[0], 8).RunAsync(ClosedLoop.Each(taken.Length));

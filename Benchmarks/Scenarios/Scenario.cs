@@ -17,10 +17,9 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
     /// <summary>All scenarios, in the order in which they run.</summary>
     public static IReadOnlyList<Scenario> All { get; } =
     [
-        new("traffic", "Several rules, stored quotas, new keys and holds on one server and three silos, against Lua on Redis", Traffic.RunAsync),
-        new("long-tail", "New keys and Zipf traffic on one server, with and without --long-tail, against Lua on Redis", LongTail.CompareAsync),
-        new("shards", "Warm keys, new keys and Zipf traffic on three silos, with and without --long-tail, against Lua on Redis", LongTail.CompareClusterAsync),
-        new("ten-million", "Ten million keys with a stored quota on one server, and a burst of them after a restart", LongTail.FillAsync) { RunsOnce = true },
+        new("traffic", "Warm, Zipf and new keys on a filled store, on one server and three silos, against Lua on Redis", Traffic.RunAsync),
+        new("cold-start", "The first 20 s of three silos, and a restart and a join under load", ColdStarts.RunAsync) { RunsOnce = true },
+        new("ten-million", "The start of one server on ten million keys, and a burst of them", LargeFolder.RunAsync) { RunsOnce = true },
         new("many-keys", "Two million keys with a stored quota on one server with 1 GiB", Scaling.FillAsync) { RunsOnce = true },
         new("scaling", "Silos that join and stop under 500,000 live keys", Scaling.RollAsync) { RunsOnce = true },
         new("local", "LocalThrottle against System.Threading.RateLimiting, on 1 to 1,000,000 keys", Local.RunAsync),
@@ -36,7 +35,6 @@ internal sealed record Scenario(string Name, string Description, Func<Session, T
         new("http", "POST /v1/acquire on a node and on silos, against a constant answer and nginx", Http.RunAsync),
         new("grpc", "Envoy's gRPC service, against /json and an empty method of the same server", Grpc.RunAsync),
         new("endpoint", "The endpoint POST /v1/acquire, written by hand, against a typed one", Endpoint.RunAsync),
-        new("latency", "Response times while requests arrive at a fixed rate", Latency.RunAsync),
         new("overload", "What a server still decides when it is asked for twice as much as it can", Overload.RunAsync),
         new("queues", "Enqueue and delivery in a queue of 10,000 items, against one of 10", QueueDepth.RunAsync),
         new("bullmq", "Persisted enqueue and delivery over 1,000 keys, against BullMQ", QueueSpeed.CompareAsync),

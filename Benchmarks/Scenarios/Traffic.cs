@@ -1,148 +1,131 @@
-using System.Diagnostics;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Throttle.Benchmarks.Measuring;
 using Throttle.Benchmarks.Programs;
-using Throttle.Client;
-using Throttle.Core;
-using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Benchmarks.Scenarios;
 
-/// <summary>Several rules, stored quotas and a long tail of keys, beside a Lua script on Redis. An answer by <c>on-error</c> is no decision.</summary>
-internal static class Traffic
+/// <summary>Warm, Zipf and new keys on a filled store, in turns with a Lua script on Redis.</summary>
+internal sealed class Traffic(Session session, TrafficTarget always, TrafficTarget everySecond, TrafficTarget inMemory)
 {
-    private const int WarmKeys = 10_000;
+    private const int FixedRate = 1_000;
 
-    // Takes a token from each of ARGV[1] buckets, or from none.
-    private const string Script = """
-        local clock = redis.call('TIME')
-        local ms, levels = clock[1] * 1000 + clock[2] / 1000, {}
-        for rule = 1, tonumber(ARGV[1]) do
-          local kept = redis.call('HMGET', KEYS[1] .. rule, 'level', 'ms')
-          levels[rule] = kept[1] and math.min(10000, kept[1] + ms - kept[2]) or 10000
-          if levels[rule] < 1 then return 0 end
-        end
-        for rule, level in ipairs(levels) do
-          redis.call('HSET', KEYS[1] .. rule, 'level', level - 1, 'ms', ms)
-          redis.call('EXPIRE', KEYS[1] .. rule, 86400)
-        end
-        return 1
-        """;
+    private readonly ResultTable _rates = session.AddTable(
+        "Server", "Traffic", "Requests/s", "Lua", "Against Lua", "Against `everysec`", "CPU, µs", "Lua's CPU, µs", "Writes for 1,000");
+
+    private readonly ResultTable _latencies = session.AddTable("Server", "p50, ms", "p99, ms", "p99.9, ms", "Memory, MB", "By `on-error`");
+    private readonly TrafficClients _clients = new(session);
 
     public static async Task RunAsync(Session session)
     {
-        var rates = session.AddTable("Server", "Traffic", "Redis protocol", "Against Lua", "Lua on Redis", "HTTP", "`IThrottle`", "Writes for 1,000");
-        var others = session.AddTable("Server", "API at 2,000 requests/s: p50, ms", "p99, ms", "Lua on Redis: p50, ms", "p99, ms", "Holds/s on one key, each settled");
         if (Servers.IsMissing("redis-server", out var reason))
         {
-            rates.Notes.Add($"Not measured: {reason}.");
+            session.AddTable("Server").Notes.Add($"Not measured: {reason}.");
             return;
         }
 
-        foreach (var name in (string[])["`--data`", "three silos"])
+        using var servers = new TrafficServers();
+        var lua = await Task.WhenAll(
+            LuaLimiter.StartAsync(servers, "always", session.Effort.StoredKeys),
+            LuaLimiter.StartAsync(servers, "everysec", session.Effort.StoredKeys),
+            LuaLimiter.StartAsync(servers, fsync: null, keys: 0));
+        var traffic = new Traffic(session, lua[0], lua[1], lua[2]);
+        foreach (var isCluster in (bool[])[false, true])
         {
-            using var servers = new TrafficServers();
-            var server = await (name == "three silos" ? servers.StartThreeAsync() : servers.StartAsync(redis: null));
-            var (memory, durable) = (await servers.StartRedisAsync(isDurable: false), await servers.StartRedisAsync(isDurable: true));
-            using var client = await ConnectAsync(server);
-            var throttle = client.Services.GetRequiredService<IThrottle>();
-
-            // The processes compile their code, and shards move to the silos that have joined.
-            var asked = 0L;
-            await Ask(server, ClosedLoop.Redis(server.RedisPort, TrafficRules.Acquire("two")), () => Warm(Interlocked.Increment(ref asked)))
-                .MeasureAsync(session.Effort.RoundTime * 75);
-            foreach (var (traffic, kind, keyOf) in Rows())
+            foreach (var variant in ServerVariant.AllOf(session))
             {
-                session.Progress($"{name}, {traffic}");
-                rates.Rows.Add([name, traffic, .. await MeasureAsync(session, server, throttle, kind == "api" ? durable : memory, kind, keyOf)]);
-                if (traffic == "API, warm")
-                {
-                    others.Rows.Add([
-                        name,
-                        .. await TimeAsync(session, server.RedisPort, TrafficRules.Acquire("api")),
-                        .. await TimeAsync(session, durable.RedisPort, await LuaAsync(durable, "api")),
-                        await HoldAsync(session, server, throttle),
-                    ]);
-                }
+                await traffic.MeasureAsync(variant, isCluster);
             }
-
-            await client.StopAsync();
         }
+
+        await traffic.AddLatencyAsync("Lua, `always`", lua[0]);
+        await traffic.AddLatencyAsync("Lua, `everysec`", lua[1]);
     }
 
-    public static async Task<string[]> LuaAsync(RunningServer redis, string kind) =>
-        ["EVALSHA", (await InstalledPrograms.RunAsync("redis-cli", "-p", $"{redis.RedisPort}", "script", "load", Script)).Trim(), "1", ClosedLoop.Key, kind == "one" ? "1" : "2"];
+    private static string MedianOf(IEnumerable<double> values) => $"{Spread.Of(values).Median:N0}";
 
-    private static (string Name, string Kind, Func<long, long> KeyOf)[] Rows() =>
-    [
-        ("one rule, warm", "one", Warm),
-        ("two rules, warm", "two", Warm),
-        ("API, warm", "api", Warm),
-        ("API, Zipf over 1,000,000 keys", "api", number => Zipf(number, 1_000_000)),
-        ("one rule, new keys", "one", number => 1_000_000 + number),
-        ("API, new keys", "api", number => 1_000_000 + number),
-    ];
+    private static string RatioOf(List<(double Rate, double Cost)> ours, List<(double Rate, double Cost)> theirs) =>
+        Spread.Of(ours.Zip(theirs, (our, their) => our.Rate / their.Rate)).AsRatio();
 
-    public static long Warm(long number) => number * 7919 % WarmKeys;
-
-    /// <summary>The key of rank r comes with a probability that is proportional to 1/r. The golden ratio spreads the samples evenly.</summary>
-    public static long Zipf(long number, long keys) => (long)Math.Pow(keys, number * 0.6180339887498949 % 1);
-
-    private static async Task<IHost> ConnectAsync(RunningServer server)
+    private async Task MeasureAsync(ServerVariant variant, bool isCluster)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.UseOrleansClient(orleans => orleans.UseLocalhostClustering(server.GatewayPort, "throttle", "throttle")).Services.AddThrottleClient();
-        var host = builder.Build();
-        await host.StartAsync();
-        return host;
-    }
+        var name = variant.Describe(isCluster ? "three silos" : "one server");
+        using var servers = variant.CreateServers();
+        var target = new TrafficTarget(await StartFilledAsync(servers, isCluster));
 
-    private static async Task<string[]> MeasureAsync(Session session, RunningServer server, IThrottle throttle, RunningServer redis, string kind, Func<long, long> keyOf)
-    {
-        var (ours, theirs, writes) = (0L, 0L, await TrafficServers.WritesAsync(server));
-        var figures = await session.MeasureAsync([
-            Ask(server, ClosedLoop.Redis(server.RedisPort, TrafficRules.Acquire(kind)), Next),
-            Ask(redis, ClosedLoop.Redis(redis.RedisPort, await LuaAsync(redis, kind)), () => keyOf(Interlocked.Increment(ref theirs))),
-            Ask(server, ClosedLoop.Http(server.HttpPort, $$$"""{"attributes":{"t":"{{{kind}}}","user":"{{{ClosedLoop.Key}}}"}}"""), Next),
-            Loops.ByCallers("", 100, async _ => (await throttle.AcquireAsync([("t", kind), ("user", $"{Next():D12}")])).Rules.All(rule => rule.Error is null) ? 1 : 0, [.. server.Processes]),
-        ]);
-        var medians = Array.ConvertAll(figures, rounds => $"{Spread.Of(rounds).Median:N0}");
-        var written = kind == "api" ? $"{1000.0 * (await TrafficServers.WritesAsync(server) - writes) / ours:N0}" : "";
-        return [medians[0], Spread.Of(figures[0].Zip(figures[1], (a, b) => a / b)).AsRatio(), .. medians[1..], written];
-
-        long Next() => keyOf(Interlocked.Increment(ref ours));
-    }
-
-    public static Contender Ask(RunningServer server, ClosedLoop load, Func<long> nextKey) => new("", server.Processes, async time =>
-    {
-        var (undecided, start) = (await TrafficServers.UndecidedAsync(server), Stopwatch.GetTimestamp());
-        var answers = await load.RunAsync(() => Stopwatch.GetElapsedTime(start) < time ? nextKey() : null);
-        var seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
-        return new(Math.Max(0, answers - (await TrafficServers.UndecidedAsync(server) - undecided)), seconds);
-    });
-
-    private static Task<string[]> TimeAsync(Session session, int port, string[] command) =>
-        TimeAsync(port, command, Warm, 2_000, session.Effort.RoundTime * 15);
-
-    /// <summary>Returns p50 and p99 in milliseconds, while requests arrive at a fixed rate.</summary>
-    public static async Task<string[]> TimeAsync(int port, string[] command, Func<long, long> keyOf, int perSecond, TimeSpan time)
-    {
-        byte[][] requests = [.. Enumerable.Range(0, (int)(perSecond * time.TotalSeconds)).Select(i =>
-            System.Text.Encoding.ASCII.GetBytes($"{string.Join(' ', command)}\r\n".Replace(ClosedLoop.Key, $"{keyOf(i):D12}", StringComparison.Ordinal)))];
-        long[] sorted = [.. (await new OpenLoop(port, requests, received => ClosedLoop.RespLength(received) > 0).RunAsync(perSecond, time)).Order()];
-        return [$"{sorted[sorted.Length / 2] / 1000.0:N2}", $"{sorted[sorted.Length * 99 / 100] / 1000.0:N2}"];
-    }
-
-    private static async Task<string> HoldAsync(Session session, RunningServer server, IThrottle throttle)
-    {
-        var figures = await session.MeasureAsync([Loops.ByCallers("", 50, HoldOnceAsync, [.. server.Processes])]);
-        return $"{Spread.Of(figures[0]).Median:N0}";
-
-        async ValueTask<int> HoldOnceAsync(int number)
+        // The processes compile their code.
+        await target.RunAsync(Workload.Warm, session.Effort.Scale(seconds: isCluster ? 60 : 15));
+        await AddRateAsync(name, target, Workload.Warm);
+        if (variant.IsDefault)
         {
-            var held = await throttle.AcquireAsync(new ThrottleRequest([("t", "hold"), ("user", "busy")], 10) { Id = new($"{Guid.NewGuid()}") { IsHold = true } });
-            return held is { Error: null, Hold: { } hold } && (await throttle.SettleAsync(hold, 7))[0].Settlement is not null ? 1 : 0;
+            await AddRateAsync(name, target, Workload.Warm.WithoutPipeline());
+            await _clients.AddAsync(name, target);
         }
+
+        // A silo treats rare keys differently once it has many.
+        await target.RunAsync(Workload.Zipf, session.Effort.Scale(seconds: isCluster ? 30 : 15));
+        await AddRateAsync(name, target, Workload.Zipf);
+        if (variant.Baseline is null)
+        {
+            await AddRateAsync(name, target, Workload.Zipf.WithoutPipeline());
+            await AddRateAsync(name, target, Workload.NewKeys);
+            await AddRateAsync(name, target, Workload.NewInMemory);
+            await AddLatencyAsync(name, target);
+        }
+    }
+
+    private async Task<RunningServer> StartFilledAsync(TrafficServers servers, bool isCluster)
+    {
+        var keys = session.Effort.StoredKeys;
+        RunningServer server;
+        if (isCluster)
+        {
+            var redis = await servers.StartRedisAsync();
+            await FilledStore.FillRedisAsync(redis, keys);
+            server = RunningServer.Together([.. await servers.StartThreeAsync(redis), redis]);
+        }
+        else
+        {
+            FilledStore.FillFolder(servers.DataFolder, keys);
+            server = await servers.StartAsync(redis: null);
+        }
+
+        var wrong = await FilledStore.CountWrongAsync(server, keys, sample: 50, used: 2);
+        return wrong == 0 ? server : throw new InvalidOperationException($"The server has not found {wrong} of 50 stored keys.");
+    }
+
+    /// <summary>Lua's turns are short, so that Throttle's keys do not become idle meanwhile.</summary>
+    private async Task AddRateAsync(string name, TrafficTarget target, Workload workload)
+    {
+        TrafficTarget[] all = workload.Kind == Workload.Api ? [target, always, everySecond] : [target, inMemory];
+        var rounds = Array.ConvertAll(all, _ => new List<(double Rate, double Cost)>());
+        await target.RunAsync(workload, session.Effort.Scale(seconds: 3));
+        var askedBefore = target.Asked;
+        var writesBefore = await TrafficServers.WritesAsync(target.Server);
+        for (var turn = 0; turn < session.Effort.Rounds * all.Length; turn++)
+        {
+            var place = turn % all.Length;
+            rounds[place].Add(await all[place].RunAsync(workload, session.Effort.Scale(seconds: place == 0 ? 2.5 : 0.7)));
+        }
+
+        var writes = await TrafficServers.WritesAsync(target.Server) - writesBefore;
+        session.AddRow(_rates, [
+            name,
+            workload.Name,
+            .. rounds[..2].Select(own => MedianOf(own.Select(round => round.Rate))),
+            RatioOf(rounds[0], rounds[1]),
+            rounds.Length > 2 ? RatioOf(rounds[0], rounds[2]) : "",
+            .. rounds[..2].Select(own => MedianOf(own.Select(round => round.Cost))),
+            $"{1000.0 * writes / (target.Asked - askedBefore):N0}",
+        ]);
+    }
+
+    private async Task AddLatencyAsync(string name, TrafficTarget target)
+    {
+        // The server settles at the lower rate first.
+        await target.TimeAsync(Workload.Zipf, FixedRate, session.Effort.Scale(seconds: 5));
+        var times = await target.TimeAsync(Workload.Zipf, FixedRate, session.Effort.Scale(seconds: 60));
+        var undecided = target.Server.HttpPort == 0 ? "" : $"{await TrafficServers.UndecidedAsync(target.Server):N0}";
+        session.AddRow(_latencies, [name, At(0.5), At(0.99), At(0.999), $"{target.Server.Megabytes:N0}", undecided]);
+
+        string At(double share) => $"{times[(int)(share * times.Length)] / 1000.0:N1}";
     }
 }

@@ -23,6 +23,9 @@ internal sealed class ClosedLoop(int port, string request, int pipeline, Func<Re
     /// <summary>Receives each answer with its key, on any thread.</summary>
     public Action<long, ReadOnlySpan<byte>>? OnAnswer { get; set; }
 
+    /// <summary>Returns the time for which a connection waits before its next group, if that is positive.</summary>
+    public Func<TimeSpan>? Pause { get; set; }
+
     public static ClosedLoop Redis(int port, params string[] command) =>
         new(port, $"*{command.Length}\r\n{string.Concat(command.Select(word => $"${word.Length}\r\n{word}\r\n"))}", 16, RespLength);
 
@@ -70,6 +73,11 @@ internal sealed class ClosedLoop(int port, string request, int pipeline, Func<Re
         var (keys, buffer) = (new long[Pipeline], new byte[Pipeline * 4096]);
         for (long sent = 0; ;)
         {
+            if (Pause?.Invoke() is { Ticks: > 0 } pause)
+            {
+                await Task.Delay(pause, TimeProvider.System);
+            }
+
             var count = 0;
             for (; count < Pipeline && nextKey() is { } key; count++)
             {
