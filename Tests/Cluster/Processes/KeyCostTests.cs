@@ -19,10 +19,21 @@ public sealed class KeyCostTests
     {
         var budget = IsDebug ? inDebug : optimized;
 
+        Assert.InRange(await CountAsync(what, keys), budget / 2, budget);
+    }
+
+    [Theory]
+    [InlineData("grain-call", 1_470)]
+    [InlineData("request-with-id", 1_380)]
+    public async Task WarmKey_CostsNoMoreBytesThanItsBudget(string what, int optimized) =>
+        Assert.InRange(await CountAsync(what, 10_000), optimized / 2, IsDebug ? 4 * optimized : optimized);
+
+    private static async Task<double> CountAsync(string what, int keys)
+    {
         // Code that is not optimized yet allocates more, and a busy machine optimizes it later.
         await using var run = TestProcess.StartOptimized("dotnet", FaultTests.Harness, "key-cost", what, $"{keys}");
 
         Assert.True(await run.WaitForExitAsync() == 0, run.Error);
-        Assert.InRange(double.Parse(run.Output.TrimEnd().Split('\n')[^1], CultureInfo.InvariantCulture), budget / 2, budget);
+        return double.Parse(run.Output.TrimEnd().Split('\n')[^1], CultureInfo.InvariantCulture);
     }
 }

@@ -1,8 +1,12 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Throttle.Core;
+using Throttle.Core.Local;
+using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Buckets;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Upkeep;
 using Throttle.Server;
 using Throttle.Silo;
@@ -11,23 +15,30 @@ using Throttle.Tests.Harness.Programs;
 
 namespace Throttle.Tests.Harness.Memory;
 
-/// <summary>Counts the bytes that a rare key costs a server with a data folder. The server runs in this process, which must do nothing else.</summary>
+/// <summary>Counts the bytes that a key or a call costs. The server runs in this process, which must do nothing else.</summary>
 internal static class KeyCosts
 {
     public const string Row = "sleeping-row";
     public const string FirstRequest = "first-request";
+    public const string GrainCall = "grain-call";
+    public const string RequestWithId = "request-with-id";
     public const string WithLongTail = "-long-tail";
 
     private const int Rounds = 5;
 
-    public static string[] All => [Row, Row + WithLongTail, FirstRequest, FirstRequest + WithLongTail];
+    public static string[] All => [Row, Row + WithLongTail, FirstRequest, FirstRequest + WithLongTail, GrainCall, RequestWithId];
 
     /// <summary>Returns the bytes for each key, of one of the costs in <see cref="All"/>.</summary>
     public static async Task<double> CountAsync(string cost, int keys)
     {
         var isLongTail = cost.EndsWith(WithLongTail, StringComparison.Ordinal);
-        var isRow = cost.StartsWith(Row, StringComparison.Ordinal);
-        var bytes = isRow ? await KeptAsync(keys, isLongTail) : await AllocatedAsync(keys, isLongTail);
+        var bytes = await (cost switch
+        {
+            GrainCall => OfGrainCallsAsync(keys),
+            RequestWithId => OfRequestsWithIdsAsync(keys),
+            Row or Row + WithLongTail => KeptAsync(keys, isLongTail),
+            _ => MeasureAsync("api", isLongTail, (_, send) => AllocatedAsync(keys, send)),
+        });
         return bytes / (double)keys;
     }
 
@@ -39,7 +50,7 @@ internal static class KeyCosts
     }
 
     /// <summary>Returns the bytes that new keys with a burst limit and a quota allocate. The least of some rounds leaves out background work.</summary>
-    private static Task<long> AllocatedAsync(int keys, bool isLongTail) => MeasureAsync("api", isLongTail, async (_, send) =>
+    private static async Task<long> AllocatedAsync(int keys, Func<int, Task> send)
     {
         var least = long.MaxValue;
         for (var round = 0; round < Rounds; round++)
@@ -50,7 +61,32 @@ internal static class KeyCosts
         }
 
         return least * Rounds;
+    }
+
+    private static Task<long> OfGrainCallsAsync(int calls) => MeasureAsync("one", isLongTail: false, (services, _) =>
+    {
+        var bucket = services.GetRequiredService<IGrainFactory>().GetGrain<ITokenBucketGrain>("one/42");
+        return AllocatedAsync(calls, async count =>
+        {
+            for (var i = 0; i < count; i++)
+            {
+                await bucket.AcquireAsync();
+            }
+        });
     });
+
+    private static async Task<long> OfRequestsWithIdsAsync(int requests)
+    {
+        await using var throttle = new LocalThrottle(LimitBy.TokenBucket("one", requests, "1/s", "user"));
+        var sent = 0;
+        return await AllocatedAsync(requests, async count =>
+        {
+            for (var i = 0; i < count; i++)
+            {
+                await throttle.AcquireAsync(new ThrottleRequest([("user", "42"), ("plan", "pro")]) { Id = new($"{sent++}") });
+            }
+        });
+    }
 
     /// <summary>Returns the bytes that sleeping buckets keep, with their keys of 12 characters.</summary>
     private static Task<long> KeptAsync(int keys, bool isLongTail) => MeasureAsync("slow", isLongTail, async (services, send) =>
