@@ -25,12 +25,21 @@ internal sealed class PageCheck
     // SQLite leaves the page at this offset to its file locks.
     private const uint LocksAt = 1 << 30;
 
+    private const int PagesOfRead = 256;
+    private const int MostThreads = 4;
+
     private readonly bool[] _isUsed;
+    private readonly List<Bound> _bounds = [];
+
+    // For each leaf, the index of its upper bound, which follows its lower one. Other pages have 0.
+    private readonly int[] _boundOfPage;
+    private int _takenPages;
 
     private PageCheck(SqlitePages pages)
     {
         Pages = pages;
         _isUsed = new bool[pages.Count];
+        _boundOfPage = new int[pages.Count];
     }
 
     public SqlitePages Pages { get; }
@@ -65,10 +74,17 @@ internal sealed class PageCheck
         Require(Pages.TryRead(number, page));
     }
 
-    // A damaged length or offset leads beyond its page.
+    public void Claim(uint number) => Require(!Interlocked.Exchange(ref _isUsed[number - 1], true));
+
+    public void AddBound(Bound bound) => _bounds.Add(bound);
+
+    /// <summary>Notes a leaf between the last bound and the next one.</summary>
+    public void AddLeaf(uint number) => _boundOfPage[number - 1] = _bounds.Count;
+
+    // A damaged length or offset leads beyond its page. The bounds take about 1 % of the file's size, which a small heap may lack.
     private static bool IsFault(Exception e) => e is AggregateException all
         ? all.InnerExceptions.All(IsFault)
-        : e is InvalidDataException or ArgumentOutOfRangeException or IndexOutOfRangeException or OverflowException;
+        : e is InvalidDataException or ArgumentOutOfRangeException or IndexOutOfRangeException or OverflowException or OutOfMemoryException;
 
     private long Run()
     {
@@ -83,14 +99,40 @@ internal sealed class PageCheck
             Claim(lockPage);
         }
 
-        // Each thread creates its own walk, so that the two share no cache line.
-        TreeWalk? table = null;
-        TreeWalk? index = null;
-        Parallel.Invoke(() => table = TreeWalk.Run(this, TableRoot), () => index = TreeWalk.Run(this, IndexRoot));
-        Require(table!.Digest == index!.Digest);
+        var inner = new TreeWalk(this);
+        inner.VisitInnerPages(TableRoot);
+        inner.VisitInnerPages(IndexRoot);
+        var walks = new TreeWalk[Math.Min(Environment.ProcessorCount, MostThreads)];
+        Parallel.For(0, walks.Length, i => walks[i] = VisitLeaves());
+        Require(walks.Aggregate(inner.Digest, (sum, walk) => unchecked(sum + walk.Digest)) == 0);
         Require(!_isUsed.Contains(false));
-        return table.LastVersion;
+        return walks.Max(walk => walk.LastVersion);
     }
+
+    /// <summary>Takes the leaves in the order of the file. In the order of their keys, each would be a random read of the disk.</summary>
+    private TreeWalk VisitLeaves()
+    {
+        var walk = new TreeWalk(this);
+        var size = Pages.Size;
+        var buffer = new byte[PagesOfRead * size];
+        for (var first = TakePages(); first < _boundOfPage.Length; first = TakePages())
+        {
+            var count = Math.Min(PagesOfRead, _boundOfPage.Length - first);
+            Pages.ReadMany((uint)first + 1, buffer.AsSpan(0, count * size));
+            for (var i = 0; i < count; i++)
+            {
+                var upper = _boundOfPage[first + i];
+                if (upper > 0)
+                {
+                    walk.VisitLeaf(buffer.AsSpan(i * size, size), _bounds[upper - 1], _bounds[upper]);
+                }
+            }
+        }
+
+        return walk;
+    }
+
+    private int TakePages() => Interlocked.Add(ref _takenPages, PagesOfRead) - PagesOfRead;
 
     private long ClaimFreePages(uint firstTrunk)
     {
@@ -111,5 +153,6 @@ internal sealed class PageCheck
         return count;
     }
 
-    private void Claim(uint number) => Require(!Interlocked.Exchange(ref _isUsed[number - 1], true));
+    /// <summary>Separates two leaves: those of the index by a key, and those of the table by a row id.</summary>
+    public readonly record struct Bound(long RowId, byte[]? Key);
 }

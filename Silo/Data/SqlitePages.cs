@@ -82,6 +82,22 @@ internal sealed class SqlitePages : IDisposable
         return _file is not null && number > 0 && number <= Count && RandomAccess.Read(_file, page, (number - 1L) * Size) == Size;
     }
 
+    /// <summary>Fills a buffer with consecutive pages. Missing ones are all zeros. Safe for concurrent use.</summary>
+    public void ReadMany(uint first, Span<byte> pages)
+    {
+        var read = _file is null ? 0 : RandomAccess.Read(_file, pages, (first - 1L) * Size);
+        pages[read..].Clear();
+        for (var number = first; !pages.IsEmpty; number++)
+        {
+            if (_logged.ContainsKey(number))
+            {
+                TryRead(number, pages[..Size]);
+            }
+
+            pages = pages[Size..];
+        }
+    }
+
     public void Dispose()
     {
         _file?.Dispose();

@@ -5,8 +5,8 @@ using static Throttle.Silo.Data.SqlitePages;
 
 namespace Throttle.Silo.Data;
 
-/// <summary>Visits the table or the index of the records for a <see cref="PageCheck"/>, and requires each row to be in order.</summary>
-internal sealed class TreeWalk(PageCheck file, bool isIndex)
+/// <summary>Visits pages of the table and the index for a <see cref="PageCheck"/>, and requires each row to be in order.</summary>
+internal sealed class TreeWalk(PageCheck file)
 {
     private const int MostLevels = 20;
 
@@ -20,18 +20,37 @@ internal sealed class TreeWalk(PageCheck file, bool isIndex)
     private readonly ArrayBufferWriter<byte> _lastKey = new();
     private long _lastRowId;
     private int? _leafLevel;
+    private bool _isIndex;
 
-    /// <summary>The sum of the hashes of all keys with their row ids. The table and its index must have the same.</summary>
+    /// <summary>The hashes of the table's keys with their row ids, less those of the index. All walks together must have 0.</summary>
     public ulong Digest { get; private set; }
 
     /// <summary>The highest version in the table.</summary>
     public long LastVersion { get; private set; }
 
-    public static TreeWalk Run(PageCheck file, uint root)
+    /// <summary>Visits the inner pages of a tree, and tells the file its leaves and the bounds between them.</summary>
+    public void VisitInnerPages(uint root)
     {
-        var walk = new TreeWalk(file, isIndex: root == IndexRoot);
-        walk.VisitPage(root, level: 0);
-        return walk;
+        _isIndex = root == IndexRoot;
+        _leafLevel = null;
+
+        // No text has the byte 0xFF.
+        file.AddBound(new(0, _isIndex ? [] : null));
+        VisitPage(root, level: 0);
+        file.AddBound(new(long.MaxValue, _isIndex ? [0xFF] : null));
+    }
+
+    public void VisitLeaf(ReadOnlySpan<byte> bytes, Bound lower, Bound upper)
+    {
+        var page = _levels[0] ??= new(file.Pages.Size);
+        bytes.CopyTo(page.Bytes);
+        Require(page.IsLeaf);
+        _isIndex = lower.Key is not null;
+        _lastRowId = lower.RowId;
+        _lastKey.ResetWrittenCount();
+        _lastKey.Write(lower.Key);
+        VisitCells(page, level: 0);
+        Require(_isIndex ? _lastKey.WrittenSpan.SequenceCompareTo(upper.Key) < 0 : _lastRowId <= upper.RowId);
     }
 
     private static int LengthOf(long type, int emptyType)
@@ -61,9 +80,28 @@ internal sealed class TreeWalk(PageCheck file, bool isIndex)
 
     private void VisitPage(uint number, int level)
     {
-        var page = _levels[level] ??= new(file.Pages.Size);
-        file.Read(number, page.Bytes);
-        page.Begin(isIndex);
+        file.Claim(number);
+        if (level != _leafLevel)
+        {
+            var page = _levels[level] ??= new(file.Pages.Size);
+            Require(file.Pages.TryRead(number, page.Bytes));
+            if (!page.IsLeaf)
+            {
+                VisitCells(page, level);
+                VisitPage(page.LastChild, level + 1);
+                return;
+            }
+
+            Require(_leafLevel is null);
+            _leafLevel = level;
+        }
+
+        file.AddLeaf(number);
+    }
+
+    private void VisitCells(TreePage page, int level)
+    {
+        page.Begin(_isIndex);
         var count = page.CellCount;
         Require(count > 0);
         for (var i = 0; i < count; i++)
@@ -74,15 +112,6 @@ internal sealed class TreeWalk(PageCheck file, bool isIndex)
         }
 
         page.End();
-        if (page.IsLeaf)
-        {
-            _leafLevel ??= level;
-            Require(level == _leafLevel);
-        }
-        else
-        {
-            VisitPage(page.LastChild, level + 1);
-        }
     }
 
     /// <returns>The end of the cell.</returns>
@@ -90,14 +119,16 @@ internal sealed class TreeWalk(PageCheck file, bool isIndex)
     {
         VisitPage(NumberAt(page, at), level + 1);
         at += sizeof(uint);
-        if (isIndex)
+        if (_isIndex)
         {
-            return VisitRow(page, at);
+            at = VisitRow(page, at);
+            file.AddBound(new(0, _lastKey.WrittenSpan.ToArray()));
+        }
+        else
+        {
+            file.AddBound(new(ReadVarint(page, ref at), null));
         }
 
-        var highestOfChild = ReadVarint(page, ref at);
-        Require(highestOfChild >= _lastRowId);
-        _lastRowId = highestOfChild;
         return at;
     }
 
@@ -105,14 +136,14 @@ internal sealed class TreeWalk(PageCheck file, bool isIndex)
     private int VisitRow(byte[] page, int at)
     {
         var length = (int)ReadVarint(page, ref at);
-        if (!isIndex)
+        if (!_isIndex)
         {
             var rowId = ReadVarint(page, ref at);
             Require(rowId > _lastRowId);
             _lastRowId = rowId;
         }
 
-        var local = page.AsSpan(at, file.Pages.CountLocalBytes(length, isIndex));
+        var local = page.AsSpan(at, file.Pages.CountLocalBytes(length, _isIndex));
         at += local.Length;
         if (local.Length == length)
         {
@@ -146,7 +177,7 @@ internal sealed class TreeWalk(PageCheck file, bool isIndex)
         var headLength = ReadVarint(row, ref at);
         var keyLength = LengthOf(ReadVarint(row, ref at), TextType);
         var numberType = ReadVarint(row, ref at);
-        var valueLength = isIndex ? 0 : LengthOf(ReadVarint(row, ref at), BlobType);
+        var valueLength = _isIndex ? 0 : LengthOf(ReadVarint(row, ref at), BlobType);
         Require(at == headLength);
 
         var key = row.Slice(at, keyLength);
@@ -154,15 +185,16 @@ internal sealed class TreeWalk(PageCheck file, bool isIndex)
         var number = ReadInteger(row, numberType, ref at);
         Require(at + valueLength == row.Length);
 
-        Digest = unchecked(Digest + XxHash3.HashToUInt64(key, seed: isIndex ? number : _lastRowId));
-        if (isIndex)
+        if (_isIndex)
         {
+            Digest = unchecked(Digest - XxHash3.HashToUInt64(key, seed: number));
             Require(key.SequenceCompareTo(_lastKey.WrittenSpan) > 0);
             _lastKey.ResetWrittenCount();
             _lastKey.Write(key);
         }
         else
         {
+            Digest = unchecked(Digest + XxHash3.HashToUInt64(key, seed: _lastRowId));
             LastVersion = Math.Max(LastVersion, number);
         }
     }
