@@ -79,6 +79,9 @@ internal static class FilledStore
             Writer = long.MaxValue,
             Sequence = 1,
         };
+
+        // Without this mark, a server would first read the whole store for its last write.
+        yield return (RecordNames.Clock, RecordChecksum.Seal(RecordNames.Clock, new ClockMark(now).ToBytes()));
         for (var rank = 0L; rank < keys; rank++)
         {
             var name = RecordNames.OfBucket(rule, $"{Workload.KeyOf(rank):D12}");
