@@ -20,7 +20,7 @@ internal sealed class FolderSnapshot(DatabaseFiles files)
 
     /// <exception cref="InvalidDataException">The database is damaged.</exception>
     /// <exception cref="IOException">There is room for neither the copy nor the log, or a disk has failed.</exception>
-    public async Task<T> ReadAsync<T>(Func<IRecords, Task<T>> read)
+    public async Task<T> ReadAsync<T>(Func<IRecords, Task<T>> read, CancellationToken cancellationToken)
     {
         var isInUse = File.Exists(files.LogPath);
         var fits = new FileInfo(files.Path).Length + files.LogBytes <= RoomForCopy;
@@ -32,20 +32,27 @@ internal sealed class FolderSnapshot(DatabaseFiles files)
         try
         {
             var copy = DatabaseFiles.In(folder.FullName);
+
+            // The copying cannot be cancelled, and the process may end before it does.
+            using var removal = cancellationToken.Register(() => Unlink(copy));
             files.CopyTo(copy);
+            cancellationToken.ThrowIfCancellationRequested();
             using var records = RecordFile.OpenSnapshot(copy.Path);
-
-            // An open file needs no name, so even a kill leaves no copy behind from here on.
-            if (!OperatingSystem.IsWindows())
-            {
-                copy.Delete();
-            }
-
+            Unlink(copy);
             return await read(records).ConfigureAwait(false);
         }
         finally
         {
             folder.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>An open file needs no name, so even a kill leaves no copy behind after this.</summary>
+    private static void Unlink(DatabaseFiles copy)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            copy.Delete();
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed record OfflineStore(string? Folder, StoreAddress? Address = null
         {
             files.RequireContent(hadRules: false);
             var snapshot = files.Exists ? new FolderSnapshot(files) : throw new IOException($"'{files.Path}' does not exist.");
-            return await snapshot.ReadAsync(read).ConfigureAwait(false);
+            return await snapshot.ReadAsync(read, cancellationToken).ConfigureAwait(false);
         }
         catch (InvalidDataException e)
         {

@@ -1,3 +1,4 @@
+using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
 using Throttle.Silo.Backups;
 using Throttle.Silo.Data;
@@ -28,23 +29,25 @@ public sealed class FolderSnapshotTests : IDisposable
         await _server.PutAsync(Name("a"), [7]);
         var snapshot = hasRoom ? new FolderSnapshot(Files) : new(Files) { RoomForCopy = 0 };
 
-        var seen = await snapshot.ReadAsync(async records =>
-        {
-            await WriteAsync(megabytes: 60);
-            Assert.Equal(hasRoom, Files.LogBytes <= RecordFile.UsualLogBytes);
-            return await records.ReadAsync(Name("a"));
-        });
+        var seen = await snapshot.ReadAsync(ReadLateAsync, CancellationToken.None);
         await WriteAsync(megabytes: 2);
 
         Assert.Equal([7], seen!.Value);
         Assert.InRange(Files.LogBytes, 1, RecordFile.UsualLogBytes);
+
+        async Task<RawRecord?> ReadLateAsync(IRecords records)
+        {
+            await WriteAsync(megabytes: 60);
+            Assert.Equal(hasRoom, Files.LogBytes <= RecordFile.UsualLogBytes);
+            return await records.ReadAsync(Name("a"));
+        }
     }
 
     [Fact]
     public async Task StalledRead_WithoutRoomForACopy_EndsBeforeTheLogFillsTheDisk()
     {
         var snapshot = new FolderSnapshot(Files) { RoomForCopy = 0, RoomForLog = 2 << 20 };
-        var reading = snapshot.ReadAsync(_ => new TaskCompletionSource<bool>().Task);
+        var reading = snapshot.ReadAsync(_ => new TaskCompletionSource<bool>().Task, CancellationToken.None);
 
         await WriteAsync(megabytes: 3);
 
