@@ -91,7 +91,7 @@ internal sealed class PageCheck
         var head = new byte[Pages.Size];
         Read(1, head);
         Require(head[ReservedBytesAt] == 0 && NumberAt(head, AutoVacuumAt) == 0 && NumberAt(head, IncrementalVacuumAt) == 0);
-        Require(NumberAt(head, PageCountAt) == Pages.Count);
+        Require(NumberAt(head, PageCountAt) == Pages.Count && !Pages.HasDoubtfulLog);
         Require(NumberAt(head, FreeCountAt) == ClaimFreePages(NumberAt(head, FreeListAt)));
         var lockPage = (LocksAt / (uint)Pages.Size) + 1;
         if (lockPage <= Pages.Count)

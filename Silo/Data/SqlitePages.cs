@@ -31,6 +31,9 @@ internal sealed class SqlitePages : IDisposable
     /// <summary>The number of the last page. The first one is 1.</summary>
     public uint Count { get; }
 
+    /// <summary>Whether the pages include changes of the log that SQLite would ignore, because a head is damaged.</summary>
+    public bool HasDoubtfulLog { get; private set; }
+
     public static uint NumberAt(byte[] bytes, int offset) => BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(offset));
 
     public static long ReadVarint(ReadOnlySpan<byte> bytes, ref int at)
@@ -131,6 +134,7 @@ internal sealed class SqlitePages : IDisposable
     {
         var (head, length, uncommitted) = (Read(_log, 0, LogHead), _log is null ? 0 : RandomAccess.GetLength(_log), new List<(uint Page, long Offset)>());
         var (sum, isBigEndian) = ((NumberAt(head, 24), NumberAt(head, 28)), head[3] % 2 == 1);
+        var isHeadWhole = Sum(default, head.AsSpan(0, 24), isBigEndian) == sum;
         for (long offset = LogHead; offset + FrameHead + Size <= length; offset += FrameHead + Size)
         {
             var frame = Read(_log, offset, FrameHead + Size);
@@ -140,6 +144,8 @@ internal sealed class SqlitePages : IDisposable
                 return;
             }
 
+            var hasSaltOfHead = frame.AsSpan(8, 8).SequenceEqual(head.AsSpan(16, 8));
+            HasDoubtfulLog |= !isHeadWhole || !hasSaltOfHead;
             uncommitted.Add((NumberAt(frame, 0), offset + FrameHead));
             if (NumberAt(frame, 4) > 0)
             {

@@ -29,7 +29,7 @@ public sealed class PageCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task AfterACrash_Passes_WithTheChangesOfTheLog()
+    public async Task AfterACrash_PassesWithTheChangesOfTheLog_UnlessSqliteWouldIgnoreThem()
     {
         await FillAsync(300);
         var crashed = new DatabaseFiles(_folder.PathOf("crashed.db"));
@@ -39,6 +39,16 @@ public sealed class PageCheckTests : IDisposable
         File.Copy(Files.LogPath, crashed.LogPath);
 
         Assert.Equal(version, $"{PageCheck.Run(crashed)}");
+
+        // The number of the checkpoint in the log's head, and the salt of the first frame.
+        var log = await File.ReadAllBytesAsync(crashed.LogPath);
+        foreach (var offset in (int[])[12, 40])
+        {
+            log[offset] ^= 1;
+            await File.WriteAllBytesAsync(crashed.LogPath, log);
+            Assert.Null(PageCheck.Run(crashed));
+            log[offset] ^= 1;
+        }
     }
 
     [Theory]
