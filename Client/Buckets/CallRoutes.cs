@@ -18,9 +18,9 @@ internal static class CallRoutes
             var fits = route switch
             {
                 CallRoute.Bypass => isRemote && firsts is [{ Next: null, MayBeImmediate: true }],
-                CallRoute.Immediate => isRemote && HasWarm(firsts) && CarriesAny(route, firsts),
-                CallRoute.Shared => isRemote && MayShare(firsts) && CarriesAny(route, firsts),
-                CallRoute.Split => GainsBySplit(firsts) && CallsOn(route, firsts).Length >= LeastTogether,
+                CallRoute.Immediate => isRemote && HasWarm(firsts) && Carries(route, firsts, least: 1),
+                CallRoute.Shared => isRemote && MayShare(firsts) && Carries(route, firsts, least: 1),
+                CallRoute.Split => GainsBySplit(firsts) && Carries(route, firsts, LeastTogether),
                 _ => true,
             };
             if (fits)
@@ -40,14 +40,17 @@ internal static class CallRoutes
         _ => static _ => true,
     };
 
-    private static bool CarriesAny(CallRoute route, RemoteCall[] firsts)
+    private static bool Carries(CallRoute route, RemoteCall[] firsts, int least)
     {
         var fits = TestOf(route);
         foreach (var first in firsts)
         {
-            if (first.FirstOpen is { } open && fits(open))
+            for (var ask = first.FirstOpen; ask is not null && fits(ask); ask = ask.Next?.FirstOpen)
             {
-                return true;
+                if (--least == 0)
+                {
+                    return true;
+                }
             }
         }
 
