@@ -38,8 +38,8 @@ root.SetAction(async (parsed, cancellationToken) =>
 {
     var names = parsed.GetValue(scenarios)!;
     var effort = parsed.GetValue(quick) ? Effort.Quick : Effort.Full;
-    var session = new Session(
-        effort with { Rounds = parsed.GetValue(rounds) ?? effort.Rounds, IsByProcessorTime = parsed.GetValue(processorTime) }, cancellationToken)
+    effort = effort with { Rounds = parsed.GetValue(rounds) ?? effort.Rounds, IsByProcessorTime = parsed.GetValue(processorTime) };
+    var session = new Session(effort, cancellationToken)
     {
         Baseline = parsed.GetValue(baseline)?.FullName,
     };

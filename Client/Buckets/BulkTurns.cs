@@ -92,9 +92,11 @@ internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider 
         }
     }
 
+    private bool MayGo(long since) => _underWay < Window || _waiting > mostWaiting || time.GetElapsedTime(since) >= LongestWait;
+
     private void LetGo(bool all)
     {
-        while (_line.TryPeek(out var next) && (all || _underWay < Window || _waiting > mostWaiting || time.GetElapsedTime(next.Since) >= LongestWait))
+        while (_line.TryPeek(out var next) && (all || MayGo(next.Since)))
         {
             _line.Dequeue();
             (_underWay, _waiting) = (_underWay + next.Buckets, _waiting - next.Buckets);
