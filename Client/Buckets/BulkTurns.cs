@@ -20,7 +20,7 @@ internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider 
     /// <summary>A batch with no more cold buckets than this does not wait after the slow start.</summary>
     public const int Few = 32;
 
-    /// <summary>The same during the slow start. It lets a single request with its rules pass.</summary>
+    /// <summary>The same during the slow start.</summary>
     public const int FewAtStart = 7;
 
     /// <summary>The cold buckets that may be under way before the first answer.</summary>
@@ -44,11 +44,11 @@ internal sealed class BulkTurns(Func<List<RemoteCall>, Task> send, TimeProvider 
 
     private int Window => IsStarting ? Math.Min(mostUnderWay, FirstWindow + (_answered / AnswersToWiden)) : mostUnderWay;
 
-    /// <summary>Sends the first calls to some buckets when it is their turn.</summary>
-    public Task SendAsync(List<RemoteCall> firsts)
+    /// <summary>Sends the first calls to some buckets when it is their turn. Those of a single request go at once.</summary>
+    public Task SendAsync(List<RemoteCall> firsts, bool isSingle = false)
     {
         var few = IsStarting ? FewAtStart : Few;
-        var cold = firsts.Count > few ? firsts.Count(IsCold) : 0;
+        var cold = !isSingle && firsts.Count > few ? firsts.Count(IsCold) : 0;
         return cold > few ? SendInTurnAsync(firsts, cold) : send(firsts);
     }
 

@@ -15,6 +15,9 @@ internal sealed class CallBatch(Dispatcher dispatcher, Answer<LimiterDecision>[]
     private readonly List<RemoteCall> _firsts = [];
     private Dictionary<GrainCache.Name, RemoteCall>? _lasts;
 
+    /// <summary>Whether the calls are those of one request, which takes no <see cref="BulkTurns"/>.</summary>
+    public bool IsSingle { get; init; }
+
     /// <summary>Whether a call to the bucket is collected. Later calls must then follow it.</summary>
     public bool Has(in GrainCache.Name bucket) => _lasts?.ContainsKey(bucket) == true;
 
@@ -37,7 +40,8 @@ internal sealed class CallBatch(Dispatcher dispatcher, Answer<LimiterDecision>[]
     {
         for (var start = 0; start < _firsts.Count; start += MostAtOnce)
         {
-            await dispatcher.AskAsync(_firsts.GetRange(start, Math.Min(MostAtOnce, _firsts.Count - start))).ConfigureAwait(false);
+            var firsts = _firsts.GetRange(start, Math.Min(MostAtOnce, _firsts.Count - start));
+            await dispatcher.AskAsync(firsts, IsSingle).ConfigureAwait(false);
         }
 
         foreach (var first in _firsts)

@@ -32,7 +32,7 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
 
     async ValueTask<bool> IBuckets.AnswerAsync(BucketRequests all, Range[] requests, CancellationToken cancellationToken)
     {
-        var batch = new CallBatch(dispatcher, all.Answers);
+        var batch = new CallBatch(dispatcher, all.Answers) { IsSingle = all.Requests.Length == 1 };
         foreach (var request in requests)
         {
             Add(batch, all, request);

@@ -33,6 +33,9 @@ internal sealed class Dispatcher(
 
     public GrainCache Grains { get; } = new(factory, options.Value.MaxCachedGrains, silo);
 
+    private BulkTurns Turns =>
+        _turns ?? LazyInitializer.EnsureInitialized(ref _turns, () => new(AskSilosAsync, calls.Time, 250 * Environment.ProcessorCount));
+
     /// <summary>Answers one call.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<Answer<LimiterDecision>> AskAsync(RemoteCall ask)
@@ -42,8 +45,7 @@ internal sealed class Dispatcher(
     }
 
     /// <summary>Answers calls of one kind. The list has the first call to each bucket.</summary>
-    public Task AskAsync(List<RemoteCall> firsts) =>
-        (_turns ?? LazyInitializer.EnsureInitialized(ref _turns, () => new(AskSilosAsync, calls.Time, 250 * Environment.ProcessorCount))).SendAsync(firsts);
+    public Task AskAsync(List<RemoteCall> firsts, bool isSingle) => Turns.SendAsync(firsts, isSingle);
 
     private Task AskSilosAsync(List<RemoteCall> firsts) =>
         Task.WhenAll(firsts.GroupBy(static ask => ask.Bucket.Owner).Select(group => AskSiloAsync(group.Key, [.. group]).AsTask()));

@@ -46,6 +46,16 @@ public sealed class BulkTurnsTests
         Assert.Equal(sent, _sent.Reader.Count);
     }
 
+    [Fact]
+    public void Send_SingleRequestWithManyRules_DoesNotWait()
+    {
+        _ = _turns.SendAsync(BatchOf(100));
+
+        _ = _turns.SendAsync(BatchOf(BulkTurns.Few + 1), isSingle: true);
+
+        Assert.Equal(2, _sent.Reader.Count);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
