@@ -28,24 +28,27 @@ internal sealed class RecordFile : IRecords, IDisposable
 
     private readonly SqliteConnection _writing;
     private readonly SqliteConnection _reading;
+    private readonly SqliteConnection _copying;
     private readonly SqliteCommand _beginReads;
     private readonly SqliteCommand _endReads;
     private readonly RecordStatement _find;
     private readonly Lock _readingGate = new();
     private readonly Lock _writingGate = new();
+    private readonly Lock _copyingGate = new();
     private readonly Batcher<RecordName, RawRecord?> _reads;
     private readonly RecordFileWriter _writer;
 
-    private RecordFile(SqliteConnection writing, SqliteConnection reading, long lastVersion)
+    private RecordFile(SqliteConnection writing, SqliteConnection reading, SqliteConnection copying, long lastVersion)
     {
         (_writing, _reading) = (writing, reading);
+        _copying = copying;
         (_beginReads, _endReads) = (new("SAVEPOINT reads", reading), new("RELEASE reads", reading));
 
         // Unlike a command, the statement does not wait for a locked file by itself.
         SQLitePCL.raw.sqlite3_busy_timeout(reading.Handle, LockPatienceSeconds * 1_000);
         _find = new(reading, $"SELECT {Columns} FROM records WHERE key = ?1");
         _reads = new(names => Task.FromResult(Use(_readingGate, () => FindAll(names))));
-        _writer = new(writing, _writingGate, lastVersion);
+        _writer = new(writing, _writingGate, lastVersion, new(CopyLog, AwaitRead));
     }
 
     /// <summary>Whether the file was missing or had no table, and was set up by <see cref="Open"/>.</summary>
@@ -76,7 +79,8 @@ internal sealed class RecordFile : IRecords, IDisposable
                 Ask(connections[1], "BEGIN; SELECT 1 FROM records LIMIT 1");
             }
 
-            return new(connections[0], connections[1], lastVersion.Value) { IsNew = isNew };
+            connections.Add(Connect(path, isSnapshot));
+            return new(connections[0], connections[1], connections[2], lastVersion.Value) { IsNew = isNew };
         }
         catch (Exception e)
         {
@@ -117,7 +121,12 @@ internal sealed class RecordFile : IRecords, IDisposable
         return new RecordPage(records.FindAll(RecordNames.IsThrottles), isLast ? null : KeyRange.CursorAfter(key));
     }));
 
-    public Task<bool> ScrubAsync() => Task.Run(() => Use(_writingGate, () => Use(_readingGate, () => Ask(_writing, "PRAGMA wal_checkpoint(TRUNCATE)"))) is 0L);
+    public Task<bool> ScrubAsync() => Task.Run(() => Use(_copyingGate, () =>
+    {
+        // Most of the work needs to keep nobody waiting.
+        CopyLog();
+        return Use(_writingGate, () => Use(_readingGate, () => Ask(_writing, "PRAGMA wal_checkpoint(TRUNCATE)"))) is 0L;
+    }));
 
     /// <summary>Finishes the changes that wait, and closes the file.</summary>
     public void Dispose()
@@ -131,7 +140,11 @@ internal sealed class RecordFile : IRecords, IDisposable
             _reading.Dispose();
         }
 
-        _writing.Dispose();
+        lock (_copyingGate)
+        {
+            _copying.Dispose();
+            _writing.Dispose();
+        }
     }
 
     internal static IOException Explain(Exception e) => new($"The data folder cannot be used: {e.Message}", e);
@@ -168,9 +181,9 @@ internal sealed class RecordFile : IRecords, IDisposable
                 Ask(connection, "PRAGMA synchronous = FULL");
                 Ask(connection, "PRAGMA secure_delete = ON");
 
-                // Each key of a transaction changes another page of the index. The defaults would spill and checkpoint almost every time.
+                // Each key of a transaction changes another page of the index. The default would spill almost every time.
                 Ask(connection, "PRAGMA cache_size = -16384");
-                Ask(connection, "PRAGMA wal_autocheckpoint = 8000");
+                Ask(connection, "PRAGMA wal_autocheckpoint = 0");
                 Ask(connection, $"PRAGMA journal_size_limit = {UsualLogBytes}");
             }
 
@@ -232,6 +245,17 @@ internal sealed class RecordFile : IRecords, IDisposable
         using var command = connection.CreateCommand();
         command.CommandText = sql;
         return command.ExecuteScalar();
+    }
+
+    private void AwaitRead() => _readingGate.EnterScope().Dispose();
+
+    private int CopyLog()
+    {
+        lock (_copyingGate)
+        {
+            ObjectDisposedException.ThrowIf(_copying.Handle is null, this);
+            return Checkpoints.Copy(_copying);
+        }
     }
 
     /// <summary>Reads in one transaction, because each transaction locks the file. Unlike <c>BEGIN</c>, a savepoint also works within a snapshot.</summary>

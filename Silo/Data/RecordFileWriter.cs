@@ -9,11 +9,7 @@ internal sealed class RecordFileWriter : IDisposable
 {
     private const int MostInTransaction = 1_000;
 
-    // All changes wait while the log is copied into the database. Small transactions show that there is time for frequent, short copies.
-    // At full load, SQLite starts a long one by the size of the log, which is less work in total.
-    private const int SmallTransaction = 16;
-    private const int SmallTransactionsOfCheckpoint = 128;
-
+    private readonly Checkpoints _checkpoints;
     private readonly Lock _connectionGate;
     private readonly SqliteCommand _begin;
     private readonly SqliteCommand _commit;
@@ -29,8 +25,10 @@ internal sealed class RecordFileWriter : IDisposable
     /// <param name="connection">The connection, which the caller closes after this writer.</param>
     /// <param name="connectionGate">The lock that each user of the connection holds.</param>
     /// <param name="lastVersion">The highest version in the file.</param>
-    public RecordFileWriter(SqliteConnection connection, Lock connectionGate, long lastVersion)
+    /// <param name="checkpoints">Keeps the log short. It ends with this writer.</param>
+    public RecordFileWriter(SqliteConnection connection, Lock connectionGate, long lastVersion, Checkpoints checkpoints)
     {
+        _checkpoints = checkpoints;
         (_connectionGate, _lastVersion) = (connectionGate, lastVersion);
 
         // These commands wait for a locked file. The statements between them already have the lock.
@@ -77,22 +75,22 @@ internal sealed class RecordFileWriter : IDisposable
         }
 
         _thread.Join();
+        _checkpoints.Dispose();
         Array.ForEach<IDisposable>([_begin, _commit, _rollBack, _insert, _update, _delete], statement => statement.Dispose());
     }
 
     private void WriteAll()
     {
-        for (var (changes, count) = (new List<Change>(), 0L); Take(changes); changes.Clear())
+        for (var changes = new List<Change>(); Take(changes); changes.Clear())
         {
+            int pages;
             lock (_connectionGate)
             {
                 Write(changes);
-                if (changes.Count <= SmallTransaction && ++count % SmallTransactionsOfCheckpoint == 0)
-                {
-                    // This waits for no reader. If it fails, the changes stay in the log.
-                    _ = SQLitePCL.raw.sqlite3_wal_checkpoint(_begin.Connection!.Handle, "main");
-                }
+                pages = Checkpoints.CountPages(_begin.Connection!);
             }
+
+            _checkpoints.AfterTransaction(changes.Count, pages);
         }
     }
 
