@@ -16,7 +16,7 @@ internal sealed class FolderSnapshot(DatabaseFiles files)
     public long RoomForCopy { get; init; } = FindRoomForCopy();
 
     /// <summary>The size of the log at which a read without a copy gives up.</summary>
-    public long RoomForLog { get; init; } = files.LogBytes + (new DriveInfo(Path.GetFullPath(files.Path)).AvailableFreeSpace / 2);
+    public long RoomForLog { get; init; } = files.LogBytes + ((FindDrive(files.Path)?.AvailableFreeSpace ?? long.MaxValue) / 2);
 
     /// <exception cref="InvalidDataException">The database is damaged.</exception>
     /// <exception cref="IOException">There is room for neither the copy nor the log, or a disk has failed.</exception>
@@ -33,9 +33,9 @@ internal sealed class FolderSnapshot(DatabaseFiles files)
         {
             var copy = DatabaseFiles.In(folder.FullName);
 
-            // The copying cannot be cancelled, and the process may end before it does.
+            // The check cannot be cancelled, and the process may end before it does.
             using var removal = cancellationToken.Register(() => Unlink(copy));
-            files.CopyTo(copy);
+            DatabaseCopy.Make(files, copy, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
             using var records = RecordFile.OpenSnapshot(copy.Path);
             Unlink(copy);
@@ -56,10 +56,16 @@ internal sealed class FolderSnapshot(DatabaseFiles files)
         }
     }
 
+    /// <returns>Null for a missing path, and for a network share of Windows, which is no drive.</returns>
+    private static DriveInfo? FindDrive(string path)
+    {
+        var fullPath = Path.GetFullPath(path);
+        return Path.Exists(fullPath) && !fullPath.StartsWith(@"\\", StringComparison.Ordinal) ? new(fullPath) : null;
+    }
+
     private static long FindRoomForCopy()
     {
-        var drive = new DriveInfo(Path.GetTempPath());
-        if (!drive.IsReady)
+        if (FindDrive(Path.GetTempPath()) is not { IsReady: true } drive)
         {
             return 0;
         }
@@ -83,23 +89,37 @@ internal sealed class FolderSnapshot(DatabaseFiles files)
 
     private async Task<T> ReadInPlaceAsync<T>(Func<IRecords, Task<T>> read)
     {
-        using var records = RecordFile.OpenSnapshot(files.Path);
-
-        // The reader may block on its output.
-        var reading = Task.Run(() => read(records));
-        while (!reading.IsCompleted)
+        // The check of the file is a long read, too.
+        var opening = Task.Run(() => RecordFile.OpenSnapshot(files.Path));
+        try
         {
-            if (files.LogBytes > RoomForLog)
-            {
-                reading.Ignore();
-                throw new IOException(
-                    $"The read of '{files.Path}' was stopped before the server's write-ahead log could fill its disk. "
-                    + "Set TMPDIR to a folder on a disk with twice the size of that file free, and try again.");
-            }
+            var records = await WatchLogAsync(opening).ConfigureAwait(false);
 
-            await Task.WhenAny(reading, Task.Delay(LookInterval, TimeProvider.System)).ConfigureAwait(false);
+            // The reader may block on its output.
+            return await WatchLogAsync(Task.Run(() => read(records))).ConfigureAwait(false);
+        }
+        finally
+        {
+            CloseAsync(opening).Ignore();
         }
 
-        return await reading.ConfigureAwait(false);
+        static async Task CloseAsync(Task<RecordFile> opening) => (await opening.ConfigureAwait(false)).Dispose();
+    }
+
+    private async Task<T> WatchLogAsync<T>(Task<T> reading)
+    {
+        while (files.LogBytes <= RoomForLog)
+        {
+            await Task.WhenAny(reading, Task.Delay(LookInterval, TimeProvider.System)).ConfigureAwait(false);
+            if (reading.IsCompleted)
+            {
+                return await reading.ConfigureAwait(false);
+            }
+        }
+
+        reading.Ignore();
+        throw new IOException(
+            $"The read of '{files.Path}' was stopped before the server's write-ahead log could fill its disk. "
+            + "Set TMPDIR to a folder on a disk with twice the size of that file free, and try again.");
     }
 }

@@ -97,16 +97,6 @@ internal sealed record DatabaseFiles(string Path)
         return aside;
     }
 
-    /// <summary>Copies all pages as of one instant, damaged ones too. The copy is not flushed to its disk.</summary>
-    public void CopyTo(DatabaseFiles copy) => Use(ReadingMode, from => copy.Use(SqliteOpenMode.ReadWriteCreate, to =>
-    {
-        using var settings = new SqliteCommand("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF", to);
-        settings.ExecuteNonQuery();
-        SQLitePCL.raw.sqlite3_busy_timeout(from.Handle, 1_000);
-        from.BackupDatabase(to);
-        return true;
-    }));
-
     public void MoveTo(DatabaseFiles other)
     {
         foreach (var end in Ends.Where(end => File.Exists(Path + end)))
