@@ -12,8 +12,8 @@ internal sealed class FolderSnapshot(DatabaseFiles files)
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The most bytes that a copy may take.</summary>
-    public long RoomForCopy { get; init; } = FindRoomForCopy();
+    /// <summary>The most bytes that a copy may take; null to ask the disk.</summary>
+    public long? RoomForCopy { get; init; }
 
     /// <summary>The size of the log at which a read without a copy gives up.</summary>
     public long RoomForLog { get; init; } = files.LogBytes + ((FindDrive(files.Path)?.AvailableFreeSpace ?? long.MaxValue) / 2);
@@ -22,38 +22,20 @@ internal sealed class FolderSnapshot(DatabaseFiles files)
     /// <exception cref="IOException">There is room for neither the copy nor the log, or a disk has failed.</exception>
     public async Task<T> ReadAsync<T>(Func<IRecords, Task<T>> read, CancellationToken cancellationToken)
     {
+        CopyFolder.RemoveAbandoned(Path.GetTempPath());
         var isInUse = File.Exists(files.LogPath);
-        var fits = new FileInfo(files.Path).Length + files.LogBytes <= RoomForCopy;
-        if (!isInUse || !fits || TryCreateFolder() is not { } folder)
+        var fits = new FileInfo(files.Path).Length + files.LogBytes <= (RoomForCopy ?? FindRoomForCopy());
+        using var folder = isInUse && fits ? CopyFolder.TryCreate() : null;
+        if (folder is null)
         {
             return await ReadInPlaceAsync(read).ConfigureAwait(false);
         }
 
-        try
-        {
-            var copy = DatabaseFiles.In(folder.FullName);
-
-            // The check cannot be cancelled, and the process may end before it does.
-            using var removal = cancellationToken.Register(() => Unlink(copy));
-            DatabaseCopy.Make(files, copy, cancellationToken);
-            cancellationToken.ThrowIfCancellationRequested();
-            using var records = RecordFile.OpenSnapshot(copy.Path);
-            Unlink(copy);
-            return await read(records).ConfigureAwait(false);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-    }
-
-    /// <summary>An open file needs no name, so even a kill leaves no copy behind after this.</summary>
-    private static void Unlink(DatabaseFiles copy)
-    {
-        if (!OperatingSystem.IsWindows())
-        {
-            copy.Delete();
-        }
+        // The check cannot be cancelled, and the process may end before it does.
+        using var removal = cancellationToken.Register(folder.Remove);
+        using var records = OpenCopy(folder.Copy, cancellationToken);
+        folder.Remove();
+        return await read(records).ConfigureAwait(false);
     }
 
     /// <returns>Null for a missing path, and for a network share of Windows, which is no drive.</returns>
@@ -75,15 +57,18 @@ internal sealed class FolderSnapshot(DatabaseFiles files)
         return drive.DriveType == DriveType.Ram ? Math.Min(room, MostInMemory) : room;
     }
 
-    private static DirectoryInfo? TryCreateFolder()
+    private RecordFile OpenCopy(DatabaseFiles copy, CancellationToken cancellationToken)
     {
         try
         {
-            return Directory.CreateTempSubdirectory("throttle-export-");
+            DatabaseCopy.Make(files, copy, cancellationToken);
+            return RecordFile.OpenSnapshot(copy.Path);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (IOException)
         {
-            return null;
+            // A cancellation takes the copy away.
+            cancellationToken.ThrowIfCancellationRequested();
+            throw;
         }
     }
 
