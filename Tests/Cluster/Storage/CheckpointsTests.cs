@@ -41,7 +41,7 @@ public sealed class CheckpointsTests
 
         int CopySlowly()
         {
-            overtaken.Add(written.Wait(TimeSpan.FromMinutes(1)));
+            overtaken.Add(written.Wait(Patience.OfTest));
             return 0;
         }
     }
