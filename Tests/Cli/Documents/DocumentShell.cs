@@ -36,7 +36,7 @@ internal sealed partial class DocumentShell : IAsyncDisposable
 
     public void WriteFile(string name, string text) => _folder.Write(name, ToFreePorts(text));
 
-    /// <summary>Starts a server, and waits for its banner. It runs until the end of the document.</summary>
+    /// <summary>Starts a server, and waits for its banner. It runs until the document stops it, or ends.</summary>
     public async Task StartAsync(string line)
     {
         var server = TestProcess.StartIn(_folder.Root, "bash", "-c", ScriptOf(line));
@@ -59,13 +59,20 @@ internal sealed partial class DocumentShell : IAsyncDisposable
         return text.Length == 0 ? "" : $"{text}\n";
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Ends every server, so that the next one can have the same ports. Files and exported variables stay.</summary>
+    public async Task StopServersAsync()
     {
         foreach (var server in _servers)
         {
             await server.DisposeAsync();
         }
 
+        _servers.Clear();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopServersAsync();
         _folder.Dispose();
     }
 

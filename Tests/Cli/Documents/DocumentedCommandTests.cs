@@ -7,6 +7,7 @@ namespace Throttle.Tests.Cli.Documents;
 /// The commands that documents show print what the documents show. Each <c>console</c> block is run as typed, so a document
 /// starts its own server; <c>…</c> stands for output that is left out. Two comments above a block say otherwise:
 /// <c>&lt;!-- not run: REASON --&gt;</c>, and <c>&lt;!-- file: NAME --&gt;</c>, which makes a file of the block for the commands below it.
+/// <c>&lt;!-- stop servers --&gt;</c> stands where the text tells the reader to stop them.
 /// </summary>
 public sealed partial class DocumentedCommandTests
 {
@@ -35,7 +36,13 @@ public sealed partial class DocumentedCommandTests
             }
             else if (IsRun(block))
             {
-                expected.Append(text, end, content.Index - end);
+                var textAbove = text[end..content.Index];
+                if (textAbove.Contains("<!-- stop servers -->", StringComparison.Ordinal))
+                {
+                    await shell.StopServersAsync();
+                }
+
+                expected.Append(textAbove);
                 end = content.Index + content.Length;
                 foreach (Match command in Commands().Matches(content.Value))
                 {
