@@ -17,7 +17,7 @@ public sealed class DocumentTests
     [Fact]
     public async Task Streams_EachLine_Compiles()
     {
-        var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "streams.md"));
+        var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "library.md"));
         foreach (var (line, _) in Lines([], new MemoryStream(), null!, Pacer.Unlimited, "/"))
         {
             Assert.Contains($"`{line}`", document, StringComparison.Ordinal);
