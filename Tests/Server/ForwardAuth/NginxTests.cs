@@ -3,7 +3,7 @@ using Throttle.Tests.Server.Http;
 
 namespace Throttle.Tests.Server.ForwardAuth;
 
-/// <summary>nginx, set up as docs/forward-auth.md says, in front of a sample.</summary>
+/// <summary>nginx, set up as docs/proxies.md says, in front of a sample.</summary>
 public sealed class NginxTests
 {
     private const string Rules = """
