@@ -23,8 +23,8 @@ internal static class SettingsCommand
         Unknown names and values out of range are listed, all at once, and nothing starts. Several values stand apart by a space, `,` or `;`.
         Durations are written `500ms`, `10s` or `2m`. The admin token can also stand in `THROTTLE_ADMIN_TOKEN`.
 
-        Any setting of `Cluster` or `Buckets` makes the server an Orleans silo: a node of [a cluster](cluster.md), or with `--data`
-        [a single server](one-server.md) that no other can join. Plain `./run` uses `--data data`.
+        Any setting of `Cluster` or `Buckets` makes the server an Orleans silo: a node of [a cluster](deploying.md#a-cluster), or with `--data`
+        [a single server](deploying.md#single-server-persistence) that no other can join. Plain `./run` uses `--data data`.
         This page is written by `throttle settings --markdown`; a test compares the two.
 
         """;

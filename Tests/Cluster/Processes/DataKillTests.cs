@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Throttle.Tests.Cluster.Processes;
 
-/// <summary>A short form of the kills in docs/reliability.md.</summary>
+/// <summary>A short form of the kills in docs/measurements.md.</summary>
 public sealed class DataKillTests
 {
     [UnixFact]

@@ -3,7 +3,7 @@ using Throttle.Silo.Backups;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
-/// <summary>Each method of docs/backup.md, while the server writes. The original still runs when a server starts on the copy.</summary>
+/// <summary>Each method of docs/storage.md, while the server writes. The original still runs when a server starts on the copy.</summary>
 public sealed class BackupMethodTests
 {
     [Fact]
