@@ -1,5 +1,5 @@
 /*
- * The opening, handover, loss and snapshot of one shard with one key, on three silos. docs/shards.md describes the protocol.
+ * The opening, handover, loss and snapshot of one shard with one key, on three silos. docs/architecture.md describes the protocol.
  *
  * Upper bound: each grant is made on the key's latest state. A new bucket may take its place only if a lost silo had the key, and the shard
  * counts as lost. The manual states a bound for a silo that was declared dead, so its grants are not checked, but the overlap must end.
