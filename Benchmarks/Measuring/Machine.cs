@@ -7,16 +7,19 @@ namespace Throttle.Benchmarks.Measuring;
 internal static class Machine
 {
     /// <summary>Returns the processor, memory, system and runtime, and how busy the machine is during the next second.</summary>
-    public static async Task<string> DescribeAsync()
+    /// <param name="document">The text around the line. If it names this machine's size, system and runtime, the line leaves them out.</param>
+    public static async Task<string> DescribeAsync(string document)
     {
         var before = ReadTicks();
         await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System);
         var after = ReadTicks();
         var load = after.All == before.All ? "load unknown" : $"{100 - (100 * (after.Idle - before.Idle) / (after.All - before.All))} % busy before the run";
         var gigabytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (1 << 30);
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"{Environment.ProcessorCount} processors ({Processor()}), {gigabytes:N0} GiB, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}; {load}");
+        var processors = string.Create(CultureInfo.InvariantCulture, $"{Environment.ProcessorCount} processors");
+        var system = string.Create(
+            CultureInfo.InvariantCulture, $"{gigabytes:N0} GiB, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}");
+        var isDescribed = document.Contains($"The machine has {processors}, {system}.", StringComparison.Ordinal);
+        return isDescribed ? $"{Processor()}; {load}" : $"{processors} ({Processor()}), {system}; {load}";
     }
 
     private static string Processor() => ReadLines("/proc/cpuinfo")

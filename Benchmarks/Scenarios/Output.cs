@@ -18,7 +18,8 @@ internal sealed class Output(bool isMarkdown, FileInfo? document)
     {
         // Describe the machine before the run, so that its load does not include the benchmark itself.
         var rounds = scenario.RunsOnce || session.Effort.Rounds == 1 ? "one run" : $"{session.Effort.Rounds} rounds";
-        var machine = $"{await Machine.DescribeAsync()}; {rounds}.";
+        var page = document is null ? "" : await File.ReadAllTextAsync(document.FullName, CancellationToken.None);
+        var machine = $"{await Machine.DescribeAsync(page)}; {rounds}.";
         Console.Error.WriteLine($"{scenario.Name}: {scenario.Description}");
         session.Tables.Clear();
         await scenario.RunAsync(session);

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Throttle.Tests.Cluster.Processes;
 
-/// <summary>A short form of the restarts in docs/failures.md.</summary>
+/// <summary>A short form of the restarts in docs/measurements.md.</summary>
 public sealed class RestartTests
 {
     private const int Burst = 5;
