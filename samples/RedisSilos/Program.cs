@@ -43,9 +43,6 @@ async Task<IHost> StartSiloAsync(int siloPort, int gatewayPort)
 {
     var builder = Host.CreateApplicationBuilder();
 
-    // snippet: silo on redis
-    // using Microsoft.Extensions.DependencyInjection; using Microsoft.Extensions.Hosting;
-    // using Orleans.Configuration; using Throttle.Core.Rules;
     builder.UseOrleans(silo =>
     {
         silo.Configure<ClusterOptions>(cluster => cluster.ClusterId = cluster.ServiceId = "shop");
@@ -59,7 +56,6 @@ async Task<IHost> StartSiloAsync(int siloPort, int gatewayPort)
         silo.Services.AddThrottleClient();
     });
 
-    // end snippet
     builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, siloPort, gatewayPort));
     return await StartAsync(builder);
 }

@@ -12,11 +12,19 @@ public sealed class ThreeGrainsTests
         var throttle = builder.AddThrottle(LimitBy.Queue("mail", capacity: 10, drain: "1/m", "user"));
         await using var cluster = builder.Build();
         await cluster.DeployAsync();
+
+        // RuleGrain: add a rule.
         await cluster.Client.GetRules().SetAsync(LimitBy.TokenBucket("api", capacity: 2, refill: "1/m", "user"));
+
+        // TokenBucketGrain: take both permits. The next call is refused.
         var bucket = cluster.Client.GetTokenBucket("api", "ada");
         Assert.True((await bucket.AcquireAsync(2)).IsAllowed);
         Assert.Equal(TimeSpan.FromMinutes(1), (await bucket.AcquireAsync()).RetryAfter);
+
+        // LeakyBucketGrain: queue one item.
         await cluster.Client.GetLeakyBucket("mail", "ada").EnqueueAsync("welcome", "Hello");
+
+        // A minute later, the bucket has a permit and the item is delivered.
         throttle.Clock.Advance(TimeSpan.FromMinutes(1));
         Assert.True((await bucket.AcquireAsync()).IsAllowed);
         Assert.Equal("welcome", (await throttle.NextDeliveryAsync()).Work.Id);

@@ -5,8 +5,6 @@ using Throttle.Core.Rules;
 
 namespace Throttle.Tests.Cluster.Client;
 
-// snippet: work processor
-// using System.Text; using Microsoft.Extensions.Logging; using Throttle.Core.Queues; using Throttle.Core.Rules;
 internal sealed class Mailer(ILogger<Mailer> log) : IWorkProcessor
 {
     public bool CanProcess(Rule rule) => rule.Id == "mail";
@@ -17,5 +15,3 @@ internal sealed class Mailer(ILogger<Mailer> log) : IWorkProcessor
         return new(WorkResult.Done); // Or WorkResult.Retry(reason), WorkResult.Failed(reason), or an exception.
     }
 }
-
-// end snippet
