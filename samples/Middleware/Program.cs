@@ -6,25 +6,19 @@
 // snippet: middleware
 using Throttle.AspNetCore.Requests;
 using Throttle.Core.Rules;
-// end snippet
 
-// snippet: middleware
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddThrottle(
     LimitBy.TokenBucket("per-client", capacity: 10, refill: "5/s", "ip"),
     LimitBy.TokenBucket("sign-ups", capacity: 3, refill: "3/m", "ip") with { OnlyByName = true });
-// end snippet
 
-// A proxy on this machine may say who its clients are; anybody else is the client.
-// snippet: middleware
+// Trust X-Forwarded-For only from a proxy on this machine.
 builder.Services.AddThrottleMiddleware(options => options.Proxies = TrustedProxies.Loopback);
 
 var app = builder.Build();
 app.UseThrottle();
-// end snippet
 app.MapGet("/", () => "Ten at once, and five a second.\n");
-// snippet: middleware
 app.MapPost("/sign-up", () => "Three at once, and three a minute.\n").RequireThrottle("sign-ups");
 app.MapGet("/health", () => "As often as you like.\n").DisableThrottle();
-// end snippet
 app.Run();
+// end snippet

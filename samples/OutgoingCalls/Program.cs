@@ -2,6 +2,7 @@
 //
 //   dotnet run --project samples/OutgoingCalls
 //   curl http://localhost:5000/report
+// snippet: outgoing calls
 using System.Globalization;
 using System.Text;
 using Throttle.AspNetCore.Outgoing;
@@ -9,14 +10,14 @@ using Throttle.AspNetCore.Requests;
 using Throttle.Core.Rules;
 
 var builder = WebApplication.CreateBuilder(args);
+
+// The API allows two calls at once, and then one every three seconds.
 builder.Services.AddThrottle(LimitBy.TokenBucket("upstream", capacity: 2, refill: "1/3s") with { OnlyByName = true });
 builder.Services.AddThrottleMiddleware();
 
-// snippet: outgoing calls
+// Your client needs these two lines.
 builder.Services.AddThrottle(LimitBy.TokenBucket("calls", capacity: 10, refill: "10/s") with { OnlyByName = true });
 builder.Services.AddHttpClient("upstream").AddThrottle(options => options.Ask = _ => new([]) { Rule = "calls" });
-
-// end snippet
 
 var app = builder.Build();
 app.MapGet("/upstream", () => "an answer").RequireThrottle("upstream");
@@ -35,3 +36,4 @@ app.MapGet("/report", async (HttpRequest request, IHttpClientFactory clients, Ca
     return report.ToString();
 });
 app.Run();
+// end snippet

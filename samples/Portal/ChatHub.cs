@@ -1,5 +1,7 @@
+// snippet: hub class
 using Microsoft.AspNetCore.SignalR;
 using Throttle.AspNetCore.Requests;
+// end snippet
 
 namespace Throttle.Samples.Portal;
 

@@ -5,7 +5,9 @@
 //   curl -i -H 'X-Key: pro-key' http://localhost:5000/api/orders
 //
 // The Blazor page is at http://localhost:5000/.
+// snippet: plans of users
 using System.Security.Claims;
+// end snippet
 using Microsoft.AspNetCore.Authentication;
 using Throttle.Core.Rules;
 using Throttle.Samples.Portal;
