@@ -105,7 +105,7 @@ internal sealed partial class DocumentShell : IAsyncDisposable
     private string FromFreePorts(string text) =>
         PrintedPort().Replace(text, port => _ports.FirstOrDefault(pair => string.Equals(pair.Value, port.Value, StringComparison.Ordinal)).Key ?? port.Value);
 
-    [GeneratedRegex(@"^\./(run|throttle serve)( |$)")]
+    [GeneratedRegex(@"^(\./run|\./throttle serve|python3 receiver\.py)( |$)")]
     private static partial Regex Serve();
 
     [GeneratedRegex(@"--cluster|--silo-port|^\./run .*--virtual-clock")]

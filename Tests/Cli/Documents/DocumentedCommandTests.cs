@@ -8,6 +8,7 @@ namespace Throttle.Tests.Cli.Documents;
 /// starts its own server; <c>…</c> stands for output that is left out. Two comments above a block say otherwise:
 /// <c>&lt;!-- not run: REASON --&gt;</c>, and <c>&lt;!-- file: NAME --&gt;</c>, which makes a file of the block for the commands below it.
 /// <c>&lt;!-- stop servers --&gt;</c> stands where the text tells the reader to stop them.
+/// <c>&lt;!-- eventually --&gt;</c> repeats each command of the next block until its output fits, for a reader who waits a moment.
 /// </summary>
 public sealed partial class DocumentedCommandTests
 {
@@ -21,7 +22,7 @@ public sealed partial class DocumentedCommandTests
     {
         var text = Document.Read(path);
         var expected = new StringBuilder();
-        var difference = "";
+        var differences = new List<string>();
         var end = 0;
         await using var shell = new DocumentShell();
         foreach (Match block in Blocks().Matches(text))
@@ -37,25 +38,45 @@ public sealed partial class DocumentedCommandTests
             else if (IsRun(block))
             {
                 var textAbove = text[end..content.Index];
-                if (textAbove.Contains("<!-- stop servers -->", StringComparison.Ordinal))
-                {
-                    await shell.StopServersAsync();
-                }
-
                 expected.Append(textAbove);
+                expected.Append(await RunBlockAsync(shell, textAbove, content.Value, differences));
                 end = content.Index + content.Length;
-                foreach (Match command in Commands().Matches(content.Value))
-                {
-                    var (line, shown) = (command.Groups["line"].Value, command.Groups["output"].Value);
-                    var printed = await RunAsync(shell, line, shown);
-                    var isAsShown = Fits(shown, printed);
-                    expected.Append($"$ {line}\n{(isAsShown ? shown : printed)}");
-                    difference += isAsShown || difference.Length > 0 ? "" : $"$ {line}\nshould print, by the document:\n{shown}\nIt prints:\n{printed}";
-                }
             }
         }
 
-        Document.Expect(path, expected.Append(text, end, text.Length - end).ToString(), difference);
+        Document.Expect(path, expected.Append(text, end, text.Length - end).ToString(), differences.FirstOrDefault(""));
+    }
+
+    /// <summary>Runs the commands of a block, and returns the text that the block should have.</summary>
+    private static async Task<string> RunBlockAsync(DocumentShell shell, string textAbove, string block, List<string> differences)
+    {
+        if (textAbove.Contains("<!-- stop servers -->", StringComparison.Ordinal))
+        {
+            await shell.StopServersAsync();
+        }
+
+        var isEventual = textAbove.Contains("<!-- eventually -->", StringComparison.Ordinal);
+        var expected = new StringBuilder();
+        foreach (Match command in Commands().Matches(block))
+        {
+            var line = command.Groups["line"].Value;
+            var shown = command.Groups["output"].Value;
+            if (isEventual)
+            {
+                await Eventually.IsTrueAsync(async () => Fits(shown, await shell.RunAsync(line)), $"'{line}' prints:\n{shown}");
+            }
+
+            var printed = await RunAsync(shell, line, shown);
+            if (!Fits(shown, printed))
+            {
+                differences.Add($"$ {line}\nshould print, by the document:\n{shown}\nIt prints:\n{printed}");
+                shown = printed;
+            }
+
+            expected.Append($"$ {line}\n{shown}");
+        }
+
+        return expected.ToString();
     }
 
     /// <summary>A document shows the output of a server only if the server refuses to start.</summary>
