@@ -18,11 +18,11 @@ internal static class CheckCommand
         };
         var rules = CommonOptions.Rules("Explain which rules of this file match, and why, without a server; - is standard input.");
         var server = CommonOptions.Server(terminal);
-        var cost = CommonOptions.Number("--cost", 0, Limits.MaxPermits, 1, "The permits to ask for; 0 only looks.", "-n");
+        var cost = CommonOptions.Number("--cost", 0, Limits.MaxPermits, 1, "The permits to take; 0 only looks.", "-n");
         var json = CommonOptions.Json("Write the answer as JSON.");
         var command = new Command(
             "check",
-            "Ask a server for permits, or explain with --rules. Exit code 0: allowed, 2: refused, 1: error.")
+            "Take permits from a server, or explain with --rules. Exit code 0: allowed, 2: refused, 1: error.")
         {
             attributes, rules, server, cost, json,
         };

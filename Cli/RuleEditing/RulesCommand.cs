@@ -32,7 +32,7 @@ internal static class RulesCommand
     private static Command Validate(Terminal terminal)
     {
         var file = File();
-        var command = new Command("validate", "Check a rule file, and list every fault with its line.") { file };
+        var command = new Command("validate", "Check a rule file, and list every error with its line.") { file };
         command.SetAction(result => RuleActions.Validate(terminal, result.GetRequiredValue(file)));
         return command;
     }
@@ -82,7 +82,7 @@ internal static class RulesCommand
     private static Command Apply(Terminal terminal)
     {
         var file = File();
-        var command = new Command("apply", "Put the rules of a file in force on a server.") { file };
+        var command = new Command("apply", "Activate the rules of a file on a server.") { file };
         SetEdit(command, terminal, (result, node, edit, cancellationToken) =>
             RuleActions.ApplyAsync(terminal, result.GetRequiredValue(file), node, edit, cancellationToken));
         return command;
@@ -122,7 +122,7 @@ internal static class RulesCommand
     private static Command RollBack(Terminal terminal)
     {
         var version = new Argument<long>("VERSION") { Description = "The version, as 'rules history' shows it." };
-        var command = new Command("rollback", "Put an earlier version of a server's rules in force again. 'rules diff VERSION' shows what that changes.") { version };
+        var command = new Command("rollback", "Activate an earlier version of a server's rules. 'rules diff VERSION' shows what that changes.") { version };
         SetEdit(command, terminal, (result, node, edit, cancellationToken) =>
             RuleActions.RollBackAsync(terminal, result.GetRequiredValue(version), node, edit, cancellationToken));
         return command;
@@ -140,7 +140,7 @@ internal static class RulesCommand
 
     private static Command Purge(Terminal terminal)
     {
-        var rule = new Argument<string>("RULE") { Description = "The id of a rule that is in force, or was removed." };
+        var rule = new Argument<string>("RULE") { Description = "The id of a rule that is active, or was removed." };
         var yes = new Option<bool>("--yes") { Description = "Confirm the purge. Without it, nothing changes." };
         var command = new Command("purge", "End all buckets of a rule for good, balances included.") { rule, yes };
         SetEdit(command, terminal, (result, node, edit, cancellationToken) => result.GetValue(yes)

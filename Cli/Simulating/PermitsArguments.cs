@@ -50,7 +50,7 @@ internal sealed class PermitsArguments
 
     public Option<string?> Server { get; } = new("--server", "-s")
     {
-        Description = "Ask this server instead of a throttle in this process.",
+        Description = "Call this server instead of a throttle in this process.",
         HelpName = "URL",
     };
 

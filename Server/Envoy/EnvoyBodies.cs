@@ -30,7 +30,7 @@ internal static class EnvoyBodies
     /// <param name="Limit">A limit that overrides the configuration, if the domain is known.</param>
     /// <param name="HitsAddend">The hits of this descriptor, a whole number as a string or a number. With 0, the answer tells whether there
     /// is room, and nothing is counted. If the hits are refused, they use up the rest of the window.</param>
-    /// <param name="IsNegativeHits">Whether the hits are given back instead of taken. This needs the right to edit.</param>
+    /// <param name="IsNegativeHits">Whether the hits are given back instead of taken. This needs the scope refund.</param>
     public sealed record EnvoyDescriptor(
         IReadOnlyList<EnvoyEntry>? Entries = null, EnvoyCarriedLimit? Limit = null, string? HitsAddend = null, bool? IsNegativeHits = null);
 

@@ -21,7 +21,7 @@ public sealed record FairShareSpec(Rate Rate, long Burst, string By) : LimiterSp
     /// <summary>The algorithm.</summary>
     public static Algorithm<FairShareSpec> Definition { get; } = new(
         "fair-share",
-        "One budget for a group, divided among the members that ask. What one leaves is lent to the others.",
+        "One budget for a group, divided among its active members. An unused share goes to the others.",
         [FairShare.StateKind],
         new(
             new(new(1, TimeSpan.TicksPerSecond), 1, ""),
