@@ -30,6 +30,14 @@ public sealed class LinkTests
     }
 
     [Fact]
+    public void TableOfContents_ListsEveryPage()
+    {
+        var contents = Document.Read("docs/toc.yml");
+        var pages = Directory.GetFiles(Path.Combine(Repository.Root, "docs"), "*.md");
+        Assert.All(pages, page => Assert.Contains($"href: {Path.GetFileName(page)}\n", contents, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void IndexOfDecisions_LinksEveryDecision()
     {
         var decisions = Document.All().Where(path => path.StartsWith("docs/decisions/", StringComparison.Ordinal)).Select(path => path.Split('/')[^1]);

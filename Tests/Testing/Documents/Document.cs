@@ -11,7 +11,7 @@ public static partial class Document
     public static IEnumerable<string> All() =>
         Directory.EnumerateFiles(Repository.Root, "*.md", SearchOption.AllDirectories)
             .Select(path => Path.GetRelativePath(Repository.Root, path).Replace('\\', '/'))
-            .Where(path => !path.Split('/').Any(folder => folder is "bin" or "obj" or "node_modules" || folder.StartsWith('.')))
+            .Where(path => !path.Split('/').Any(folder => folder is "artifacts" or "bin" or "obj" or "node_modules" or ['.', ..]))
             .Order(StringComparer.Ordinal);
 
     /// <summary>The documents that describe the present. A decision and the changelog describe the day on which they were written.</summary>
