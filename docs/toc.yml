@@ -65,7 +65,7 @@
 - name: Releasing
   href: releasing.md
 - name: Appendices
-- name: Rule fields
+- name: Rules and limiters
   href: limiters.md
 - name: Command line
   href: command-line.md
