@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -44,7 +43,6 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
     private StoreCircuit? _circuit;
     private string? _gatewayWarning;
     private DataFolder? _data;
-    private HashSet<int> _takenBefore = [];
     private bool _hasStore;
     private bool _isStarted;
     private bool _isStopping;
@@ -123,6 +121,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
 
         var isAlone = _data is not null || (context.Options.VirtualClock is not null && !_hasCommonClock);
         _addresses = await MemberAddresses.FindAsync(_member, _hasStore, isAlone, _findAddress, cancellationToken).ConfigureAwait(false);
+        CheckPorts(context, _addresses.ListenAddress, isAlone);
         var certificate = CertificateOf(context.Options);
         if (certificate is not null)
         {
@@ -131,8 +130,6 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
 
         await ReachMembersAsync(certificate, context.Say, cancellationToken).ConfigureAwait(false);
 
-        _gatewayWarning = OpenGateway.WarningOf(_member, context.Options, _addresses.ListenAddress);
-        _takenBefore = [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)];
         builder.Configuration.AddInMemoryCollection(orleans.AsEnumerable().Where(pair => pair.Value is not null));
         AddFilters(builder.Logging);
         OrleansLogs.AddTo(builder.Services);
@@ -199,6 +196,21 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         }
     }
 
+    private void CheckPorts(EngineContext context, IPAddress address, bool isAlone)
+    {
+        var ports = new SiloPorts(_member, address);
+        if (!isAlone)
+        {
+            ports.CheckSilo();
+        }
+
+        // As with gRPC, a port that nobody has chosen must not keep a second server from starting.
+        var isConfigured = context.Configuration["Cluster:GatewayPort"] is not null;
+        var isDefault = !isConfigured && _member.GatewayPort == new MemberOptions().GatewayPort;
+        _gatewayWarning = ports.CheckGateway(isOptional: isDefault);
+        _gatewayWarning ??= OpenGateway.WarningOf(_member, context.Options, address);
+    }
+
     private void DescribeMember(Banner banner)
     {
         var silo = banner.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
@@ -225,10 +237,9 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
             return null;
         }
 
-        // The exception does not name the port.
-        return _data is not null || (_takenBefore.Contains(_member.GatewayPort) && !_takenBefore.Contains(_member.SiloPort))
-            ? Listener.InUse($"{_addresses.ListenAddress}:{_member.GatewayPort}", "clients of the cluster", "--gateway-port, or 0 for none")
-            : Listener.InUse($"{_addresses.ListenAddress}:{_member.SiloPort}", "other silos", "--silo-port");
+        // The exception does not name the port. The gateway's was free just now, but with a data folder it is the only fixed one.
+        var ports = new SiloPorts(_member, _addresses.ListenAddress);
+        return _data is null ? ports.SiloPortInUse : ports.GatewayPortInUse;
     }
 
     /// <inheritdoc/>

@@ -46,6 +46,9 @@ public sealed class SiloCommandTests
     public async Task Port_InUse_IsAnErrorInOneLineThatNamesTheOption(string option, string reader)
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
+
+        // Orleans listens with this option, so two silos could share a port.
+        taken.Server.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         var value = option == "--urls" ? $"http://127.0.0.1:{port}" : FormattableString.Invariant($"{port}");
@@ -60,6 +63,21 @@ public sealed class SiloCommandTests
         ];
 
         await FailsAsync($"127.0.0.1:{port} for {reader}: the port is in use. Choose another with {option}", [option, value, .. urls, .. redis, .. others]);
+    }
+
+    [Fact]
+    public void DefaultGatewayPort_OfAnotherServer_TurnsTheGatewayOff()
+    {
+        using var taken = new TcpListener(IPAddress.Loopback, 0);
+        taken.Server.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
+        taken.Start();
+        var port = ((IPEndPoint)taken.LocalEndpoint).Port;
+        var member = new MemberOptions { GatewayPort = port };
+
+        var notice = new SiloPorts(member, IPAddress.Loopback).CheckGateway(isOptional: true);
+
+        Assert.Equal(0, member.GatewayPort);
+        Assert.Contains($"port {port} is in use", notice, StringComparison.Ordinal);
     }
 
     [Fact]
