@@ -5,7 +5,7 @@ using Throttle.Server.Hosting;
 namespace Throttle.Silo;
 
 /// <summary>Checks that no other silo has this silo's ports.</summary>
-/// <remarks>Orleans lets its listeners reuse an address. Two silos could then share a port, and each would get half of the callers.</remarks>
+/// <remarks>Orleans lets its listeners reuse an address. Two silos on one port would each get half of the callers.</remarks>
 internal sealed class SiloPorts(MemberOptions member, IPAddress address)
 {
     public string SiloPortInUse => Listener.InUse($"{address}:{member.SiloPort}", "other silos", "--silo-port");

@@ -7,7 +7,7 @@ namespace Throttle.Benchmarks.Measuring;
 internal static class Machine
 {
     /// <summary>Returns the processor, memory, system and runtime, and how busy the machine is during the next second.</summary>
-    /// <param name="document">The text around the line. If it names this machine's size, system and runtime, the line leaves them out.</param>
+    /// <param name="document">The page for the line. The line does not repeat a size, system and runtime that the page names.</param>
     public static async Task<string> DescribeAsync(string document)
     {
         var before = ReadTicks();
@@ -16,8 +16,8 @@ internal static class Machine
         var load = after.All == before.All ? "load unknown" : $"{100 - (100 * (after.Idle - before.Idle) / (after.All - before.All))} % busy before the run";
         var gigabytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (1 << 30);
         var processors = string.Create(CultureInfo.InvariantCulture, $"{Environment.ProcessorCount} processors");
-        var system = string.Create(
-            CultureInfo.InvariantCulture, $"{gigabytes:N0} GiB, {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}");
+        var software = $"{RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}";
+        var system = string.Create(CultureInfo.InvariantCulture, $"{gigabytes:N0} GiB, {software}");
         var isDescribed = document.Contains($"The machine has {processors}, {system}.", StringComparison.Ordinal);
         return isDescribed ? $"{Processor()}; {load}" : $"{processors} ({Processor()}), {system}; {load}";
     }

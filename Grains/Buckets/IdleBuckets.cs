@@ -6,12 +6,17 @@ namespace Throttle.Grains.Buckets;
 
 /// <summary>Ends idle activations within seconds once the silo has many. Orleans' collector takes minutes. Safe for concurrent use.</summary>
 /// <remarks>
-/// <para>A bucket in memory sleeps as a row while it refills, and for 2 more minutes if it has a named plan. It stays activated if it has more
-/// than 64 ids, a pause or a suspended quota. A persisted bucket writes its exact state and leaves. If it is spent, or is full and has a named
-/// plan, it stays until the silo has twice its threshold of activations.</para>
-/// <para>Some persisted buckets leave a row without state. The row of a spent bucket keeps load shedding from letting its key pass. Rows of inline
-/// limits, and of each rule's first 25,000 buckets, let the count survive a change to a limit in memory. Without a sweep of the store, every
-/// bucket leaves a row, so that its grain can delete the record. A server keeps such a row for 2 minutes at most, or for an hour if it is spent.</para>
+/// <para>
+/// A bucket in memory sleeps as a row while it refills, and for 2 more minutes if it has a named plan. It stays activated if it
+/// has more than 64 ids, a pause or a suspended quota. A persisted bucket writes its exact state and leaves. If it is spent, or
+/// is full and has a named plan, it stays until the silo has twice its threshold of activations.
+/// </para>
+/// <para>
+/// Some persisted buckets leave a row without state. The row of a spent bucket keeps load shedding from letting its key pass.
+/// Rows of inline limits, and of each rule's first 25,000 buckets, let the count survive a change to a limit in memory. Without a
+/// sweep of the store, every bucket leaves a row, so that its grain can delete the record. A server keeps such a row for 2
+/// minutes at most, or for an hour if it is spent.
+/// </para>
 /// </remarks>
 internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifecycleParticipant<ISiloLifecycle>
 {
