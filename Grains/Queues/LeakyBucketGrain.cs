@@ -336,8 +336,18 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
     /// <returns>A page that must be read to go on with that, or null.</returns>
     private LetterPage? FindOverduePage()
     {
-        if (_work.Queue is { FailedCount: > 0 })
+        if (_work.Queue is not { FailedCount: > 0 } queue)
         {
+            return null;
+        }
+
+        _drain.Continue();
+
+        // If storage answers at once, the next page is already in memory, but its letters are not dropped yet.
+        var count = int.MaxValue;
+        while (queue.FailedCount < count && _work.FindDuePage() is null)
+        {
+            count = queue.FailedCount;
             _drain.Continue();
         }
 

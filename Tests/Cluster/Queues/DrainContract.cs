@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Orleans.Core.Internal;
+using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
@@ -75,6 +77,32 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
 
         Assert.Equal(Ids(300).Skip(200), (await _queues.ListFailedAsync("mail", "a")).Select(letter => letter.Id));
         Assert.Equal(WorkAnswerStatus.Queued, (await _queues.EnqueueAsync("mail", "a", new("7", default))).Status);
+    }
+
+    [Fact]
+    public async Task DeadLetters_OnManyOverduePages_AreDroppedBeforeTheFirstLook()
+    {
+        await UseAsync(new() { Paused = true });
+        foreach (var ids in Ids(150).Chunk(15))
+        {
+            foreach (var id in ids)
+            {
+                Assert.True((await _queues.EnqueueAsync("mail", "a", new(id, new byte[60_000]))).IsAccepted);
+            }
+
+            await AdvanceAsync(TimeSpan.FromHours(2));
+            await UntilAsync("a", status => status.Length == 0);
+        }
+
+        if (durability == Durability.Persisted)
+        {
+            await _cluster!.Host.Client.GetLeakyBucket("mail", "a").Cast<IGrainManagementExtension>().DeactivateOnIdle();
+        }
+
+        await AdvanceAsync(TimeSpan.FromDays(15));
+
+        // Eight of them fit into the 512 KiB that a key keeps.
+        Assert.Equal(8, (await _queues.InspectAsync("mail", "a")).Failed);
     }
 
     [Fact]
