@@ -41,18 +41,6 @@ internal sealed class SiloPorts(MemberOptions member, IPAddress address)
         return $"The gateway for Orleans clients is off, because port {port} is in use; choose another with --gateway-port.";
     }
 
-    private bool IsInUse(int port)
-    {
-        try
-        {
-            using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(new IPEndPoint(address, port));
-            return false;
-        }
-        catch (SocketException e)
-        {
-            // The start itself reports any other error.
-            return e.SocketErrorCode == SocketError.AddressAlreadyInUse;
-        }
-    }
+    // The start itself reports any other error.
+    private bool IsInUse(int port) => Ports.Probe(new IPEndPoint(address, port)) == SocketError.AddressAlreadyInUse;
 }

@@ -137,20 +137,7 @@ public sealed class Listener
             ? InUse(_asked, Protocol, Option)
             : null;
 
-    private bool IsFree()
-    {
-        var endPoint = IPEndPoint.Parse(_asked);
-        using var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            socket.Bind(endPoint);
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-    }
+    private bool IsFree() => Ports.Probe(IPEndPoint.Parse(_asked)) == SocketError.Success;
 
     private static void ListenHttp(KestrelServerOptions kestrel, BindingAddress address, Action<ListenOptions> configure)
     {
