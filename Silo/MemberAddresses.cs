@@ -12,6 +12,9 @@ internal sealed record MemberAddresses(IPEndPoint Silo, IPEndPoint? Primary)
 {
     private const int DefaultPrimaryPort = 11_111;
 
+    /// <summary>Whether no other silo may join this one.</summary>
+    public bool IsAlone { get; init; }
+
     /// <summary>Whether this silo is the primary.</summary>
     public bool IsPrimary => Silo.Equals(Primary);
 
@@ -55,7 +58,9 @@ internal sealed record MemberAddresses(IPEndPoint Silo, IPEndPoint? Primary)
 
         ThrowIfAny(faults);
         var silo = new IPEndPoint(advertised, options.SiloPort);
-        return new(silo, hasStore ? null : isAlone ? silo : primary ?? new IPEndPoint(advertised, DefaultPrimaryPort));
+        primary ??= new IPEndPoint(advertised, DefaultPrimaryPort);
+        var first = isAlone ? silo : primary;
+        return new(silo, hasStore ? null : first) { IsAlone = isAlone };
     }
 
     private static void ThrowIfAny(List<string> faults)

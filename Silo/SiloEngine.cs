@@ -237,9 +237,9 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
             return null;
         }
 
-        // The exception does not name the port. The gateway's was free just now, but with a data folder it is the only fixed one.
+        // The exception does not name the port. The gateway's was free just now, but for a single silo it is the only fixed one.
         var ports = new SiloPorts(_member, _addresses.ListenAddress);
-        return _data is null ? ports.SiloPortInUse : ports.GatewayPortInUse;
+        return _addresses.IsAlone ? ports.GatewayPortInUse : ports.SiloPortInUse;
     }
 
     /// <inheritdoc/>

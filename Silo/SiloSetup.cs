@@ -189,7 +189,9 @@ internal sealed class SiloSetup(
         endpoints.GatewayPort = member.GatewayPort;
 
         // No silo may join one that runs alone. It still has to listen, so it does on a free port that nobody knows.
-        endpoints.SiloListeningEndpoint = data is null ? new IPEndPoint(addresses.ListenAddress, member.SiloPort) : new IPEndPoint(IPAddress.Loopback, 0);
+        endpoints.SiloListeningEndpoint = addresses.IsAlone
+            ? new IPEndPoint(IPAddress.Loopback, 0)
+            : new IPEndPoint(addresses.ListenAddress, member.SiloPort);
         endpoints.GatewayListeningEndpoint = member.GatewayPort == 0 ? null : new IPEndPoint(addresses.ListenAddress, member.GatewayPort);
     }
 

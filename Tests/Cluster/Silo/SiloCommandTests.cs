@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Throttle.Server;
+using Throttle.Server.Hosting;
 using Throttle.Silo;
 
 namespace Throttle.Tests.Cluster.Silo;
@@ -63,6 +64,26 @@ public sealed class SiloCommandTests
         ];
 
         await FailsAsync($"127.0.0.1:{port} for {reader}: the port is in use. Choose another with {option}", [option, value, .. urls, .. redis, .. others]);
+    }
+
+    [Fact]
+    public async Task VirtualClock_LeavesTheSiloPortToOtherServers()
+    {
+        var port = FreePorts.Take();
+        var builder = new ServerBuilder(new SiloEngine(() => IPAddress.Loopback));
+        builder.Bind("/no/such/folder", new Dictionary<string, string?>
+        {
+            ["Urls"] = "http://127.0.0.1:0",
+            ["Redis:Port"] = "0",
+            ["Grpc:Port"] = "0",
+            ["VirtualClock"] = "2026-01-01T00:00:00Z",
+            ["Cluster:GatewayPort"] = "0",
+            ["Cluster:SiloPort"] = $"{port}",
+        });
+
+        await using var server = await builder.StartAsync();
+
+        Assert.Equal(SocketError.Success, Ports.Probe(new IPEndPoint(IPAddress.Loopback, port)));
     }
 
     [Fact]
