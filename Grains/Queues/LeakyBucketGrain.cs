@@ -143,7 +143,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
         var reply = await UseAsync(rulesVersion, AdoptRecordAsync, cancellationToken);
         if (reply.Outcome == WorkOutcome.Done)
         {
-            reply = await UseAsync(rulesVersion, FindOverduePage, EditAsync, cancellationToken);
+            reply = await UseAsync(rulesVersion, _drain.DropOverdue, EditAsync, cancellationToken);
         }
 
         return QueueReplyOf(reply) with { Length = count };
@@ -164,7 +164,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
     }
 
     public ValueTask<QueueReply> InspectQueueAsync(long rulesVersion, CancellationToken cancellationToken) =>
-        InspectAsync(rulesVersion, FindOverduePage, _ => [], cancellationToken);
+        InspectAsync(rulesVersion, _drain.DropOverdue, _ => [], cancellationToken);
 
     public async ValueTask<QueueReply> ListFailedAsync(long rulesVersion, CancellationToken cancellationToken)
     {
@@ -176,7 +176,7 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
 
         // Each step puts the letters of one more page in front.
         var newest = new LetterReply();
-        var reply = await InspectAsync(rulesVersion, FindOverduePage, queue => newest.Prepend(queue.ListFailed()), cancellationToken);
+        var reply = await InspectAsync(rulesVersion, _drain.DropOverdue, queue => newest.Prepend(queue.ListFailed()), cancellationToken);
         var count = reply.Failed;
         while (reply.Outcome == WorkOutcome.Done && newest.HasRoom && FindPage() is not null)
         {
@@ -330,28 +330,6 @@ internal sealed class LeakyBucketGrain : BucketGrain, ILeakyBucketGrain, IBulkWo
 
         _drain.Continue();
         return WorkReply.From(edit, RulesVersion);
-    }
-
-    /// <summary>Drops the dead letters whose retention time has ended while the queue was not in memory.</summary>
-    /// <returns>A page that must be read to go on with that, or null.</returns>
-    private LetterPage? FindOverduePage()
-    {
-        if (_work.Queue is not { FailedCount: > 0 } queue)
-        {
-            return null;
-        }
-
-        _drain.Continue();
-
-        // If storage answers at once, the next page is already in memory, but its letters are not dropped yet.
-        var count = int.MaxValue;
-        while (queue.FailedCount < count && _work.FindDuePage() is null)
-        {
-            count = queue.FailedCount;
-            _drain.Continue();
-        }
-
-        return _work.FindDuePage();
     }
 
     private async ValueTask<QueueReply> InspectAsync(

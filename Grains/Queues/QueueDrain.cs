@@ -19,10 +19,14 @@ internal sealed class QueueDrain(BucketOwner owner, DurableWork work, WorkSlots 
     // Whether an item has expired since the last delivery began.
     private bool _hasExpiry;
 
+    // Whether a page of dead letters has been read since the queue last dropped overdue ones.
+    private bool _hasNewPage;
+
     /// <summary>Begins the next delivery if its slot has come. The end of the turn sets the timer.</summary>
     public void Continue()
     {
         using var turn = owner.Enter();
+        _hasNewPage = false;
         if (FindDrainingQueue() is not { } queue)
         {
             _preparing?.CancelAsync().Ignore();
@@ -50,6 +54,25 @@ internal sealed class QueueDrain(BucketOwner owner, DurableWork work, WorkSlots 
         {
             _reading = ReadAndContinueAsync(page);
         }
+    }
+
+    /// <summary>Drops the dead letters whose retention time has ended while the queue was not in memory.</summary>
+    /// <returns>A page that must be read to go on with that, or null.</returns>
+    public LetterPage? DropOverdue()
+    {
+        if (work.Queue is not { FailedCount: > 0 })
+        {
+            return null;
+        }
+
+        // If storage answers at once, the next page is in memory before its own turn comes.
+        do
+        {
+            Continue();
+        }
+        while (_hasNewPage && work.FindDuePage() is null);
+
+        return work.FindDuePage();
     }
 
     /// <summary>Stores the queue, and continues with the deliveries. They wait while this fails.</summary>
@@ -215,6 +238,8 @@ internal sealed class QueueDrain(BucketOwner owner, DurableWork work, WorkSlots 
             work.BackOff();
             return;
         }
+
+        _hasNewPage = true;
 
         // In a new turn, because that one may have to read the next page.
         owner.Activation.Post(Continue);
