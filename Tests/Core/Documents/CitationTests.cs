@@ -8,8 +8,9 @@ public sealed partial class CitationTests
     [Fact]
     public void Citations_InTheSources_LeadToAPageAndAHeading()
     {
-        var citations = SourcesIn(Repository.Root)
-            .SelectMany(file => Citation().Matches(File.ReadAllText(file)))
+        var citations = Repository.ListFiles()
+            .Where(file => Path.GetExtension(file) is ".cs" or ".js" or ".md" or ".props" or ".service" or ".yaml")
+            .SelectMany(file => Citation().Matches(Document.Read(file)))
             .Select(citation => citation.Value)
             .ToHashSet(StringComparer.Ordinal);
 
@@ -34,24 +35,8 @@ public sealed partial class CitationTests
     [InlineData("upgrading")]
     public void Page_ThatAReleaseCites_KeepsItsName(string page) => AssertExists($"docs/{page}.md");
 
-    private static void AssertExists(string citation)
-    {
-        var parts = citation.Split('#');
-        Assert.True(File.Exists(Path.Combine(Repository.Root, parts[0])), $"There is no {parts[0]}.");
-        if (parts.Length > 1)
-        {
-            Assert.Contains(parts[1], Document.AnchorsOf(parts[0]));
-        }
-    }
-
-    private static IEnumerable<string> SourcesIn(string folder)
-    {
-        var files = Directory.EnumerateFiles(folder)
-            .Where(file => Path.GetExtension(file) is ".cs" or ".js" or ".md" or ".props" or ".service" or ".yaml");
-        var folders = Directory.EnumerateDirectories(folder)
-            .Where(inner => Path.GetFileName(inner) is not ("artifacts" or "bin" or "obj" or "node_modules" or ['.', ..]));
-        return files.Concat(folders.SelectMany(SourcesIn));
-    }
+    /// <summary>A citation starts at the project's folder, like a link in the README.</summary>
+    private static void AssertExists(string citation) => Document.AssertLink("README.md", citation);
 
     [GeneratedRegex(@"(?<![\w/])docs/[\w/-]+\.md(#[\w-]+)?")]
     private static partial Regex Citation();

@@ -11,13 +11,7 @@ public sealed class LinkTests
     {
         foreach (var link in Document.LinksOf(path).Where(link => !link.Contains("://", StringComparison.Ordinal)))
         {
-            var parts = link.Split('#');
-            var target = parts[0].Length == 0 ? path : Path.Combine(Path.GetDirectoryName(path)!, Uri.UnescapeDataString(parts[0]));
-            var file = Path.GetRelativePath(Repository.Root, Path.GetFullPath(Path.Combine(Repository.Root, target)));
-            Assert.True(Path.Exists(Path.Combine(Repository.Root, file)), $"{path} links to {link}, which is not there.");
-            Assert.True(
-                parts.Length == 1 || Document.AnchorsOf(file).Contains(parts[1]),
-                $"{path} links to {link}; {file} has no heading '{parts.ElementAtOrDefault(1)}'.");
+            Document.AssertLink(path, link);
         }
     }
 

@@ -8,11 +8,7 @@ public static partial class Document
     private const string WriteVariable = "THROTTLE_WRITE_DOCUMENTS";
 
     /// <summary>Every Markdown file of the project.</summary>
-    public static IEnumerable<string> All() =>
-        Directory.EnumerateFiles(Repository.Root, "*.md", SearchOption.AllDirectories)
-            .Select(path => Path.GetRelativePath(Repository.Root, path).Replace('\\', '/'))
-            .Where(path => !path.Split('/').Any(folder => folder is "artifacts" or "bin" or "obj" or "node_modules" or ['.', ..]))
-            .Order(StringComparer.Ordinal);
+    public static IEnumerable<string> All() => Repository.ListFiles().Where(path => Path.GetExtension(path) is ".md");
 
     /// <summary>The documents that describe the present. A decision and the changelog describe the day on which they were written.</summary>
     public static IEnumerable<string> OfToday() =>
@@ -44,6 +40,16 @@ public static partial class Document
     /// <summary>The links of a document, except those in code.</summary>
     public static IEnumerable<string> LinksOf(string path) =>
         Link().Matches(Code().Replace(Read(path), "")).Select(link => link.Groups[1].Value);
+
+    /// <summary>Fails unless a link in a document leads to a file, and to a heading if it names one.</summary>
+    public static void AssertLink(string path, string link)
+    {
+        ArgumentNullException.ThrowIfNull(link);
+        var parts = link.Split('#');
+        var target = parts[0].Length == 0 ? path : Path.Combine(Path.GetDirectoryName(path)!, Uri.UnescapeDataString(parts[0]));
+        Assert.True(Path.Exists(Path.Combine(Repository.Root, target)), $"The link {link} leads to no file.");
+        Assert.True(parts.Length == 1 || AnchorsOf(target).Contains(parts[1]), $"The link {link} leads to no heading.");
+    }
 
     /// <summary>The anchors of a document's headings, as GitHub makes them.</summary>
     public static IReadOnlySet<string> AnchorsOf(string path)
