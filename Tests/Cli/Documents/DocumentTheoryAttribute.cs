@@ -4,10 +4,10 @@ namespace Throttle.Tests.Cli.Documents;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class DocumentTheoryAttribute : TheoryAttribute
 {
-    /// <summary>Skips without bash, curl, python3 or redis-cli.</summary>
+    /// <summary>Skips without bash, curl or redis-cli.</summary>
     public DocumentTheoryAttribute()
     {
-        var missing = Array.Find(["bash", "curl", "python3", "redis-cli"], name => Programs.Find(name) is null);
+        var missing = Array.Find(["bash", "curl", "redis-cli"], name => Programs.Find(name) is null);
         Skip = missing is null ? Signals.Missing : $"{missing} is not installed.";
     }
 }

@@ -12,9 +12,8 @@ namespace Throttle.Tests.Cli.Documents;
 /// </summary>
 public sealed partial class DocumentedCommandTests
 {
-    /// <summary>The documents with commands. Those with a gRPC client are left out if it is not installed.</summary>
-    public static TheoryData<string> Documents() => [.. Document.OfToday().Where(path =>
-        Blocks().Matches(Document.Read(path)).Any(IsRun) && (GrpcClient.Program is not null || !Document.Read(path).Contains("$ buf ", StringComparison.Ordinal)))];
+    /// <summary>The documents with commands. Those that use buf or Python are left out if that program is not installed.</summary>
+    public static TheoryData<string> Documents() => [.. Document.OfToday().Where(path => CanRun(Document.Read(path)))];
 
     [DocumentTheory]
     [MemberData(nameof(Documents))]
@@ -61,13 +60,12 @@ public sealed partial class DocumentedCommandTests
         {
             var line = command.Groups["line"].Value;
             var shown = command.Groups["output"].Value;
-            if (isEventual)
+            var printed = await RunAsync(shell, line, shown);
+            if (isEventual && !Fits(shown, printed))
             {
                 await Eventually.IsTrueAsync(async () => Fits(shown, await shell.RunAsync(line)), $"'{line}' prints:\n{shown}");
             }
-
-            var printed = await RunAsync(shell, line, shown);
-            if (!Fits(shown, printed))
+            else if (!Fits(shown, printed))
             {
                 differences.Add($"$ {line}\nshould print, by the document:\n{shown}\nIt prints:\n{printed}");
                 shown = printed;
@@ -89,6 +87,13 @@ public sealed partial class DocumentedCommandTests
 
         await shell.StartAsync(line);
         return "";
+    }
+
+    private static bool CanRun(string text)
+    {
+        var lacksBuf = text.Contains("$ buf ", StringComparison.Ordinal) && GrpcClient.Program is null;
+        var lacksPython = text.Contains("$ python3 ", StringComparison.Ordinal) && Programs.Find("python3") is null;
+        return !lacksBuf && !lacksPython && Blocks().Matches(text).Any(IsRun);
     }
 
     private static bool IsRun(Match block) =>
