@@ -332,7 +332,7 @@ public sealed class WebhookTests
     private static Rule RuleOf(string url) =>
         new() { Id = "mail", Limit = new QueueSpec(3, new Rate(1, Ticks.PerSecond)), Deliver = new Delivery { Url = url } };
 
-    private static string RulesOf(string url) => $$"""
+    internal static string RulesOf(string url) => $$"""
         version: 1
         rules:
           - { id: mail, key: [user], limit: { algorithm: queue, capacity: 3, drain: 1/s }, deliver: { url: "{{url}}", attempts: 3, backoff: 100ms } }
