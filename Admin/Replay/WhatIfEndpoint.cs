@@ -37,7 +37,7 @@ internal sealed class WhatIfEndpoint(IRules rules) : IDisposable
 
     public void Dispose() => _turn.Dispose();
 
-    /// <summary>Compares the rules in force with edited ones over recorded traffic</summary>
+    /// <summary>Compares the active rules with edited ones over recorded traffic</summary>
     /// <remarks>
     /// The body is a form with two files: log, an access log as throttle replay reads it, at most 256 MiB; and rules, the edited rules as YAML. Nothing
     /// changes. The answer is a stream of events with the progress, and the last event has the report. A server makes one comparison at a time.

@@ -31,7 +31,7 @@ internal sealed class EnvoyEndpoint(EnvoyAnswers answers, EnvoyConfigSource? sou
             statusCode: answer.Verdict.IsOver ? StatusCodes.Status429TooManyRequests : StatusCodes.Status200OK);
     }
 
-    /// <summary>Shows the limits of the Envoy configuration in force</summary>
+    /// <summary>Shows the limits of the active Envoy configuration</summary>
     /// <remarks>The answer has one line for each limit. Answers 404 on a node without --envoy-config.</remarks>
     public ContentHttpResult Show() => source is null
         ? throw new ApiProblemException(404, "no-envoy-config", "No configuration of Envoy's ratelimit service is loaded; start the node with --envoy-config and a file or a folder.")

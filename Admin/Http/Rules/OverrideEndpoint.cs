@@ -50,7 +50,7 @@ internal sealed class OverrideEndpoint(IRules rules, ThrottleApiOptions options)
             page.Select(BodyOf), page.Count == most ? $"{page[^1].Rule}/{page[^1].Key}" : null));
     }
 
-    /// <summary>Shows the override that is in force for a key</summary>
+    /// <summary>Shows the active override of a key</summary>
     /// <remarks>If the key has none of its own, this is the one of the longest pattern that fits.</remarks>
     /// <param name="rule">The rule's id.</param>
     /// <param name="key">The key, or a pattern. Slashes can be sent as / or as %2F. Send a key that cannot be part of a path, such as '..', in the query.</param>

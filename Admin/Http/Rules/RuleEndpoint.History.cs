@@ -64,7 +64,7 @@ internal sealed partial class RuleEndpoint
         return TypedResults.Ok(DifferenceOf(older?.Version.Number, older?.Rules ?? [], newer.Version.Number, newer.Rules));
     }
 
-    /// <summary>Puts the rules of an earlier version in force again</summary>
+    /// <summary>Activates an earlier version of the rules</summary>
     /// <remarks>This is an edit like any other: the rules get a new version, and If-Match protects the edits of others.</remarks>
     /// <param name="context">The request.</param>
     /// <param name="body">The version.</param>

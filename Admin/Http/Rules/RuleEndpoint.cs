@@ -59,7 +59,7 @@ internal sealed partial class RuleEndpoint(
         }
     }
 
-    /// <summary>Shows the rules in force</summary>
+    /// <summary>Shows the active rules</summary>
     /// <remarks>
     /// The ETag is the version of the rules. The answer is YAML if the request prefers it. In a cluster, the JSON also contains the version
     /// that each node applies.
