@@ -122,7 +122,8 @@ internal static class RulesCommand
     private static Command RollBack(Terminal terminal)
     {
         var version = new Argument<long>("VERSION") { Description = "The version, as 'rules history' shows it." };
-        var command = new Command("rollback", "Activate an earlier version of a server's rules. 'rules diff VERSION' shows what that changes.") { version };
+        const string Description = "Activate an earlier version of a server's rules. 'rules diff VERSION' shows what that changes.";
+        var command = new Command("rollback", Description) { version };
         SetEdit(command, terminal, (result, node, edit, cancellationToken) =>
             RuleActions.RollBackAsync(terminal, result.GetRequiredValue(version), node, edit, cancellationToken));
         return command;

@@ -23,8 +23,8 @@ internal static class SettingsCommand
         Unknown names and values out of range are listed, all at once, and nothing starts. Several values stand apart by a space, `,` or `;`.
         Durations are written `500ms`, `10s` or `2m`. The admin token can also stand in `THROTTLE_ADMIN_TOKEN`.
 
-        Any setting of `Cluster` or `Buckets` makes the server an Orleans silo: a node of [a cluster](deploying.md#a-cluster), or with `--data`
-        [a single server](deploying.md#one-server) that no other can join. Plain `./run` uses `--data data`.
+        Any setting of `Cluster` or `Buckets` makes the server an Orleans silo: a node of [a cluster](deploying.md#a-cluster),
+        or with `--data` [a single server](deploying.md#one-server) that no other can join. Plain `./run` uses `--data data`.
         This page is written by `throttle settings --markdown`; a test compares the two.
 
         """;
@@ -40,8 +40,8 @@ internal static class SettingsCommand
 
         Orleans' own section, in place of `--redis` or `--postgres`. The storage is named `throttle`:
         `Orleans:Clustering:ProviderType` and `Orleans:GrainStorage:throttle:ProviderType`, with what the provider needs beside them. Only providers that the program
-        was built with can be named; [others need an embedded silo](storage.md). Orleans' ports are encrypted and authenticated only with `--cluster-ca`.
-        Open them only to the cluster's silos and clients.
+        was built with can be named; [others need an embedded silo](storage.md). Orleans' ports are encrypted and authenticated
+        only with `--cluster-ca`. Open them only to the cluster's silos and clients.
 
         """;
 

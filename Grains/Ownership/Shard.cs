@@ -2,7 +2,8 @@ using System.Diagnostics;
 
 namespace Throttle.Grains.Ownership;
 
-/// <summary>One shard, as this silo has it. This class makes every transition; docs/architecture.md has the protocol. Safe for concurrent use.</summary>
+/// <summary>One shard, as this silo has it. This class makes every transition; docs/architecture.md has the protocol.
+/// Safe for concurrent use.</summary>
 /// <remarks>
 /// A key gets an entry in a <see cref="BucketTable"/> only while the state admits it. Another silo opens the shard only after it has taken all
 /// entries, so a call that finds an entry needs no further check.

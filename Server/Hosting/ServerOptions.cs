@@ -60,7 +60,11 @@ public sealed class ServerOptions : IValidatableObject
     public string? Tokens { get; set; }
 
     /// <summary>Whether a caller needs a token to take permits.</summary>
-    [Option("--ask-needs-token", "true|false", "Give permits only to callers that have a token with the scope ask. By default, everybody who reaches the server gets them.", Implied = "true")]
+    [Option(
+        "--ask-needs-token",
+        "true|false",
+        "Give permits only to callers that have a token with the scope ask. By default, everybody who reaches the server gets them.",
+        Implied = "true")]
     public bool AskNeedsToken { get; set; }
 
     /// <summary>The path of a PEM file with the certificate for encrypted connections; null for none.</summary>
