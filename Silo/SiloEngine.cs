@@ -121,7 +121,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
 
         var isAlone = _data is not null || (context.Options.VirtualClock is not null && !_hasCommonClock);
         _addresses = await MemberAddresses.FindAsync(_member, _hasStore, isAlone, _findAddress, cancellationToken).ConfigureAwait(false);
-        CheckPorts(context, _addresses.ListenAddress, isAlone);
+        CheckPorts(context, _addresses);
         var certificate = CertificateOf(context.Options);
         if (certificate is not null)
         {
@@ -196,10 +196,10 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         }
     }
 
-    private void CheckPorts(EngineContext context, IPAddress address, bool isAlone)
+    private void CheckPorts(EngineContext context, MemberAddresses addresses)
     {
-        var ports = new SiloPorts(_member, address);
-        if (!isAlone)
+        var ports = new SiloPorts(_member, addresses.ListenAddress);
+        if (!addresses.IsAlone)
         {
             ports.CheckSilo();
         }
@@ -208,7 +208,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
         var isConfigured = context.Configuration["Cluster:GatewayPort"] is not null;
         var isDefault = !isConfigured && _member.GatewayPort == new MemberOptions().GatewayPort;
         _gatewayWarning = ports.CheckGateway(isOptional: isDefault);
-        _gatewayWarning ??= OpenGateway.WarningOf(_member, context.Options, address);
+        _gatewayWarning ??= OpenGateway.WarningOf(_member, context.Options, addresses.ListenAddress);
     }
 
     private void DescribeMember(Banner banner)
