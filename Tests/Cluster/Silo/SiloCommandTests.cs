@@ -70,18 +70,10 @@ public sealed class SiloCommandTests
     public async Task VirtualClock_LeavesTheSiloPortToOtherServers()
     {
         var port = FreePorts.Take();
-        var builder = new ServerBuilder(new SiloEngine(() => IPAddress.Loopback));
-        builder.Bind("/no/such/folder", new Dictionary<string, string?>
-        {
-            ["Urls"] = "http://127.0.0.1:0",
-            ["Redis:Port"] = "0",
-            ["Grpc:Port"] = "0",
-            ["VirtualClock"] = "2026-01-01T00:00:00Z",
-            ["Cluster:GatewayPort"] = "0",
-            ["Cluster:SiloPort"] = $"{port}",
-        });
 
-        await using var server = await builder.StartAsync();
+        // With the helper's own parameter for the clock, other silos could join.
+        await using var server = await SiloServer.StartAsync(
+            [("Cluster:SiloPort", $"{port}")], configure: builder => builder.Options.VirtualClock = DateTimeOffset.UnixEpoch);
 
         Assert.Equal(SocketError.Success, Ports.Probe(new IPEndPoint(IPAddress.Loopback, port)));
     }

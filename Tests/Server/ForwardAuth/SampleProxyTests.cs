@@ -29,19 +29,19 @@ public sealed class SampleProxyTests
         ("/login", "Connection: X-Forwarded-Uri, X-Forwarded-Method, X-Forwarded-For"),
     ];
 
-    [ProxyFact("nginx")]
+    [ProgramFact("nginx")]
     public Task Nginx_AsShipped_LimitsAndFailsClosed() => RunAsync("nginx", HttpStatusCode.InternalServerError);
 
-    [ProxyFact("nginx")]
+    [ProgramFact("nginx")]
     public Task Nginx_WithItsOpenLines_LimitsAndFailsOpen() => RunAsync("nginx", HttpStatusCode.OK);
 
-    [ProxyFact("caddy")]
+    [ProgramFact("caddy")]
     public Task Caddy_AsShipped_LimitsAndFailsClosed() => RunAsync("caddy", HttpStatusCode.BadGateway);
 
-    [ProxyFact("caddy")]
+    [ProgramFact("caddy")]
     public Task Caddy_WithItsOpenLines_LimitsAndFailsOpen() => RunAsync("caddy", HttpStatusCode.OK);
 
-    [ProxyFact("traefik")]
+    [ProgramFact("traefik")]
     public Task Traefik_AsShipped_LimitsAndFailsClosed() => RunAsync("traefik", HttpStatusCode.InternalServerError);
 
     private static async Task RunAsync(string program, HttpStatusCode whileDown)

@@ -74,28 +74,28 @@ public sealed class SiteTests
         new(200, "GET /large-cookie", $"Cookie: a={new string('a', 120_000)}") { Proxies = ["caddy", "traefik"] },
     ];
 
-    [ProxyFact("nginx")]
+    [ProgramFact("nginx")]
     public Task Nginx_WithTheSample_ServesTheSameSite() => RunAsync("nginx");
 
-    [ProxyFact("nginx")]
+    [ProgramFact("nginx")]
     public Task Nginx_WithErrorPagesAndCorsFields_ServesTheSameSite() => RunAsync("nginx", $"""
         error_page 403 404 500 502 /files/error.html;
         add_header Access-Control-Allow-Origin {SiteApplication.Origin} always;
         add_header Access-Control-Allow-Credentials true always;
         """);
 
-    [ProxyFact("nginx")]
+    [ProgramFact("nginx")]
     public Task Nginx_WithAPageFor401_ServesTheSameSite() =>
         RunAsync("nginx", "error_page 401 403 404 /files/error.html; proxy_intercept_errors on;", hasReason: false);
 
-    [ProxyFact("caddy")]
+    [ProgramFact("caddy")]
     public Task Caddy_WithTheSample_ServesTheSameSite() => RunAsync("caddy");
 
-    [ProxyFact("caddy")]
+    [ProgramFact("caddy")]
     public Task Caddy_WithCorsFields_ServesTheSameSite() =>
         RunAsync("caddy", $"header {{\nAccess-Control-Allow-Origin {SiteApplication.Origin}\ndefer\n}}");
 
-    [ProxyFact("traefik")]
+    [ProgramFact("traefik")]
     public Task Traefik_WithTheSample_ServesTheSameSite() => RunAsync("traefik");
 
     private static async Task RunAsync(string program, string lines = "", bool hasReason = true)

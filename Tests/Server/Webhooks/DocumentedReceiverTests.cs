@@ -13,7 +13,7 @@ public sealed class DocumentedReceiverTests
         print(is_ours(secret, headers, b"hello"), is_ours(secret, headers, b"changed"))
         """;
 
-    [PythonFact]
+    [ProgramFact("python3")]
     public async Task SignatureCheck_AcceptsADelivery_AndRejectsAChangedBody()
     {
         // The manual's command ends the secret's file with a line break.
@@ -32,11 +32,5 @@ public sealed class DocumentedReceiverTests
 
         Assert.Equal("", run.Error);
         Assert.Equal("True False", run.Output.Trim());
-    }
-
-    [AttributeUsage(AttributeTargets.Method)]
-    private sealed class PythonFactAttribute : FactAttribute
-    {
-        public PythonFactAttribute() => Skip = Programs.Find("python3") is null ? "python3 is not installed." : null;
     }
 }
