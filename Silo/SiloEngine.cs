@@ -276,7 +276,8 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
 
     private string Membership() => _store is not null ? $"Members, rules and persisted buckets are in {_store.Address}."
         : _hasStore ? "The section Orleans of the configuration says where the list of members is kept."
-        : _addresses!.IsPrimary ? $"This silo is the primary; others join with --primary {_addresses.Primary}. All data is kept in memory."
+        : _addresses!.IsAlone ? "This silo has a virtual clock, so no other can join. All data is kept in memory."
+        : _addresses.IsPrimary ? $"This silo is the primary; others join with --primary {_addresses.Primary}. All data is kept in memory."
         : $"This silo has joined the primary at {_addresses.Primary}. All data is kept in memory.";
 
     private void AddFilters(ILoggingBuilder log)

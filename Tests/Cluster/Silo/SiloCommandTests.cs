@@ -76,6 +76,9 @@ public sealed class SiloCommandTests
             [("Cluster:SiloPort", $"{port}")], configure: builder => builder.Options.VirtualClock = DateTimeOffset.UnixEpoch);
 
         Assert.Equal(SocketError.Success, Ports.Probe(new IPEndPoint(IPAddress.Loopback, port)));
+        using var banner = new StringWriter();
+        server.Show(banner);
+        Assert.Contains("no other can join", banner.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
