@@ -37,9 +37,6 @@ internal sealed partial class ClusterFormat(
     /// <summary>From this format on, a rule can overflow, and a refund can name its payer.</summary>
     public const int Payers = 4;
 
-    /// <summary>From this format on, hosts find and open shards without the shards' grains.</summary>
-    public const int GrainlessShards = 4;
-
     /// <summary>From this format on, older dead letters lie on pages, and queues have bulk calls.</summary>
     public const int LetterPages = 4;
 

@@ -54,7 +54,6 @@ internal sealed class LossWatch(
         var asked = Others();
         var reports = await agents.AskAsync<LossReport>(
             agents.FindHosts(), async agent => await agent.GetLossesAsync().ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
-        RequireShards(reports);
         var rows = await table.ReadAllAsync(_loops.Stopping).ConfigureAwait(false);
 
         // Silent silos make the questions take seconds. A silo that has become active meanwhile has the cluster's time.
@@ -71,17 +70,6 @@ internal sealed class LossWatch(
         }
 
         LearnFrom(rows);
-    }
-
-    /// <summary>Refuses hosts that still give each key an entry in Orleans' directory. A silent host is safe, because openings wait for it.</summary>
-    private static void RequireShards(LossReport?[] reports)
-    {
-        if (Array.Exists(reports, report => report is { UsesShards: false }))
-        {
-            throw new OrleansConfigurationException(
-                "The cluster has not switched to format 3, which this silo needs. Upgrade all silos to 0.3.0, wait until they log that the cluster "
-                + "switches to shards, and start this silo again. Or stop all silos, and then start this one, which opens their data.");
-        }
     }
 
     /// <summary>

@@ -38,9 +38,6 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     /// <summary>The id of this silo's opening; null if there is none. A silo with a claim refuses every other opening.</summary>
     public object? Claim => _claim;
 
-    /// <summary>The activation of the shard's grain on this silo, whose claim lasts as long as it does; null if there is none.</summary>
-    public IGrainContext? Grain => _claim as IGrainContext;
-
     /// <summary>Whether this silo has no buckets of the shard, even if it has its seal.</summary>
     public bool IsEmpty => !_hasKeys && _parcel is null or { Items.Count: 0 };
 
@@ -113,16 +110,6 @@ internal sealed class Shard(int number, OwnedBuckets owned)
     /// <summary>Sets the state before the silo takes its first call.</summary>
     public void Start(ShardState state) => _state = state;
 
-    /// <summary>Begins a claim, which replaces any other.</summary>
-    public void Begin(object claim)
-    {
-        lock (_gate)
-        {
-            _claim = claim;
-            _parcel?.Recall();
-        }
-    }
-
     /// <summary>Begins a claim, unless the shard is open or opening here.</summary>
     public bool TryBegin(object claim)
     {
@@ -133,7 +120,8 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return false;
             }
 
-            Begin(claim);
+            _claim = claim;
+            _parcel?.Recall();
             return true;
         }
     }
@@ -187,10 +175,9 @@ internal sealed class Shard(int number, OwnedBuckets owned)
                 return null;
             }
 
-            // Without its seal, an empty shard would count as lost. An opener that sends 0 would never acknowledge it.
+            // Without its seal, an empty shard would count as lost.
             var isAcknowledged = _parcel?.Acknowledge(acknowledged) ?? false;
-            var owesSeal = !isAcknowledged && acknowledged != 0;
-            if (_parcel is { } parcel && (parcel.Items.Count > 0 || owesSeal))
+            if (_parcel is { } parcel && (parcel.Items.Count > 0 || !isAcknowledged))
             {
                 return parcel.NextPage(++_pages);
             }

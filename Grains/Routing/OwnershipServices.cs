@@ -32,15 +32,9 @@ internal static class OwnershipServices
         services.TryAddSingleton<Rebalancer>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<Rebalancer>());
         services.TryAddSingleton<IGrainDirectoryCache, ShardCache>();
-        AddPlacement<ShardPlacement>(services);
-        AddPlacement<BucketPlacement>(services);
-    }
-
-    private static void AddPlacement<T>(IServiceCollection services)
-        where T : PlacementStrategy, IPlacementStrategyResolver, IPlacementDirector
-    {
-        services.TryAddSingleton<T>();
-        services.AddSingleton<IPlacementStrategyResolver>(provider => provider.GetRequiredService<T>());
-        services.AddKeyedSingleton<IPlacementDirector>(typeof(T), (provider, _) => provider.GetRequiredService<T>());
+        services.TryAddSingleton<BucketPlacement>();
+        services.AddSingleton<IPlacementStrategyResolver>(provider => provider.GetRequiredService<BucketPlacement>());
+        services.AddKeyedSingleton<IPlacementDirector>(
+            typeof(BucketPlacement), (provider, _) => provider.GetRequiredService<BucketPlacement>());
     }
 }

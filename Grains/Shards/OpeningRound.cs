@@ -4,7 +4,6 @@ using Throttle.Grains.Ownership;
 namespace Throttle.Grains.Shards;
 
 /// <summary>One attempt of an opening: asks every other host for its consent, and then takes its buckets.</summary>
-/// <remarks>A single shard uses the calls that silos of 0.3.0 know, too.</remarks>
 internal sealed class OpeningRound(SiloAgents agents, SiloAddress self, object claim, MembershipVersion members, TimeSpan patience)
 {
     /// <summary>Returns the shards that no other host has any more.</summary>
@@ -47,11 +46,6 @@ internal sealed class OpeningRound(SiloAgents agents, SiloAddress self, object c
 
     private async Task<bool?[]> AskConsentAsync(SiloAddress host, Shard[] shards)
     {
-        if (shards is [var only])
-        {
-            return [await AskAsync(host, agent => agent.ConsentAsync(only.Number, self, members)).ConfigureAwait(false)];
-        }
-
         var numbers = Array.ConvertAll(shards, shard => shard.Number);
         var answers = await AskAsync(host, agent => agent.ConsentEachAsync(numbers, self, members)).ConfigureAwait(false);
         return answers ?? new bool?[shards.Length];
@@ -59,11 +53,6 @@ internal sealed class OpeningRound(SiloAgents agents, SiloAddress self, object c
 
     private async Task<ShardPage?[]> AskPagesAsync(SiloAddress host, Progress[] shards)
     {
-        if (shards is [var only])
-        {
-            return [await AskAsync(host, agent => agent.TakePageAsync(only.Shard.Number, self, only.Received)).ConfigureAwait(false)];
-        }
-
         var numbers = Array.ConvertAll(shards, progress => progress.Shard.Number);
         var received = Array.ConvertAll(shards, progress => progress.Received);
         var pages = await AskAsync(host, agent => agent.TakePagesAsync(numbers, self, received)).ConfigureAwait(false);

@@ -15,7 +15,6 @@ internal sealed partial class Rebalancer(
     // Calls to a moving shard wait for it, so a step must be short.
     private const int BucketsOfStep = 20_000;
     private const int MostAttempts = 15;
-    private const int MostEnds = 3;
 
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestGroupMove = TimeSpan.FromSeconds(2);
@@ -59,7 +58,7 @@ internal sealed partial class Rebalancer(
         SiloAddress[] before = [self.SiloAddress];
         await foreach (var members in hosts.MembershipUpdates.WithCancellation(silo.Loops.Stopping).ConfigureAwait(false))
         {
-            if (!IsSettled(members.Version) || directory.UsesGrains)
+            if (!IsSettled(members.Version))
             {
                 continue;
             }
@@ -84,14 +83,7 @@ internal sealed partial class Rebalancer(
 
         var silos = homes.Staying;
         var strays = owned.Shards.All.Where(shard => IsStray(shard, silos));
-        if (directory.UsesGrains)
-        {
-            // Each silo begins with its own shards. Meanwhile the openings of the others tell it where the rest are.
-            var ordered = owned.Shards.All.OrderBy(
-                shard => shard.Grain is null && !ShardHome.Of(shard.Number, silos).Equals(self.SiloAddress));
-            await BringHomeAsync(ordered.Where(shard => IsStray(shard, silos)), () => IsSettled(version)).ConfigureAwait(false);
-        }
-        else if (await TryMoveEmptyAsync([.. strays]).ConfigureAwait(false))
+        if (await TryMoveEmptyAsync([.. strays]).ConfigureAwait(false))
         {
             await BringHomeAsync(strays.Where(shard => shard.IsHeld), () => IsSettled(version)).ConfigureAwait(false);
         }
@@ -101,8 +93,6 @@ internal sealed partial class Rebalancer(
     /// <returns>False if a host does not answer.</returns>
     private async Task<bool> TryMoveEmptyAsync(Shard[] shards)
     {
-        // These are left from a rolling upgrade.
-        await Task.WhenAll(owned.Shards.All.Select(shard => shard.Grain).OfType<IGrainContext>().Select(EndAsync)).ConfigureAwait(false);
         if (shards.Length > 0 && !await directory.TryLocateAllAsync(shards).ConfigureAwait(false))
         {
             return false;
@@ -141,7 +131,7 @@ internal sealed partial class Rebalancer(
                 .ConfigureAwait(false);
 
             // An empty shard that stayed would take new keys, and so keep the handover from ending.
-            if (MayGoOn() && !directory.UsesGrains)
+            if (MayGoOn())
             {
                 await TryMoveEmptyAsync([.. owned.Shards.All.Where(MustLeave)]).ConfigureAwait(false);
             }
@@ -200,26 +190,8 @@ internal sealed partial class Rebalancer(
 
     private async Task MoveAsync(Shard shard)
     {
-        // A call of another silo can activate the grain here again.
-        var attempt = 0;
-        do
-        {
-            if (FindMisplacedGrain(shard) is { } grain)
-            {
-                await EndAsync(grain).ConfigureAwait(false);
-            }
-
-            await (directory.UsesGrains ? directory.LocateAsync(shard) : directory.OpenAtHomeAsync([shard])).ConfigureAwait(false);
-        }
-        while (++attempt < MostEnds && FindMisplacedGrain(shard) is not null);
-
+        await directory.OpenAtHomeAsync([shard]).ConfigureAwait(false);
         await WaitForMoveAsync(shard).ConfigureAwait(false);
-    }
-
-    private static Task EndAsync(IGrainContext grain)
-    {
-        grain.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "The shard no longer needs it."), CancellationToken.None);
-        return grain.Deactivated;
     }
 
     private Task WaitForMoveAsync(Shard shard)
@@ -233,14 +205,11 @@ internal sealed partial class Rebalancer(
     {
         if (shard.State == ShardState.Open)
         {
-            return shard.Grain is not null || self.SiloAddress.Equals(homes.Find(shard.Number));
+            return self.SiloAddress.Equals(homes.Find(shard.Number));
         }
 
         return !shard.IsHeld && shard.Claim is null;
     }
-
-    private IGrainContext? FindMisplacedGrain(Shard shard) =>
-        shard.Grain is { } grain && homes.Staying.Length > 0 && !self.SiloAddress.Equals(homes.Find(shard.Number)) ? grain : null;
 
     [LoggerMessage(1, LogLevel.Warning, "Storage cannot be read, so this silo keeps the shards that belong on other silos until storage is back")]
     private static partial void LogPostponed(ILogger log);

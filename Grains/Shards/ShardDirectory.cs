@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Client.Shards;
 using Throttle.Grains.Membership;
@@ -17,8 +16,6 @@ internal sealed class ShardDirectory(
     ShardSurvey survey,
     ShardHomes homes,
     SiloAgents agents,
-    ClusterFormat format,
-    IGrainFactory grains,
     IClusterMembershipService membership,
     ILocalSiloDetails self,
     [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time) : IShardRoutes
@@ -32,9 +29,6 @@ internal sealed class ShardDirectory(
     private readonly CallDeadlines _deadlines = new(TimeSpan.FromSeconds(1), time);
     private readonly SiloAddress?[] _hosts = new SiloAddress[ShardNumber.Count];
     private readonly Task?[] _locating = new Task[ShardNumber.Count];
-
-    /// <summary>Whether the cluster may have a silo of 0.3.0, which finds and moves a shard by its <see cref="IShardGrain"/>.</summary>
-    public bool UsesGrains => !format.Has(ClusterFormat.GrainlessShards);
 
     // ShardHost depends on this class, so it cannot be a constructor parameter.
     private ShardHost Host => field ??= services.GetRequiredService<ShardHost>();
@@ -152,15 +146,14 @@ internal sealed class ShardDirectory(
 
     private async Task LookUpAsync(Shard shard)
     {
-        // The call is for all keys of the shard, and must not take one caller's placement hint.
+        // The call is for all keys of the shard, and must not carry one caller's context.
         RequestContext.Clear();
         var before = _hosts[shard.Number];
-        var asking = UsesGrains ? grains.GetGrain<IShardGrain>(shard.Number).LocateAsync(isByKey: false) : AskHostsAsync(shard);
-        if (await asking.ConfigureAwait(false) is { } host)
+        if (await AskHostsAsync(shard).ConfigureAwait(false) is { } host)
         {
             Correct(shard.Number, host, before);
         }
-        else if (!UsesGrains && shard.State == ShardState.Closed)
+        else if (shard.State == ShardState.Closed)
         {
             await OpenAtHomeAsync([shard]).ConfigureAwait(false);
         }

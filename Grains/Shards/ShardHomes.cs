@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Orleans.Runtime.Placement;
 using Throttle.Client.Shards;
 using Throttle.Grains.Membership;
 
@@ -21,14 +20,6 @@ internal sealed class ShardHomes(SiloAgents agents)
     {
         var silos = Staying is { Length: > 0 } staying ? staying : agents.ActiveSilos;
         return silos.Length > 0 ? ShardHome.Of(shard, silos) : null;
-    }
-
-    /// <summary>Places the grain of a shard on the shard's home, unless the call names a silo. A stopping one is chosen only if all stop.</summary>
-    public SiloAddress Choose(int shard, PlacementTarget target, IPlacementContext context)
-    {
-        var silos = context.GetCompatibleSilos(target);
-        return IPlacementDirector.GetPlacementHint(target.RequestContextData, silos)
-            ?? ShardHome.Of(shard, WithoutStopping(silos) is { Length: > 0 } staying ? staying : silos);
     }
 
     /// <summary>Gives a silo no more shards, because it is about to stop.</summary>

@@ -12,9 +12,12 @@ namespace Throttle.Grains.Shards;
 /// </remarks>
 internal sealed class ShardOpener(
     SiloContext silo, SiloAgents agents, HostMembership hosts, ClusterLosses losses, SiloMemory memory, OwnedBuckets owned,
-    ShardDirectory directory, ShardHomes homes, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
+    ShardDirectory directory, ShardHomes homes, ShardSurvey survey, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
 {
     private const int MostPatienceSeconds = 5;
+
+    // Refusals take about half a second until then.
+    private const int AttemptsBeforeYielding = 9;
 
     private readonly TokenBucketReferences _buckets = new(silo.Grains);
     private readonly Lock _gate = new();
@@ -43,16 +46,17 @@ internal sealed class ShardOpener(
     }
 
     /// <summary>Repeats an opening until it succeeds, or its claim ends. A silent host holds it up until it is declared dead.</summary>
-    public async Task OpenAsync(Shard[] shards, object claim)
+    private async Task OpenAsync(Shard[] shards, object claim)
     {
         await memory.Restored.ConfigureAwait(false);
         for (var attempt = 1; ; attempt++)
         {
             var collected = await CollectAsync(shards, claim, attempt).ConfigureAwait(false);
             Array.ForEach(collected, shard => Open(shard, claim));
-            if (claim is not IGrainContext)
+            EndClaims(shards, claim);
+            if (attempt >= AttemptsBeforeYielding)
             {
-                EndClaims(shards, claim);
+                await YieldAsync(shards, claim).ConfigureAwait(false);
             }
 
             shards = [.. shards.Except(collected).Where(shard => shard.Claim == claim)];
@@ -116,11 +120,26 @@ internal sealed class ShardOpener(
     /// <summary>Ends the claims that have succeeded, and those that could keep another silo's opening from ending.</summary>
     private void EndClaims(Shard[] shards, object claim)
     {
-        var mayRepeat = !directory.UsesGrains;
         foreach (var shard in shards)
         {
-            if (shard.State == ShardState.Open || !mayRepeat || !self.SiloAddress.Equals(homes.Find(shard.Number)))
+            if (shard.State == ShardState.Open || !self.SiloAddress.Equals(homes.Find(shard.Number)))
             {
+                shard.End(claim);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Leaves shards to a host that still serves or claims them. A silo of 0.4.0 keeps its claims for as long as it
+    /// lacks the manifest of some member, so the two would refuse each other.
+    /// </summary>
+    private async Task YieldAsync(Shard[] shards, object claim)
+    {
+        foreach (var (host, list) in await Task.WhenAll(survey.Begin()).ConfigureAwait(false))
+        {
+            foreach (var shard in shards.Where(shard => shard.Claim == claim && list?.Serves(shard.Number) == true))
+            {
+                directory.Learn(shard.Number, host);
                 shard.End(claim);
             }
         }

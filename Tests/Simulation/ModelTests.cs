@@ -31,8 +31,6 @@ public sealed class ModelTests
     [InlineData("shards", "CRASHES=1 MOVES=1 MISHAPS=1")]
     [InlineData("shards", "TWINS=1 MOVES=1 MISHAPS=1")]
     [InlineData("shards", "JOINS=1 MOVES=2")]
-    [InlineData("shards", "GRAINS=1 TWINS=1 MOVES=1 MISHAPS=1")]
-    [InlineData("shards", "GRAINS=1 STOPS=2 JOINS=1 CRASHES=1")]
     [InlineData("quota", "WITHOUT=0")]
     public async Task Model_WithAllGuards_HasOneOwnerAndEnds(string model, string events)
     {
@@ -44,7 +42,6 @@ public sealed class ModelTests
 
     [SpinTheory]
     [InlineData("shards", "TWINS=1", "LiveRefusal")]
-    [InlineData("shards", "GRAINS=1 MOVES=2 MISHAPS=1", "LiveRefusal")]
     [InlineData("shards", "MOVES=2 MISHAPS=1", "OpeningId")]
     [InlineData("shards", "MOVES=3 MISHAPS=1", "PageId")]
     [InlineData("shards", "MOVES=1", "CheckAtStart")]

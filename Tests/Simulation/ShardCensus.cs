@@ -22,7 +22,7 @@ internal sealed class ShardCensus
     private static readonly Rule Slow = LimitBy.TokenBucket("slow", Capacity, "1/d", "user") with { Durability = Durability.Memory, OnError = OnError.Deny };
     private static readonly string[] Requests = ["AcquireAsync", "AcquireEachAsync", "AskEachAsync"];
     private static readonly string[] Handovers =
-        ["ListShardsAsync", "OpenShardsAsync", "ConsentAsync", "ConsentEachAsync", "TakePageAsync", "TakePagesAsync", "ExcludeAsync"];
+        ["ListShardsAsync", "OpenShardsAsync", "ConsentEachAsync", "TakePagesAsync", "ExcludeAsync"];
 
     private readonly Cluster _cluster = new(new(seed: 1), new([Slow])) { OpensUnusedShards = true, Mode = SiloMode.Sleeping };
     private string[] _counted = [];

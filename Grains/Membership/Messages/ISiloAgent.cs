@@ -31,6 +31,7 @@ internal interface ISiloAgent : IGrainService
     /// <param name="opener">The other silo.</param>
     /// <param name="members">The version of the members whose hosts it asks.</param>
     /// <returns>Whether the opener must take pages from this silo; null for a refusal.</returns>
+    /// <remarks>Only silos of 0.4.0 send this call and the next one.</remarks>
     [Alias("Consent")]
     Task<bool?> ConsentAsync(int shard, SiloAddress opener, MembershipVersion members);
 
@@ -42,7 +43,7 @@ internal interface ISiloAgent : IGrainService
     [Alias("TakePage")]
     Task<ShardPage?> TakePageAsync(int shard, SiloAddress opener, long acknowledged);
 
-    /// <summary>Like <see cref="ConsentAsync"/>, for several shards. This and the next three calls need format 4.</summary>
+    /// <summary>Like <see cref="ConsentAsync"/>, for several shards.</summary>
     [Alias("ConsentEach")]
     Task<bool?[]> ConsentEachAsync(int[] shards, SiloAddress opener, MembershipVersion members);
 

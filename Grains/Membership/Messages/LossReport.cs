@@ -13,7 +13,7 @@ internal sealed record LossReport(
 {
     /// <summary>
     /// Whether the silo uses shards. <see cref="LatestLossAge"/> is then zero, because a silo that does not must take all buckets for lost.
-    /// Every report must say so: a joining silo of 0.3.0 would otherwise start without shards, and a later one would refuse to start.
+    /// Every report must say so: a joining silo of 0.4.0 would otherwise refuse to start.
     /// </summary>
     [Id(3)]
     public bool UsesShards { get; init; }
@@ -25,7 +25,7 @@ internal sealed record LossReport(
     [Id(5)]
     public MemoryPhase Phase { get; init; }
 
-    /// <summary>The version of the members that the silo had seen in that phase; null from version 0.3.0.</summary>
+    /// <summary>The version of the members that the silo had seen in that phase.</summary>
     [Id(6)]
     public long? Members { get; init; }
 

@@ -5,7 +5,7 @@ namespace Throttle.Grains.Membership;
 [Alias("throttle.MemoryPhase")]
 internal enum MemoryPhase
 {
-    /// <summary>The silo answers, or hands over to other silos. Version 0.3.0 has only this phase.</summary>
+    /// <summary>The silo answers, or hands over to other silos.</summary>
     Serving = 0,
 
     /// <summary>The silo has started, and a snapshot may still wait in storage. It takes part in no opening.</summary>

@@ -58,25 +58,6 @@ public sealed class QuietGuestTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task ShardGrains_BesideASiloOfTheLastRelease_KeepTheCountsAndEndWithIt()
-    {
-        var first = await _app.StartAsync(AddLazily);
-        Assert.Equal(9, await TakeAsync(first));
-
-        var old = await _app.StartAsync(silo =>
-        {
-            AddLazily(silo);
-            silo.Services.AddSingleton(new SiloFormat(ClusterFormat.Oldest));
-        });
-        Assert.Equal(8, await TakeAsync(old));
-        Assert.Contains(first.Owned().Shards.All, shard => shard.Grain is not null);
-
-        await _app.StopAsync(old);
-        await Eventually.IsTrueAsync(() => first.Owned().Shards.All.All(shard => shard.Claim is null), "no shard has a grain");
-        Assert.Equal(7, await TakeAsync(first));
-    }
-
-    [Fact]
     public async Task MemoryStorage_FromStartToStop_NeedsFewReadsAndLogsNoFailure()
     {
         var reads = 0;
@@ -116,13 +97,6 @@ public sealed class QuietGuestTests : IAsyncLifetime
         Assert.EndsWith("-00", await parent.Task, StringComparison.Ordinal);
     }
 
-    private static async Task<long> TakeAsync(InProcessSiloHandle silo)
-    {
-        var calls = Enumerable.Range(0, 50).Select(user => GrainsOf(silo).GetTokenBucket("api", $"{user}").AcquireAsync().AsTask());
-        var replies = await Task.WhenAll(calls);
-        return Assert.Single(replies.Select(reply => reply.Remaining).Distinct());
-    }
-
     private static Task SpreadAsync(params InProcessSiloHandle[] hosts) => Eventually.IsTrueAsync(
         () =>
         {
@@ -149,7 +123,7 @@ public sealed class QuietGuestTests : IAsyncLifetime
         silo.AddThrottleGrains(options => options.OpensUnusedShards = true);
         silo.AddOutgoingGrainCallFilter(call =>
         {
-            string[] starts = ["Locate", "OpenShards", "Consent", "TakePage"];
+            string[] starts = ["OpenShards", "Consent", "TakePage"];
             if (Array.Exists(starts, start => call.MethodName.StartsWith(start, StringComparison.Ordinal)))
             {
                 Interlocked.Increment(ref _openingCalls);

@@ -50,25 +50,6 @@ public sealed class ReleaseGapTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Silo_BeforeTheClusterHasSwitchedToShards_IsRefusedUntilItHasAndCostsNoPermit()
-    {
-        var reports = new ShardReports();
-        var running = await _app.StartAsync(silo => AddRelease(silo, "0.3.0"));
-        await GrainsOf(running).GetTokenBucket("api", "ada").AcquireAsync();
-
-        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => _app.StartAsync(AddNextRelease));
-
-        var message = Assert.IsType<OrleansConfigurationException>(refusal.GetBaseException()).Message;
-        Assert.Contains("has not switched to format 3", message, StringComparison.Ordinal);
-        reports.HasSwitched = true;
-        var grains = GrainsOf(await _app.StartAsync(AddNextRelease));
-        Assert.Equal(8, (await grains.GetTokenBucket("api", "ada").AcquireAsync()).Remaining);
-        Assert.Equal(9, (await grains.GetTokenBucket("api", "bob").AcquireAsync()).Remaining);
-
-        void AddNextRelease(ISiloBuilder silo) => AddRelease(silo.AddOutgoingGrainCallFilter(reports), "0.9.0");
-    }
-
-    [Fact]
     public async Task Silo_AfterAStopOfAllOlderSilos_Starts()
     {
         await _app.StartAsync(silo => silo.UseThrottleServerDefaults());
@@ -89,21 +70,6 @@ public sealed class ReleaseGapTests : IAsyncLifetime
         silo.Services.AddSingleton(new SiloRelease(new(release), new(previous)));
         _app.AddThrottle(silo.UseThrottleServerDefaults());
         silo.Services.AddSingleton<IGrainPropertiesProvider>(new EarlyManifest(release));
-    }
-
-    /// <summary>Changes the reports of other silos into those that 0.3.0 gives before its switch to shards.</summary>
-    private sealed class ShardReports : IOutgoingGrainCallFilter
-    {
-        public bool HasSwitched { get; set; }
-
-        public async Task Invoke(IOutgoingGrainCallContext context)
-        {
-            await context.Invoke();
-            if (!HasSwitched && context.MethodName == nameof(ISiloAgent.GetLossesAsync) && context.Result is LossReport report)
-            {
-                context.Result = new LossReport(report.LossAgeWithShards, report.Goodbyes);
-            }
-        }
     }
 
     /// <summary>Removes the properties that the first two releases do not name.</summary>

@@ -122,7 +122,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
     /// <summary>Ends every bucket's activation, as if it were collected.</summary>
     public async Task EndBucketsAsync()
     {
-        _bucketTypes ??= [.. Wire.WireTypes.Grains.Select(Types.GetGrainType).Where(t => $"{t}" is not ("throttle-rules" or "throttle-shard"))];
+        _bucketTypes ??= [.. Wire.WireTypes.Grains.Select(Types.GetGrainType).Where(t => $"{t}" is not "throttle-rules")];
         var active = Silos.SelectMany(ActivationsOf).Select(activation => activation.Key).Where(grain => _bucketTypes.Contains(grain.Type));
         await EndsAsync(Task.WhenAll(active.Select(Host.DeactivateAsync)), "the grains of the buckets to end");
     }

@@ -8,6 +8,7 @@ using Throttle.Grains;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Ownership;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;
@@ -68,7 +69,8 @@ public class SleepingBucketTests
         var shard = cluster.Silos[0].Owned().Shards.Of(Slow.Id, "1");
 
         // The shard leaves for a silo that is lost, and opens here again.
-        shard.TryTakePage(acknowledged: 0, out _);
+        var page = shard.TryTakePage(ShardPage.None, out _)!;
+        shard.TryTakePage(page.Id, out _);
         shard.TryOpen(claim: null, latestLoss: cluster.Time.GetUtcNow().AddHours(-2).UtcTicks);
 
         Assert.Equal((1, 0, -1), (await cluster.TakeAsync("1"), await cluster.TakeAsync("1"), await cluster.TakeAsync("1")));

@@ -1,6 +1,5 @@
 using Throttle.Core.Rules;
 using Throttle.Grains.Ownership;
-using Throttle.Tests.Cluster.Harness;
 using Throttle.Tests.Cluster.Ownership;
 
 namespace Throttle.Tests.Cluster.Shards;
@@ -11,22 +10,23 @@ public sealed class ShardTests
     private static readonly Rule Slow = LimitBy.TokenBucket("slow", 10, "1/h", "user") with { Durability = Durability.Memory };
 
     [Fact]
-    public Task TakePage_OfASiloWithTheGrain_IsRefusedUntilTheGrainEnds() => RunAsync((owned, shard) =>
+    public Task TakePage_OfASiloWithAClaim_IsRefusedUntilTheClaimEnds() => RunAsync((owned, shard) =>
     {
-        var grain = NewGrain();
-        shard.Begin(grain);
+        var claim = new object();
+        shard.Close();
+        Assert.True(shard.TryBegin(claim));
 
-        Assert.Equal((null, null, ShardState.Open), (shard.Consent(), shard.TryTakePage(0, out _), shard.State));
+        Assert.Equal((null, null, false), (shard.Consent(), shard.TryTakePage(ShardPage.None, out _), shard.IsEmpty));
 
-        shard.End(grain);
+        shard.End(claim);
         Assert.True(shard.Consent());
-        Assert.Single(shard.TryTakePage(0, out _)!.Items);
+        Assert.Single(shard.TryTakePage(ShardPage.None, out _)!.Items);
     });
 
     [Fact]
     public Task Add_AfterTheFirstPage_IsRefused() => RunAsync((owned, shard) =>
     {
-        shard.TryTakePage(0, out _);
+        shard.TryTakePage(ShardPage.None, out _);
 
         Assert.False(shard.TryAdd(owned.TableOf("other"), "2", Row()));
         Assert.Equal(["slow/2"], owned.GrainKeys);
@@ -35,7 +35,7 @@ public sealed class ShardTests
     [Fact]
     public Task TakePage_NotAcknowledged_IsSentAgain() => RunAsync((owned, shard) =>
     {
-        var page = shard.TryTakePage(0, out _)!;
+        var page = shard.TryTakePage(ShardPage.None, out _)!;
 
         Assert.Same(page, shard.TryTakePage(page.Id + 1, out _));
         Assert.Empty(shard.TryTakePage(page.Id, out _)!.Items);
@@ -58,22 +58,12 @@ public sealed class ShardTests
     });
 
     [Fact]
-    public Task TakePage_OfAnEmptyShardForAnOlderSilo_KeepsNothing() => RunAsync((owned, shard) =>
-    {
-        var empty = owned.Shards[shard.Number ^ 1];
-        empty.TryOpen(claim: null, latestLoss: 5);
-
-        Assert.Empty(empty.TryTakePage(0, out _)!.Items);
-        Assert.False(empty.IsHeld);
-    });
-
-    [Fact]
     public Task Acknowledgement_AfterAnOpeningOfThisSilo_DeletesNothing() => RunAsync((owned, shard) =>
     {
-        var (page, grain) = (shard.TryTakePage(0, out _)!, NewGrain());
-        shard.Begin(grain);
-        shard.TryReceive(grain, page);
-        shard.End(grain);
+        var (page, claim) = (shard.TryTakePage(ShardPage.None, out _)!, new object());
+        Assert.True(shard.TryBegin(claim));
+        shard.TryReceive(claim, page);
+        shard.End(claim);
 
         Assert.Equal(page.Items, shard.TryTakePage(page.Id, out _)!.Items);
     });
@@ -81,11 +71,11 @@ public sealed class ShardTests
     [Fact]
     public Task Page_ForAnOpeningThatHasEnded_IsDropped() => RunAsync((owned, shard) =>
     {
-        var (page, earlier) = (shard.TryTakePage(0, out _)!, NewGrain());
+        var (page, earlier) = (shard.TryTakePage(ShardPage.None, out _)!, new object());
         shard.TryTakePage(page.Id, out _);
-        shard.Begin(earlier);
+        Assert.True(shard.TryBegin(earlier));
         shard.End(earlier);
-        shard.Begin(NewGrain());
+        Assert.True(shard.TryBegin(new object()));
 
         Assert.False(shard.TryReceive(earlier, page));
         Assert.Null(shard.TryOpen(earlier, latestLoss: 0));
@@ -101,7 +91,7 @@ public sealed class ShardTests
         }
 
         var sizes = new List<int>();
-        for (var page = shard.TryTakePage(0, out _)!; page.Items.Length > 0 && sizes.Count < 10; page = shard.TryTakePage(page.Id, out _)!)
+        for (var page = shard.TryTakePage(ShardPage.None, out _)!; page.Items.Length > 0 && sizes.Count < 10; page = shard.TryTakePage(page.Id, out _)!)
         {
             sizes.Add(page.Items.Length);
         }
@@ -116,7 +106,7 @@ public sealed class ShardTests
     public Task Open_AfterALossInTheCluster_CountsItUnlessTheShardHasArrivedWhole(bool hasRows, bool hasSeal, long lostAt) => RunAsync((owned, shard) =>
     {
         shard.TryOpen(claim: null, latestLoss: 5);
-        var page = shard.TryTakePage(0, out _)!;
+        var page = shard.TryTakePage(ShardPage.None, out _)!;
         shard.TryTakePage(page.Id, out _);
 
         shard.TryReceive(claim: null, new(page.Id, hasRows ? page.Items : [], hasSeal ? page.Seal : null));
@@ -124,8 +114,6 @@ public sealed class ShardTests
 
         Assert.Equal(lostAt, shard.LostAt);
     });
-
-    private static IGrainContext NewGrain() => Fake.Of<IGrainContext>(_ => throw new NotSupportedException());
 
     private static StoredRow Row() => new(remaining: 3, endsAt: long.MaxValue, needsGrain: false);
 

@@ -30,9 +30,6 @@
 #ifndef JOINS
 #define JOINS 0      /* 1: the third silo joins later */
 #endif
-#ifndef GRAINS
-#define GRAINS 0     /* 1: as beside a silo of 0.3.0, a claim lasts as long as the shard's grain, and not only for the opening */
-#endif
 
 #define LiveRefusal 1
 #define OpeningId 2
@@ -71,7 +68,6 @@
 #define NoClaim 0
 #define Asking 1
 #define Taking 2
-#define Serving 3
 
 #define NoEntry 0
 #define Row 1
@@ -139,7 +135,7 @@ byte answerTo = Nobody, answerValue;
 #define IsComplete(h) (s[h].seal != 0 && (s[h].parcel != Nothing || !(s[h].seal & CountsRow) || !Has(RowCount)))
 #define HasClaim(h) (s[h].claim != NoClaim && s[h].status != Dead)
 #define Claims (HasClaim(0) + HasClaim(1) + HasClaim(2))
-#define Serves(h) (IsMember(h) && s[h].status == Active && s[h].shard == Open && (s[h].claim == Serving || !GRAINS))
+#define Serves(h) (IsMember(h) && s[h].status == Active && s[h].shard == Open)
 #define IsServed (Serves(0) || Serves(1) || Serves(2))
 #define Answers(h) (s[h].runs && (s[h].shard == Open || s[h].entry == Awake))
 
@@ -303,17 +299,14 @@ inline opening(h) {
     if
     /* Any active silo may be asked to open the shard. An earlier page must not count as delivered, because it may come back in this opening. */
     :: s[h].isRestored && s[h].status == Active && s[h].claim == NoClaim && (Claims == 0 || twins > 0) &&
-            (GRAINS || s[h].shard == Closed && (!IsServed || moves > 0));
+            s[h].shard == Closed && (!IsServed || moves > 0);
         twins = twins - (Claims > 0);
-        moves = moves - (!GRAINS && IsServed);
+        moves = moves - IsServed;
         s[h].page = 0;
-        if
-        :: s[h].shard == Open -> s[h].claim = Serving
-        :: else -> beginRound(h)
-        fi
+        beginRound(h)
     :: d_step { s[h].claim == Asking && s[h].toAsk == 0 -> s[h].claim = Taking }
     :: d_step { s[h].claim == Taking && s[h].holders == 0 ->
-        s[h].claim = (GRAINS -> Serving : NoClaim);
+        s[h].claim = NoClaim;
         s[h].shard = Open;
         s[h].drains = 0;
         if
