@@ -20,25 +20,10 @@ internal sealed partial class ClusterFormat(
     public const int First = 1;
 
     /// <summary>The format of the last release, which every silo of the cluster reads. docs/upgrading.md lists the formats.</summary>
-    public const int Oldest = 3;
+    public const int Oldest = 4;
 
     /// <summary>The newest format that this version reads.</summary>
     public const int Latest = 4;
-
-    /// <summary>From this format on, a rule's delivery can have concurrency, paused, retention and counts-against.</summary>
-    public const int DeliveryFields = 4;
-
-    /// <summary>From this format on, the rule grain keeps earlier overrides, and can erase them.</summary>
-    public const int PastOverrides = 4;
-
-    /// <summary>From this format on, an override can name a plan, or have the algorithm of any plan.</summary>
-    public const int PlanOverrides = 4;
-
-    /// <summary>From this format on, a rule can overflow, and a refund can name its payer.</summary>
-    public const int Payers = 4;
-
-    /// <summary>From this format on, older dead letters lie on pages, and queues have bulk calls.</summary>
-    public const int LetterPages = 4;
 
     /// <summary>The property of the rule grain in which a silo names its format.</summary>
     public const string Property = "throttle-format";

@@ -11,7 +11,7 @@ namespace Throttle.Client;
 
 /// <summary>Work queues in a cluster, where each queue is a grain. The processors of the owner's silo do the work.</summary>
 internal sealed class ClusterWorkQueues(
-    ClusterThrottle throttle, ClusterRules rules, IGrainFactory grains, ClusterFormat format, GrainCalls calls) : IWorkQueues
+    ClusterThrottle throttle, ClusterRules rules, IGrainFactory grains, GrainCalls calls) : IWorkQueues
 {
     // The keys that an edit of a whole rule changes at a time. Each one takes its queue to memory.
     private const int KeysAtOnce = 8;
@@ -114,10 +114,6 @@ internal sealed class ClusterWorkQueues(
     private async Task<long> EditKeyAsync(string ruleId, string key, BulkEdit edit, CancellationToken cancellationToken)
     {
         await RequireConnectionAsync(cancellationToken).ConfigureAwait(false);
-        if (!format.Has(ClusterFormat.LetterPages))
-        {
-            throw WorkQueueException.Unavailable(Failure.Of(FailureReason.Upgrading));
-        }
 
         var reply = await LookAsync(ruleId, key, SendAsync, cancellationToken).ConfigureAwait(false);
         return reply.Length;

@@ -52,15 +52,7 @@ internal sealed class GrainGrant(IBucketGrain grain, BucketReply reply, InlineBu
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"{reply.ValidAt} {reply.Permits} {reply.Remaining} {reply.GrantNumber}");
         var refund = new RefundOp(reply.Grant, RequestNote.ReceiptId("grant", name), RequestNote.NextCall());
-        try
-        {
-            return await RunAsync(refund with { ResetAfterTicks = reply.ResetAfterTicks }, cancellationToken);
-        }
-        catch (FormatException)
-        {
-            // A silo of 0.3.0 reads only the shorter form. A caller without AddThrottleClient does not know the cluster's format.
-            return await RunAsync(refund, cancellationToken);
-        }
+        return await RunAsync(refund with { ResetAfterTicks = reply.ResetAfterTicks }, cancellationToken);
     }
 
     private async Task<TResult> RunAsync<TResult>(IBucketOp<TResult> op, CancellationToken cancellationToken)

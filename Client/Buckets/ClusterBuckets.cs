@@ -22,8 +22,6 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
 
     (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => (Timeouts.OfStep(calls.Shares.Shadows, calls.Time), calls.Time);
 
-    bool IBuckets.CanFindRequests => dispatcher.Ops.CanFindRequests;
-
     public bool TryAcquire(in BucketCall call, out LimiterDecision decision) =>
         owned?.TryAcquire(call, out decision) == true || TryAnswerWithoutBucket(call, out decision)
         || prefetcher.TryAcquire(dispatcher.Grains.Find(call), call, out decision);

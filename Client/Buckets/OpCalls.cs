@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client.Rules;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
@@ -11,16 +10,12 @@ using Throttle.Grains.Interfaces.Operations;
 namespace Throttle.Client.Buckets;
 
 /// <summary>Sends operations to the grains of buckets, one message for each. Safe for concurrent use.</summary>
-internal sealed class OpCalls(
-    ClusterRules rules, GrainCalls calls, ClusterFormat format, [FromKeyedServices(TimeProviderNames.Grains)] TimeProvider time)
+internal sealed class OpCalls(ClusterRules rules, GrainCalls calls)
 {
     // Bounds the memory and the messages that an outage causes.
     private static readonly int MaxRepeating = MemoryBudget.FitCache(10_000, bytesEach: 2_000);
 
     private int _repeating;
-
-    /// <summary>Whether every silo knows the <see cref="FindRequestOp"/>.</summary>
-    public bool CanFindRequests => format.Has(ClusterFormat.Payers);
 
     /// <summary>Runs an operation. A withdrawal cannot be cancelled.</summary>
     public ValueTask<Answer<TResult>> RunAsync<TResult>(
@@ -77,11 +72,6 @@ internal sealed class OpCalls(
     private async ValueTask<Answer<TResult>> SendAsync<TResult>(
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
-        if (op is RefundOp { NamesPayer: true } refund && !format.Has(ClusterFormat.Payers))
-        {
-            op = (IBucketOp<TResult>)(object)refund.InThirdFormat(time.GetUtcNow().UtcTicks);
-        }
-
         var (messages, repeat) = (0, op.IsRepeatable ? CallRepeat.Always : CallRepeat.Never);
         var (reply, error) = await calls.CallAsync(bucket, call.Rule.Id, OpWire.From(op), AttemptAsync, repeat, cancellationToken).ConfigureAwait(false);
         Notice(call, reply.RulesVersion);

@@ -21,19 +21,12 @@ public sealed partial class ClusterRules
     /// <inheritdoc cref="Rules.MemorySince"/>
     internal MemorySince MemorySince { get; } = new();
 
-    /// <inheritdoc cref="Rules.OverrideGate"/>
-    internal OverrideGate? OverrideGate { get; init; }
-
     /// <inheritdoc/>
     /// <remarks>The call returns when this process and the silos have the override. Other clients learn about it by their long polls.</remarks>
     public ValueTask<KeyOverride?> SetOverrideAsync(KeyOverride value, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(value);
         value = value.StoredFor(Current);
-        if (OverrideGate?.FindFault(value, Current) is { } fault)
-        {
-            throw new InvalidRulesException([fault]);
-        }
 
         Overrides.MakeRoomFor(value, TimeProvider.System.GetUtcNow().UtcTicks);
         return ChangeOverrideAsync(value.Rule, value.Key, OverrideWire.From(value), cancellationToken);

@@ -74,9 +74,6 @@ public sealed partial class ClusterRules : IRules, IDisposable
     /// <summary>Completes when the rules are known. It never fails; if they are never fetched, it never completes.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Checks edits before they are sent; null to leave that to the rule grain.</summary>
-    internal RuleGate? Gate { get; init; }
-
     // A client can make a reference only after it has connected, and services such as the middleware are created before.
     private IRuleGrain Grain => field ??= _grains.GetRuleGrain();
 
@@ -148,10 +145,6 @@ public sealed partial class ClusterRules : IRules, IDisposable
 
         // Creating the set validates it, so that every fault is reported here, without a call.
         var set = new RuleSet(rules);
-        if (Gate?.FindFaults(set) is { Count: > 0 } faults)
-        {
-            throw new InvalidRulesException(faults);
-        }
 
         RuleWire[] wanted = [.. set.Rules.Select(RuleWire.From)];
         var (author, comment) = note ?? EditNote.Program;

@@ -18,8 +18,6 @@ public static class ClusterRulesServices
         ArgumentNullException.ThrowIfNull(services);
         services.AddOptions<ClusterRulesOptions>();
         services.TryAddSingleton<ClusterFormat>();
-        services.TryAddSingleton<RuleGate>();
-        services.TryAddSingleton<OverrideGate>();
         services.TryAddSingleton<CallRejections>();
 
         // Polls use real time, whatever clock the buckets have, because they wait for other machines.
@@ -27,11 +25,7 @@ public static class ClusterRulesServices
             provider.GetRequiredService<IGrainFactory>(),
             provider.GetRequiredService<IOptions<ClusterRulesOptions>>().Value,
             provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Messaging),
-            provider.GetRequiredService<ILogger<ClusterRules>>())
-        {
-            Gate = provider.GetRequiredService<RuleGate>(),
-            OverrideGate = provider.GetRequiredService<OverrideGate>(),
-        });
+            provider.GetRequiredService<ILogger<ClusterRules>>()));
         services.TryAddSingleton<IRules>(provider => provider.GetRequiredService<ClusterRules>());
         return services;
     }

@@ -17,9 +17,6 @@ public interface IBuckets
     /// <summary>How long a decision waits for its shadow rules, and on which clock; null if they answer without a message.</summary>
     internal (TimeSpan Longest, TimeProvider Time)? ShadowWait => null;
 
-    /// <summary>Whether every bucket can tell if it has granted an id. A silo of the last release cannot.</summary>
-    internal bool CanFindRequests => true;
-
     /// <summary>
     /// Takes permits from one bucket without waiting, if the bucket can answer at once. This is the fast path for buckets in this process.
     /// </summary>

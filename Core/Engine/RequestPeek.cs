@@ -32,11 +32,6 @@ internal static class RequestPeek
             return false;
         }
 
-        if (!buckets.CanFindRequests)
-        {
-            return true;
-        }
-
         var find = new FindRequestOp(once.Request.Id);
         var trace = await buckets.RunAsync(call.ToBucket(), find, cancellationToken).ConfigureAwait(false);
         return !trace.IsAnswered || trace.Value.IsGranted;

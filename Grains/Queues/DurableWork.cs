@@ -56,7 +56,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
 
     WorkQueue? IStoredWork.Work => Queue;
 
-    bool IStoredWork.MayPageLetters => queues.MayPageLetters;
+    bool IStoredWork.MayPageLetters => true;
 
     bool IStoredWork.IsInCluster => owner.Context.Owned.IsOpen;
 

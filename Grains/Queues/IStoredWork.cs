@@ -13,7 +13,7 @@ internal interface IStoredWork
     /// <summary>Whether the owner's silo is certain that the cluster counts it as alive.</summary>
     bool IsInCluster { get; }
 
-    /// <summary>Whether older dead letters may move to pages, which silos before format 4 would lose.</summary>
+    /// <summary>Whether older dead letters may move to pages.</summary>
     bool MayPageLetters { get; }
 
     /// <summary>The queue's entries in the indexes; null if it needs none.</summary>

@@ -7,12 +7,9 @@ using Throttle.Core.Queues;
 namespace Throttle.Grains.Queues;
 
 /// <summary>The services that all queues of a silo share.</summary>
-internal sealed class QueueContext(IServiceProvider services, SiloContext silo, QueueMemory memory, WorkLog log, ClusterFormat format)
+internal sealed class QueueContext(IServiceProvider services, SiloContext silo, QueueMemory memory, WorkLog log)
 {
     public WorkAttempt Attempt { get; } = CreateAttempt(services, silo);
-
-    /// <inheritdoc cref="IStoredWork.MayPageLetters"/>
-    public bool MayPageLetters => format.Has(ClusterFormat.LetterPages);
 
     public QueueMemory Memory => memory;
 

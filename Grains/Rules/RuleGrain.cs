@@ -25,9 +25,6 @@ internal sealed partial class RuleGrain(
     [PersistentState(RuleGrain.StateName, GrainStorage.StoreKey)] IPersistentState<RulesRecord> stored,
     SiloContext context,
     RuleRollout rollout,
-    RuleGate gate,
-    OverrideGate overrideGate,
-    ClusterFormat format,
     ILogger<RuleGrain> log) : IGrainBase, IRuleGrain, IPurgeGrain, IErasableGrain, IIncomingGrainCallFilter, IDisposable
 {
     /// <summary>The name of the record with the current rules.</summary>
@@ -38,7 +35,7 @@ internal sealed partial class RuleGrain(
     private static readonly RuleSetWire None = new(0, []);
     private readonly SemaphoreSlim _editing = new(1);
     private readonly StoredRuleHistory _history = new(context.Storage, grainContext.GrainId);
-    private readonly StoredOverrides _overrides = new(context.Storage, grainContext.GrainId, format);
+    private readonly StoredOverrides _overrides = new(context.Storage, grainContext.GrainId);
     private readonly ChangeClock _changes = new(context.Clock);
     private RuleSetWire _current = None;
     private RuleVersionRecord? _latest;
@@ -135,10 +132,6 @@ internal sealed partial class RuleGrain(
             }
 
             var set = next(Math.Max(_current.Version, _floor ??= await ReadFloorAsync()) + 1);
-            if (gate.FindFaults(set) is [var fault, ..])
-            {
-                throw new ArgumentException(fault.Message);
-            }
 
             var before = Array.ConvertAll(_current.Rules, rule => rule.ToRule());
             var past = PastLimits.After(_current.Past?.Select(one => one.ToLimits()) ?? [], before, set, _changes.Next());
@@ -161,11 +154,6 @@ internal sealed partial class RuleGrain(
 
     public async ValueTask<OverrideWire?> SetOverrideAsync(string rule, string key, OverrideWire? value, CancellationToken cancellationToken = default)
     {
-        if (value is not null && overrideGate.FindFault(value.ToOverride(), context.Rules.Current) is { } fault)
-        {
-            throw new ArgumentException(fault.Message, nameof(value));
-        }
-
         var isStored = context.Rules.Current is var set && set.Version == _current.Version && set.IndexOfBuckets(rule) is >= 0 and var index
             && set.Rules[index].IsPersisted();
         var at = _changes.Next();

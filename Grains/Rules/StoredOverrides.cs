@@ -1,5 +1,4 @@
 using Orleans.Storage;
-using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Engine;
 using Throttle.Core.Rules;
@@ -12,7 +11,7 @@ namespace Throttle.Grains.Rules;
 /// The cluster's overrides, in memory and in storage. There can be 100,000, so they are in many records, and a change writes and spreads only
 /// one of them. Use it only on the grain's scheduler.
 /// </summary>
-internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner, ClusterFormat format) : IDisposable
+internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner) : IDisposable
 {
     public const int PageCount = 128;
 
@@ -67,7 +66,7 @@ internal sealed class StoredOverrides(IGrainStorage storage, GrainId owner, Clus
                 StoredUntil = isMarked ? LeftRecords.After(old.StoredUntil, before, next, now) : old.StoredUntil,
 
                 // An older silo could not erase a customer from these.
-                Past = format.Has(ClusterFormat.PastOverrides) ? PastAfter(old.Past, old.Overrides.Except(kept), now) : old.Past,
+                Past = PastAfter(old.Past, old.Overrides.Except(kept), now),
             });
         }
 

@@ -1,5 +1,4 @@
 using Orleans.Metadata;
-using Throttle.Grains.Membership;
 using Throttle.Grains.Rules;
 
 namespace Throttle.Grains.Upkeep;
@@ -9,9 +8,8 @@ internal sealed class SweepingHost : IGrainPropertiesProvider
 {
     private const string Property = "throttle-sweeps";
 
-    /// <summary>Whether a host with these properties can sweep. A server of 0.3.0 names only its store.</summary>
-    public static bool Is(IReadOnlyDictionary<string, string> properties) =>
-        properties.ContainsKey(Property) || properties.ContainsKey(ServerStore.Property);
+    /// <summary>Whether a host with these properties can sweep.</summary>
+    public static bool Is(IReadOnlyDictionary<string, string> properties) => properties.ContainsKey(Property);
 
     public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
     {

@@ -27,7 +27,7 @@ internal sealed record RefundOp(Grant Grant, Guid Id, long Call) : IBucketOp<Ref
     /// <summary>Whether the caller has named the instant of the grant. It then tells two requests with the same id apart.</summary>
     public bool IsDated { get; init; }
 
-    /// <summary>Whether only silos of format 4 can read the operation.</summary>
+    /// <summary>Whether the operation needs the longer packed form of format 4.</summary>
     public bool NamesPayer => Payer != RefundPayer.Present || IsDated || AtMost is not null;
 
     /// <summary>Whether the permits came from a balance, which alone never refills; null if that is not known.</summary>
@@ -37,23 +37,6 @@ internal sealed record RefundOp(Grant Grant, Guid Id, long Call) : IBucketOp<Ref
     public bool NeedsRequest => Id == default && Request != default;
 
     public bool IsRepeatable => Id != default || Request != default;
-
-    /// <summary>Returns the nearest operation of format 3, which tells the payer by <see cref="ResetAfterTicks"/>.</summary>
-    public RefundOp InThirdFormat(long now)
-    {
-        var old = this with { Payer = RefundPayer.Present, IsDated = false, AtMost = null };
-        var age = Math.Max(0, now - Grant.ValidAt);
-        return Payer switch
-        {
-            RefundPayer.Balance => old with { Grant = Grant with { ValidAt = now }, ResetAfterTicks = Ticks.Never },
-            RefundPayer.Quota or RefundPayer.ClosedWindow or RefundPayer.Level => old with { ResetAfterTicks = age + Ticks.PerDay },
-
-            // Without a receipt, a refund reaches only an open request.
-            RefundPayer.Nobody or RefundPayer.InDoubt =>
-                old with { Id = default, Request = Request == default ? Guid.AllBitsSet : Request },
-            _ => old,
-        };
-    }
 
     public RefundResult Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct => bucket.Refund(this);

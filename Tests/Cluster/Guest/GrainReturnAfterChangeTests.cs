@@ -1,7 +1,5 @@
 using Throttle.Client;
-using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Rules;
-using Throttle.Grains.Interfaces.Operations;
 
 namespace Throttle.Tests.Cluster.Guest;
 
@@ -31,10 +29,10 @@ public sealed class GrainReturnAfterChangeTests
     }
 
     [Fact]
-    public async Task Return_ToASiloThatReadsOnlyTheShorterForm_CountsOnce()
+    public async Task Return_OfAnOldReplyWithoutANumber_CountsOnce()
     {
         await using var application = new ApplicationCluster(Balance);
-        var silo = await application.StartAsync(silo => application.AddThrottle(silo.AddIncomingGrainCallFilter(RejectLongerFormAsync)));
+        var silo = await application.StartAsync(application.AddThrottle);
         var bucket = ApplicationCluster.GrainsOf(silo).GetTokenBucket("paid", "ada");
         await bucket.AcquireAsync(4);
         var reply = await bucket.AcquireAsync(2) with { GrantNumber = 0 };
@@ -58,16 +56,5 @@ public sealed class GrainReturnAfterChangeTests
         await Assert.ThrowsAsync<InvalidOperationException>(async () => await bob.ReturnAsync(ofInline));
 
         Assert.Equal(4, (await bob.GetStateAsync()).Remaining);
-    }
-
-    private static Task RejectLongerFormAsync(IIncomingGrainCallContext call)
-    {
-        var wire = call.MethodName == "RunAsync" ? call.Request.GetArgument(0) as OpWire : null;
-        if (wire?.ToOp().Op is RefundOp { ResetAfterTicks: not null })
-        {
-            call.Request.SetArgument(0, wire with { Numbers = [.. wire.Numbers, 0] });
-        }
-
-        return call.Invoke();
     }
 }

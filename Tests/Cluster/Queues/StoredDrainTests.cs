@@ -85,26 +85,6 @@ public sealed class StoredDrainTests
     }
 
     [Fact]
-    public async Task DeadLetters_BesideAnOlderSilo_StayInTheirRecord()
-    {
-        var worker = new Worker { Answer = (_, _) => new(WorkResult.Failed("404")) };
-        await using var cluster = await ThrottleCluster.StartAsync(new()
-        {
-            Silos = 1,
-            Rules = [Mail],
-            Processor = worker,
-            Services = services => services.AddSingleton(new SiloFormat(ClusterFormat.Oldest)),
-        });
-
-        await FailAsync(cluster, worker, 48);
-
-        Assert.InRange(MemoryOf(cluster), 48 * 60_000, 50 * 60_000);
-        Assert.Equal(48, (await cluster.Queues.ListFailedAsync("mail", "1")).Count);
-        var refusal = await Assert.ThrowsAsync<WorkQueueException>(async () => await cluster.Queues.RetryDeadLettersAsync("mail"));
-        Assert.Equal(FailureReason.Upgrading, refusal.Error!.Reason);
-    }
-
-    [Fact]
     public async Task ParkedQueue_WhoseKeyIsActiveAgain_PassesItsItemsAndDeadLettersOn()
     {
         var rule = Mail with { Durability = Durability.Memory, Deliver = new() { Paused = true } };
