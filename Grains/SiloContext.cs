@@ -19,7 +19,7 @@ internal sealed partial class SiloContext(
     [FromKeyedServices(TimeProviderNames.Grains)] TimeProvider time,
     [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider realTime,
     IOptions<BucketGrainOptions> options,
-    SiloDrain drain,
+    SiloLife life,
     IClusterMembershipService membership,
     ILocalSiloDetails self,
     IGrainFactory grains,
@@ -46,7 +46,7 @@ internal sealed partial class SiloContext(
     public CallDeadlines StorageDeadlines { get; } = new(Timeouts.OfStep(options.Value.StorageTimeout, realTime), realTime);
 
     /// <summary>Cancelled when the silo begins to stop.</summary>
-    public CancellationToken Draining { get; } = drain.Token;
+    public CancellationToken Draining { get; } = life.Draining;
 
     /// <summary>Lets a call wait for the first rules. A call that outlasted the silo's drain would keep its grain from ending.</summary>
     /// <exception cref="SiloUnavailableException">The silo stops. The caller asks again.</exception>
@@ -63,7 +63,7 @@ internal sealed partial class SiloContext(
     }
 
     /// <summary>Runs loops that end when the silo begins to stop.</summary>
-    public BackgroundLoops Loops { get; } = new(realTime, log, drain.Token);
+    public BackgroundLoops Loops { get; } = new(realTime, log, life.Draining);
 
     /// <summary>Whether the cluster has another silo that could take over a bucket.</summary>
     public bool HasOtherSilos => membership.CurrentSnapshot.Members.Values.Any(

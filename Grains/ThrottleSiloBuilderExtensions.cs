@@ -20,6 +20,7 @@ using Throttle.Core.Time;
 using Throttle.Core.Usage;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Hosting;
+using Throttle.Grains.Lifecycle;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Regions;
@@ -90,16 +91,17 @@ public static class ThrottleSiloBuilderExtensions
         services.PostConfigure<GrainCollectionOptions>(CollectionAges.Fit);
         services.AddSingleton<IGrainPropertiesProvider, CollectionAges>();
         RedisProvider.Adjust(services);
-        AddToLifecycle<UnsweptStorageNotice>(services);
+        services.TryAddSingleton<UnsweptStorageNotice>();
         DirectorySetup.AddTo(silo);
-        AddToLifecycle<ThrottleDirectory>(services);
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new SiloSteps(provider));
+        services.TryAddSingleton<ThrottleDirectory>();
         services.AddSingleton<IGrainDirectoryResolver>(provider => provider.GetRequiredService<ThrottleDirectory>());
-        AddToLifecycle<TwinGuard>(services);
+        services.TryAddSingleton<TwinGuard>();
         services.AddSingleton<IConfigureGrainContextProvider>(provider => provider.GetRequiredService<TwinGuard>());
-        AddToLifecycle<CallProbe>(services);
+        services.TryAddSingleton<CallProbe>();
         services.AddSingleton<ICallProbe>(provider => provider.GetRequiredService<CallProbe>());
-        AddToLifecycle<RuleSourceWatch>(services);
-        AddToLifecycle<FirstRulesCheck>(services);
+        services.TryAddSingleton<RuleSourceWatch>();
+        services.TryAddSingleton<FirstRulesCheck>();
         StartChecks.AddAttributes(services);
         RuleWarningLog.AddTo(services);
     }
@@ -136,14 +138,13 @@ public static class ThrottleSiloBuilderExtensions
             : ActivatorUtilities.CreateInstance<ClusterRecentDecisions>(provider));
         AddMembership(services);
         AddSnapshots(services);
-        AddToLifecycle<RulesLifecycle>(services);
-        AddToLifecycle<IdleBuckets>(services);
-        AddToLifecycle<RowSweep>(services);
-        AddToLifecycle<LongTail>(services);
+        services.TryAddSingleton<IdleBuckets>();
+        services.TryAddSingleton<RowSweep>();
+        services.TryAddSingleton<LongTail>();
         WorkLog.AddTo(services);
-        AddToLifecycle<WorkWaker>(services);
-        AddToLifecycle<ProcessorCheck>(services);
-        AddToLifecycle<RegionReporter>(services);
+        services.TryAddSingleton<WorkWaker>();
+        services.TryAddSingleton<ProcessorCheck>();
+        services.TryAddSingleton<RegionReporter>();
     }
 
     /// <summary>Adds what a silo needs to know about the others.</summary>
@@ -156,20 +157,19 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<Func<SiloAddress, ISiloAgent>>(provider => provider.GetRequiredService<SiloAgentReferences>().Find);
         services.TryAddSingleton(CreateOverHosts<SiloAgents>);
         services.TryAddSingleton<IRuleVersions>(provider => provider.GetRequiredService<SiloAgents>());
-        AddToLifecycle<FailedStart>(services);
-        AddToLifecycle<SiloDrain>(services);
+        services.TryAddSingleton<FailedStart>();
+        services.TryAddSingleton<SiloLife>();
         services.TryAddSingleton(new SiloFormat(ClusterFormat.Latest));
         services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<SiloFormat>());
-        AddToLifecycle<FormatWatch>(services);
         services.TryAddSingleton(SiloRelease.Own);
         services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<SiloRelease>());
         services.TryAddSingleton<JoinCheck>();
         services.TryAddSingleton<StorageCheck>();
-        AddToLifecycle<ClockWatch>(services);
+        services.TryAddSingleton<ClockWatch>();
         services.TryAddSingleton<IMachineClock>(provider => provider.GetRequiredService<ClockWatch>());
-        AddToLifecycle<HandOver>(services);
-        AddToLifecycle<LossWatch>(services);
-        AddToLifecycle<ClusterContact>(services);
+        services.TryAddSingleton<HandOver>();
+        services.TryAddSingleton<LossWatch>();
+        services.TryAddSingleton<ClusterContact>();
         services.TryAddSingleton<IClusterContact>(provider => provider.GetRequiredService<ClusterContact>());
     }
 
@@ -178,8 +178,8 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<SiloMemory>();
         services.TryAddSingleton<SnapshotStore>();
         services.TryAddSingleton<LeftQueues>();
-        AddToLifecycle<SiloRestore>(services);
-        AddToLifecycle<SiloStop>(services);
+        services.TryAddSingleton<SiloRestore>();
+        services.TryAddSingleton<SiloStop>();
     }
 
     /// <summary>Creates a service for which the cluster consists of the silos that host Throttle.</summary>
@@ -195,12 +195,5 @@ public static class ThrottleSiloBuilderExtensions
         }
 
         return instruments;
-    }
-
-    private static void AddToLifecycle<T>(IServiceCollection services)
-        where T : class, ILifecycleParticipant<ISiloLifecycle>
-    {
-        services.TryAddSingleton<T>();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<T>());
     }
 }

@@ -7,13 +7,9 @@ namespace Throttle.Silo;
 /// <param name="table">The list of members.</param>
 /// <param name="own">The address of this silo.</param>
 /// <param name="certificate">The certificate of this silo; null for connections without encryption.</param>
-internal sealed class MemberCheck(IMembershipTable table, IPEndPoint own, CertificateFiles? certificate) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class MemberCheck(IMembershipTable table, IPEndPoint own, CertificateFiles? certificate)
 {
-    /// <inheritdoc/>
-    public void Participate(ISiloLifecycle lifecycle) =>
-        lifecycle.Subscribe(nameof(MemberCheck), ServiceLifecycleStage.RuntimeGrainServices + 1, CheckAsync);
-
-    private async Task CheckAsync(CancellationToken cancellationToken)
+    public async Task CheckAsync(CancellationToken cancellationToken)
     {
         // One answer is enough. A member that has crashed can be in the list for some time.
         var members = await table.ReadAllAsync(cancellationToken).ConfigureAwait(false);

@@ -12,6 +12,7 @@ using Throttle.Core.Budgets;
 using Throttle.Core.Certificates;
 using Throttle.Core.Time;
 using Throttle.Grains;
+using Throttle.Grains.Lifecycle;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Stores;
@@ -73,22 +74,18 @@ internal sealed class SiloSetup(
             grains.MonitoredKeys = context.Options.TopKeys;
         });
         AddExtras(silo, orleans, context);
+        silo.Services.AddSingleton<IServerSteps>(CreateSteps);
         if (data is not null)
         {
-            AddFolderReports(silo, data);
+            silo.Services.AddSingleton<IHealthWarning>(data);
         }
     }
 
-    private static void AddFolderReports(ISiloBuilder silo, DataFolder folder)
+    private ServerSteps CreateSteps(IServiceProvider services)
     {
-        silo.Services.AddSingleton<IHealthWarning>(folder);
-        silo.AddStartupTask(
-            (_, _) =>
-            {
-                folder.ReportRules();
-                return Task.CompletedTask;
-            },
-            ServiceLifecycleStage.Active + 1);
+        var watch = services.GetService<MemberWatch>();
+        watch?.Attach();
+        return new(services.GetService<MemberCheck>(), watch, data);
     }
 
     private void AddExtras(ISiloBuilder silo, IConfiguration orleans, EngineContext context)
@@ -142,7 +139,7 @@ internal sealed class SiloSetup(
         // Without a list in storage, the engine has already tried the primary.
         if (addresses.Primary is null)
         {
-            silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new MemberCheck(
+            silo.Services.AddSingleton(provider => new MemberCheck(
                 provider.GetRequiredService<IMembershipTable>(), addresses.Silo, certificate));
         }
     }
@@ -177,8 +174,7 @@ internal sealed class SiloSetup(
         {
             var kind = new ServerStore(store.Address is RedisAddress ? ServerStore.Redis : ServerStore.Postgres);
             silo.Services.AddSingleton(kind).AddSingleton<IGrainPropertiesProvider>(kind);
-            silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(
-                provider => ActivatorUtilities.CreateInstance<MemberWatch>(provider, store));
+            silo.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<MemberWatch>(provider, store));
         }
     }
 

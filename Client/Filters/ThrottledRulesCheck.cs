@@ -11,7 +11,7 @@ internal sealed partial class ThrottledRulesCheck(IOptions<GrainTypeOptions> gra
     : ILifecycleParticipant<ISiloLifecycle>
 {
     // After the application's startup tasks, and after the silo has put its configured rules in force.
-    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe<ThrottledRulesCheck>(ServiceLifecycleStage.Active + 2, _ =>
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe<ThrottledRulesCheck>(ServiceLifecycleStage.Last, _ =>
     {
         if (rules is not (null or ClusterRules { Ready.IsCompleted: false }))
         {

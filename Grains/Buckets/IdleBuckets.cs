@@ -18,7 +18,7 @@ namespace Throttle.Grains.Buckets;
 /// minutes at most, or for an hour if it is spent.
 /// </para>
 /// </remarks>
-internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned)
 {
     // A sweep is short, so that no request waits long behind the activations that it ends.
     private const int MostChecked = 8_000;
@@ -42,11 +42,7 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned) : ILifec
     /// <summary>The number of activations beyond those that may stay while they are idle.</summary>
     private int Excess => _owners.Count - silo.Options.FewActivations;
 
-    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(IdleBuckets), ServiceLifecycleStage.Active, _ =>
-    {
-        silo.Loops.Repeat("The eviction of idle buckets", () => Excess > 0 ? CrowdedPause : Pause, SweepIfOpen);
-        return Task.CompletedTask;
-    });
+    public void Start() => silo.Loops.Repeat("The eviction of idle buckets", () => Excess > 0 ? CrowdedPause : Pause, SweepIfOpen);
 
     /// <summary>Notes the first call to an owner, and returns whether its key has had no other owner lately.</summary>
     public bool IsRare(GrainId grain) => !_recent.Value.IsRepeated(grain.GetUniformHashCode(), silo.Clock.Now);

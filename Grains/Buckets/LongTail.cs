@@ -15,18 +15,20 @@ namespace Throttle.Grains.Buckets;
 /// so that reading, deciding, storing and undoing exist only once.
 /// </remarks>
 internal sealed class LongTail(IServiceProvider services, SiloContext silo, OwnedBuckets owned, RowSweep rows)
-    : ILongTail, ILifecycleParticipant<ISiloLifecycle>
+    : ILongTail
 {
     // The context creates the application's work processors, which may need a throttle themselves.
     private BucketContext Context => field ??= services.GetRequiredService<BucketContext>();
 
-    public void Participate(ISiloLifecycle lifecycle)
+    public void Start()
     {
         if (silo.Options is { LongTail: true, AskDirectly: true })
         {
-            lifecycle.Subscribe(nameof(LongTail), ServiceLifecycleStage.Active, _ => UseAsync(this), _ => UseAsync(null));
+            owned.LongTail = this;
         }
     }
+
+    public void Stop() => owned.LongTail = null;
 
     public OwnedBucket? TryCreateRow(BucketTable table, in BucketCall call)
     {
@@ -84,12 +86,6 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
 
         table.Vacate(row);
         return false;
-    }
-
-    private Task UseAsync(ILongTail? longTail)
-    {
-        owned.LongTail = longTail;
-        return Task.CompletedTask;
     }
 
     /// <summary>A key that comes again soon gets its grain, which writes ahead and answers direct calls.</summary>

@@ -11,7 +11,7 @@ namespace Throttle.Grains.Buckets;
 /// <summary>
 /// Drops the rows of buckets that are full again, and wakes those that need their grain, or a first record after an edit.
 /// </summary>
-internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned)
 {
     private const int WokenTogether = 256;
 
@@ -36,7 +36,8 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
     // If full rows could stay again as soon as there are few, most new ones would live long enough for the collector to copy them twice.
     private long _crowdedUntil;
 
-    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(RowSweep), ServiceLifecycleStage.Active, StartAsync);
+    public void Start() =>
+        silo.Loops.Repeat("The sweep of sleeping buckets", () => silo.Clock.Now < _crowdedUntil ? CrowdedPause : Pause, SweepAsync);
 
     /// <summary>Checks some rows of each table.</summary>
     public Task SweepAsync()
@@ -61,12 +62,6 @@ internal sealed class RowSweep(SiloContext silo, OwnedBuckets owned) : ILifecycl
     /// <summary>Starts the grain of a bucket.</summary>
     public async Task ActivateAsync(string grainKey) =>
         await _references.Create(grainKey).LeaveAsync(Guid.Empty, CancellationToken.None).ConfigureAwait(false);
-
-    private Task StartAsync(CancellationToken cancellationToken)
-    {
-        silo.Loops.Repeat("The sweep of sleeping buckets", () => silo.Clock.Now < _crowdedUntil ? CrowdedPause : Pause, SweepAsync);
-        return Task.CompletedTask;
-    }
 
     private bool NeedsSweep(BucketTable table)
     {

@@ -6,7 +6,7 @@ namespace Throttle.Grains.Hosting;
 
 /// <summary>Calls every host, also this one: for a health check, and for the log at the start and once a minute.</summary>
 internal sealed class CallProbe(SiloContext context, SiloAgents agents, CallRejections rejections)
-    : ICallProbe, ILifecycleParticipant<ISiloLifecycle>
+    : ICallProbe
 {
     private const string Job = "The check of the call filters";
 
@@ -15,12 +15,11 @@ internal sealed class CallProbe(SiloContext context, SiloAgents agents, CallReje
     // A silent host must not make this one's health check time out.
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
 
-    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(CallProbe), ServiceLifecycleStage.Active, _ =>
+    public void Start()
     {
         context.Loops.Run(Job, () => CheckAsync(context.Draining));
         context.Loops.Repeat(Job, () => Interval, () => CheckAsync(context.Draining));
-        return Task.CompletedTask;
-    });
+    }
 
     public async Task<Failure?> CheckAsync(CancellationToken cancellationToken)
     {

@@ -4,11 +4,11 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Grains.Hosting;
 
 /// <summary>Warns when <see cref="BucketGrainOptions.FirstRules"/> were edited after the cluster began, because such an edit has no effect.</summary>
-internal sealed partial class FirstRulesCheck(SiloContext context, ILogger<FirstRulesCheck> log) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed partial class FirstRulesCheck(SiloContext context, ILogger<FirstRulesCheck> log)
 {
     // A missing warning is no reason to fail the start.
-    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe<FirstRulesCheck>(
-        ServiceLifecycleStage.Active + 1, async token => await CheckAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
+    public async Task RunAsync(CancellationToken cancellationToken) =>
+        await CheckAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task CheckAsync(CancellationToken cancellationToken)
     {

@@ -12,28 +12,19 @@ namespace Throttle.Grains.Hosting;
 /// accepted. A queue without a URL may only serve callers that wait in line, so it gets no warning.
 /// </summary>
 internal sealed partial class ProcessorCheck(QueueContext context, ClusterRules rules, ILogger<ProcessorCheck> log)
-    : ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly HashSet<string> _checked = new(StringComparer.Ordinal);
 
-    public void Participate(ISiloLifecycle observer) => observer.Subscribe(nameof(ProcessorCheck), ServiceLifecycleStage.Active + 1, Start, Stop);
-
-    private Task Start(CancellationToken cancellationToken)
+    public void Start()
     {
         rules.Changed += Check;
         if (rules.Ready.IsCompleted)
         {
             Check(rules.Current);
         }
-
-        return Task.CompletedTask;
     }
 
-    private Task Stop(CancellationToken cancellationToken)
-    {
-        rules.Changed -= Check;
-        return Task.CompletedTask;
-    }
+    public void Stop() => rules.Changed -= Check;
 
     private void Check(RuleSet set)
     {

@@ -9,7 +9,7 @@ namespace Throttle.Grains.Hosting;
 
 /// <summary>Puts the rules of an own silo's configuration or file in force: at the start, and after each change of that source.</summary>
 internal sealed partial class RuleSourceWatch(
-    SiloContext context, ILogger<RuleSourceWatch> log, [FromKeyedServices(SiloRules.ServiceKey)] IRules? source = null) : ILifecycleParticipant<ISiloLifecycle>
+    SiloContext context, ILogger<RuleSourceWatch> log, [FromKeyedServices(SiloRules.ServiceKey)] IRules? source = null)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
     private static readonly EditNote Note = new("configuration");
@@ -20,22 +20,16 @@ internal sealed partial class RuleSourceWatch(
     /// <summary>The first rules of a cluster that has none yet.</summary>
     public RuleSet FirstRules => source is null ? context.Options.FirstRules : new(source.Current.Rules);
 
-    public void Participate(ISiloLifecycle lifecycle)
-    {
-        if (source is not null)
-        {
-            lifecycle.Subscribe(nameof(RuleSourceWatch), ServiceLifecycleStage.Active + 1, StartAsync, StopAsync);
-        }
-    }
+    public bool HasSource => source is not null;
 
-    private async Task StartAsync(CancellationToken cancellationToken)
+    public async Task StartAsync(CancellationToken cancellationToken)
     {
         source!.Changed += OnChanged;
         await ApplyAsync(cancellationToken).ConfigureAwait(false);
         _loops.Run("The watch for changed rules", () => FollowAsync(_loops.Stopping));
     }
 
-    private async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
         source!.Changed -= OnChanged;
         _changes.Writer.TryComplete();

@@ -4,7 +4,6 @@ using Orleans.GrainDirectory;
 using Orleans.Metadata;
 using Orleans.Runtime.GrainDirectory;
 using Throttle.Core.Time;
-using Throttle.Grains.Membership;
 
 namespace Throttle.Grains.Hosting;
 
@@ -13,12 +12,9 @@ namespace Throttle.Grains.Hosting;
 /// The grains have no <see cref="GrainDirectoryAttribute"/>, because a silo without that directory could then not route calls to them. Such a silo
 /// finds no entry in its default directory and sends the call to a host, which forwards it to the owner.
 /// </remarks>
-internal sealed class ThrottleDirectory(IServiceProvider services, DirectorySetup setup, HostMembership hosts)
-    : IGrainDirectoryResolver, ILifecycleParticipant<ISiloLifecycle>
+internal sealed class ThrottleDirectory(IServiceProvider services, DirectorySetup setup)
+    : IGrainDirectoryResolver
 {
-    // Before this silo asks the other hosts for their time and their losses.
-    private const int JoinStage = LossWatch.JoinStage - 2;
-
     // Only a crashed silo takes long to send its manifest. A private directory has to wait for that silo anyway.
     private static readonly TimeSpan PatienceIfPrivate = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PatienceIfShared = Timeouts.OfStep(TimeSpan.FromSeconds(2));
@@ -30,22 +26,22 @@ internal sealed class ThrottleDirectory(IServiceProvider services, DirectorySetu
         return grainDirectory is not null;
     }
 
-    public void Participate(ISiloLifecycle lifecycle)
+    /// <summary>Chooses the silos that share the directory, and lets Orleans' directory follow the silo's life.</summary>
+    public void Connect(ISiloLifecycle lifecycle)
     {
-        if (!hosts.MayBeMixed)
-        {
-            return;
-        }
-
-        var distributed = setup.GetDistributed(services);
-        var isPrivate = !services.GetKeyedServices<IGrainDirectory>(KeyedService.AnyKey).Contains(distributed);
-        services.GetRequiredService<DirectoryMembers>().Choose(isOnlyHosts: isPrivate);
+        services.GetRequiredService<DirectoryMembers>().Choose(isOnlyHosts: IsPrivate());
         if (!setup.IsAddedByApplication)
         {
-            ((ILifecycleParticipant<ISiloLifecycle>)distributed).Participate(lifecycle);
+            ((ILifecycleParticipant<ISiloLifecycle>)setup.GetDistributed(services)).Participate(lifecycle);
         }
-
-        var check = services.GetRequiredService<JoinCheck>();
-        lifecycle.Subscribe<ThrottleDirectory>(JoinStage, token => check.RunAsync(isPrivate ? PatienceIfPrivate : PatienceIfShared, token));
     }
+
+    public Task CheckJoinAsync(CancellationToken cancellationToken)
+    {
+        var patience = IsPrivate() ? PatienceIfPrivate : PatienceIfShared;
+        return services.GetRequiredService<JoinCheck>().RunAsync(patience, cancellationToken);
+    }
+
+    private bool IsPrivate() =>
+        !services.GetKeyedServices<IGrainDirectory>(KeyedService.AnyKey).Contains(setup.GetDistributed(services));
 }

@@ -14,7 +14,7 @@ namespace Throttle.Grains.Hosting;
 /// other hosts. If one has the grain, it enters that activation into the directory again, and ends.
 /// </remarks>
 internal sealed partial class TwinGuard(IServiceProvider services, DirectorySetup setup, ILogger<TwinGuard> log)
-    : IConfigureGrainContextProvider, IConfigureGrainContext, ILifecycleParticipant<ISiloLifecycle>
+    : IConfigureGrainContextProvider, IConfigureGrainContext
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -25,7 +25,7 @@ internal sealed partial class TwinGuard(IServiceProvider services, DirectorySetu
 
     private SiloAgents Agents => field ??= services.GetRequiredService<SiloAgents>();
 
-    public void Participate(ISiloLifecycle lifecycle)
+    public void WarnOfFallback()
     {
         if (setup.IsFallback)
         {

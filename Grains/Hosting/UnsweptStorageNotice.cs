@@ -6,9 +6,8 @@ namespace Throttle.Grains.Hosting;
 
 /// <summary>Says at the start that the silo's provider cannot list its records.</summary>
 internal sealed partial class UnsweptStorageNotice(IServiceProvider services, SiloContext silo, ILogger<UnsweptStorageNotice> log)
-    : ILifecycleParticipant<ISiloLifecycle>
 {
-    public void Participate(ISiloLifecycle lifecycle)
+    public void Log()
     {
         if (silo.Options.WarnsOfUnsweptStorage && services.GetService<IRecords>() is null)
         {

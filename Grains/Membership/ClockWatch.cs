@@ -17,11 +17,8 @@ namespace Throttle.Grains.Membership;
 /// passed, and catches up. Small differences disappear slowly: all silos follow the first one in the order of their addresses, and this one
 /// follows the clock in the middle.
 /// </remarks>
-internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<ISiloLifecycle>, IDisposable
+internal sealed partial class ClockWatch : IMachineClock, IDisposable
 {
-    // Before the silo learns the ages of losses, which it converts to instants of this time.
-    private const int JoinStage = LossWatch.JoinStage - 1;
-
     // A larger difference of the silos' times means that a machine was paused.
     private const long PauseTicks = Ticks.PerSecond / 10;
 
@@ -74,11 +71,11 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
         ? $"The clock of this machine is {Describe(Difference)} the clocks of the other silos; correct it, for example with NTP."
         : null;
 
-    public void Participate(ISiloLifecycle observer)
-    {
-        observer.Subscribe(nameof(ClockWatch), JoinStage, token => JoinAsync(MostTriesWithoutAnswer, token), _ => Task.CompletedTask);
-        observer.Subscribe(nameof(ClockWatch), ServiceLifecycleStage.Active, Start, _ => StopAsync());
-    }
+    /// <summary>Takes the time of the other silos, if any answers.</summary>
+    public Task JoinAsync(CancellationToken cancellationToken) => JoinAsync(MostTriesWithoutAnswer, cancellationToken);
+
+    public void Start() =>
+        _loops.Repeat("The comparison of clocks", NextPause, () => Task.Run(() => CompareAsync(_loops.Stopping), _loops.Stopping));
 
     /// <summary>Ends the regular comparisons, and waits for the last one.</summary>
     public Task StopAsync() => _loops.StopAsync();
@@ -157,12 +154,6 @@ internal sealed partial class ClockWatch : IMachineClock, ILifecycleParticipant<
 
         _clock.Set(_clock.Now + others.MinBy(other => other.UncertainTicks)!.AheadTicks);
         _hasClusterTime = true;
-    }
-
-    private Task Start(CancellationToken cancellationToken)
-    {
-        _loops.Repeat("The comparison of clocks", NextPause, () => Task.Run(() => CompareAsync(_loops.Stopping), _loops.Stopping));
-        return Task.CompletedTask;
     }
 
     private TimeSpan NextPause() => _comparisons++ switch

@@ -22,7 +22,7 @@ internal sealed partial class ClusterContact(
     IOptions<ClusterMembershipOptions> options,
     [FromKeyedServices(TimeProviderNames.Grains)] TimeProvider bucketTime,
     ILogger<ClusterContact> log,
-    ContactClock? clock = null) : IClusterContact, ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    ContactClock? clock = null) : IClusterContact, IDisposable
 {
     private const int MostAsked = 5;
 
@@ -44,19 +44,13 @@ internal sealed partial class ClusterContact(
     /// <summary>Returns the time without contact that closes the buckets. Others need twice as long to declare a silent silo dead.</summary>
     public static TimeSpan LongestWithout(ClusterMembershipOptions options) => options.MaxProbeTimeout * options.NumMissedProbesLimit / 2;
 
-    public void Participate(ISiloLifecycle observer)
+    public void Start()
     {
-        // From the next stage on, the silo gets buckets, and the others can declare it dead.
-        observer.Subscribe(nameof(ClusterContact), ServiceLifecycleStage.BecomeActive - 1, _ =>
-        {
-            Volatile.Write(ref _lastContact, _time.GetTimestamp());
-            _loops.Run("The check of the contact with the cluster", WatchAsync);
-            return Task.CompletedTask;
-        });
-
-        // Buckets answer until they are handed over, however long that takes.
-        observer.Subscribe(nameof(ClusterContact), ServiceLifecycleStage.GrainDirectoryShutdown - 1, _ => Task.CompletedTask, _ => _loops.StopAsync());
+        Volatile.Write(ref _lastContact, _time.GetTimestamp());
+        _loops.Run("The check of the contact with the cluster", WatchAsync);
     }
+
+    public Task StopAsync() => _loops.StopAsync();
 
     public void Dispose() => _loops.Dispose();
 

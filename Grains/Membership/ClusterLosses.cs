@@ -8,7 +8,7 @@ namespace Throttle.Grains.Membership;
 /// handing over or storing all buckets and saying goodbye. A silo without Throttle needs no goodbye. Safe for concurrent use.
 /// </summary>
 internal sealed partial class ClusterLosses(
-    IClusterMembershipService membership, HostMembership hosts, MonotonicClock clock, SiloDrain drain, ILocalSiloDetails self,
+    IClusterMembershipService membership, HostMembership hosts, MonotonicClock clock, SiloLife life, ILocalSiloDetails self,
     ILogger<ClusterLosses> log)
 {
     private const int MostGoodbyes = 1000;
@@ -185,7 +185,7 @@ internal sealed partial class ClusterLosses(
             LearnDeath(change.SiloAddress, TimeSpan.Zero);
 
             // Silos that stop together say no goodbye to each other.
-            if (_doubtful is null && !IsLost(before) && !drain.Token.IsCancellationRequested)
+            if (_doubtful is null && !IsLost(before) && !life.Draining.IsCancellationRequested)
             {
                 LogLost(log, change.SiloAddress);
             }

@@ -11,7 +11,6 @@ namespace Throttle.Grains.Membership;
 /// over together, and one that hands over waits for nobody.
 /// </remarks>
 internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocalSiloDetails self, ContactClock? clock = null)
-    : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestSilence = Timeouts.OfStep(TimeSpan.FromSeconds(5));
@@ -28,13 +27,6 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocal
 
     private IEnumerable<SiloAddress> Others => members.CurrentSnapshot.Members.Values
         .Where(member => !member.SiloAddress.Equals(Self) && member.Status is SiloStatus.Active or SiloStatus.ShuttingDown).Select(member => member.SiloAddress).Order();
-
-    public void Participate(ISiloLifecycle lifecycle)
-    {
-        // Orleans stops taking grains in the second of these stages, and deactivates them in the next.
-        lifecycle.Subscribe(nameof(HandOver), ServiceLifecycleStage.Active, _ => Task.CompletedTask, AnnounceAsync);
-        lifecycle.Subscribe(nameof(HandOver), ServiceLifecycleStage.BecomeActive, _ => Task.CompletedTask, BeginAsync);
-    }
 
     /// <summary>Notes that another silo is about to stop.</summary>
     /// <returns>Whether this silo is handing over, so that the other one must wait.</returns>
@@ -80,7 +72,7 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocal
 
     private bool IsGone(SiloAddress silo) => members.CurrentSnapshot.GetSiloStatus(silo) is SiloStatus.Stopping or SiloStatus.Dead;
 
-    private Task AnnounceAsync(CancellationToken cancellationToken) => Task.WhenAll(Others.Select(async silo =>
+    public Task AnnounceAsync(CancellationToken cancellationToken) => Task.WhenAll(Others.Select(async silo =>
     {
         while (await AskAsync<bool>(silo, async agent => await agent.AnnounceStopAsync(Self).ConfigureAwait(false), cancellationToken).ConfigureAwait(false) == true)
         {
@@ -88,7 +80,7 @@ internal sealed class HandOver(HostMembership members, SiloAgents agents, ILocal
         }
     }));
 
-    private async Task BeginAsync(CancellationToken cancellationToken)
+    public async Task BeginAsync(CancellationToken cancellationToken)
     {
         while (!cancellationToken.IsCancellationRequested && !TryBegin())
         {

@@ -22,25 +22,15 @@ internal sealed class LossWatch(
     ILocalSiloDetails self,
     IOptions<ClusterMembershipOptions> options,
     [FromKeyedServices(TimeProviderNames.Membership)] TimeProvider membershipTime,
-    ILogger<LossWatch> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    ILogger<LossWatch> log) : IDisposable
 {
-    // This stage runs after Orleans has checked the connections, and before the silo receives grains.
-    public const int JoinStage = ServiceLifecycleStage.BecomeActive - 50;
-
-    // By this stage all grains are deactivated, and the grain directory is handed over.
-    private const int EndStage = ServiceLifecycleStage.GrainDirectoryShutdown - 1;
-
     private readonly BackgroundLoops _loops = new(membershipTime, log);
 
-    public void Participate(ISiloLifecycle observer)
-    {
-        observer.Subscribe(nameof(LossWatch), JoinStage, JoinAsync, _ => Task.CompletedTask);
-        observer.Subscribe(nameof(LossWatch), EndStage, _ => Task.CompletedTask, _ => _loops.StopAsync());
-    }
+    public Task StopAsync() => _loops.StopAsync();
 
     public void Dispose() => _loops.Dispose();
 
-    private async Task JoinAsync(CancellationToken cancellationToken)
+    public async Task JoinAsync(CancellationToken cancellationToken)
     {
         foreach (var silo in await first.FindPredecessorsAsync(cancellationToken).ConfigureAwait(false))
         {

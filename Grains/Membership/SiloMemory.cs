@@ -2,19 +2,24 @@ using System.Diagnostics;
 
 namespace Throttle.Grains.Membership;
 
-/// <summary>Makes every transition of this silo's <see cref="MemoryPhase"/>. Safe for concurrent use.</summary>
+/// <summary>Knows whether this silo's memory has come from the store, and decides whether it goes there. Safe for concurrent use.</summary>
 /// <remarks>
 /// A silo begins to store only while it sees no active host. So a silo that has become active misses no snapshot if it waits until every other
 /// host has either ended, or has seen it and does not store.
 /// </remarks>
-internal sealed class SiloMemory(SiloContext silo, HostMembership hosts, ClusterLosses losses)
+internal sealed class SiloMemory(SiloContext silo, SiloLife life, HostMembership hosts, ClusterLosses losses)
 {
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _restored = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile MemoryPhase _phase = MemoryPhase.Restoring;
     private long _queuesStoredUntil;
 
-    public MemoryPhase Phase => _phase;
+    /// <summary>The <see cref="SiloPhase"/>, as far as it concerns other silos.</summary>
+    public MemoryPhase Phase => life.Phase switch
+    {
+        SiloPhase.Storing => MemoryPhase.Storing,
+        _ when Restored.IsCompleted => MemoryPhase.Serving,
+        _ => MemoryPhase.Restoring,
+    };
 
     /// <summary>Completes when the buckets of the last stop are back in the memory of some host.</summary>
     public Task Restored => _restored.Task;
@@ -27,12 +32,10 @@ internal sealed class SiloMemory(SiloContext silo, HostMembership hosts, Cluster
     {
         lock (_gate)
         {
-            Debug.Assert(_phase == MemoryPhase.Restoring, "A stop waits for the restore.");
+            Debug.Assert(Phase == MemoryPhase.Restoring, "A stop waits for the restore.");
             _queuesStoredUntil = queuesStoredUntil;
-            _phase = MemoryPhase.Serving;
+            _restored.SetResult();
         }
-
-        _restored.SetResult();
     }
 
     /// <summary>
@@ -42,12 +45,12 @@ internal sealed class SiloMemory(SiloContext silo, HostMembership hosts, Cluster
     {
         lock (_gate)
         {
-            if (_phase != MemoryPhase.Storing && !silo.HasOtherSilos)
+            if (!silo.HasOtherSilos)
             {
-                _phase = MemoryPhase.Storing;
+                life.Enter(SiloPhase.Storing);
             }
 
-            return _phase == MemoryPhase.Storing;
+            return life.Phase == SiloPhase.Storing;
         }
     }
 
@@ -59,7 +62,7 @@ internal sealed class SiloMemory(SiloContext silo, HostMembership hosts, Cluster
             // The store may still show that a dead silo has stopped cleanly.
             var known = Restored.IsCompleted ? losses.Report() : new(null, []);
             var members = hosts.CurrentSnapshot.Version.Value;
-            return known.WithShards() with { Phase = _phase, Members = members, QueuesStoredUntil = _queuesStoredUntil };
+            return known.WithShards() with { Phase = Phase, Members = members, QueuesStoredUntil = _queuesStoredUntil };
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed partial class WorkWaker(
     HostMembership membership,
     ILocalSiloDetails self,
     ILogger<WorkWaker> log,
-    IHostApplicationLifetime? host = null) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    IHostApplicationLifetime? host = null) : IDisposable
 {
     // The pause is in real time, because it is about machines, not about rules.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
@@ -36,16 +36,13 @@ internal sealed partial class WorkWaker(
     private readonly ConcurrentDictionary<string, bool> _usedParts = [];
     private HashSet<string> _draining = [];
 
-    public void Participate(ISiloLifecycle observer) =>
-        observer.Subscribe(nameof(WorkWaker), ServiceLifecycleStage.Active + 1, Start, StopAsync);
-
     public void Dispose()
     {
         _loops.Dispose();
         _changed.Dispose();
     }
 
-    private Task Start(CancellationToken cancellationToken)
+    public void Start()
     {
         rules.Changed += OnRulesChanged;
         HasNewDrainingRule();
@@ -53,10 +50,9 @@ internal sealed partial class WorkWaker(
         _loops.Run("The watch for silos with queues", FollowAsync);
         _loops.Run("The waking of queues", WakeAsync);
         _changed.Release();
-        return Task.CompletedTask;
     }
 
-    private async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync()
     {
         rules.Changed -= OnRulesChanged;
         memory.Slept -= Notice;

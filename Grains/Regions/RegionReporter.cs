@@ -22,7 +22,7 @@ internal sealed partial class RegionReporter(
     [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider realTime,
     ILocalSiloDetails self,
     ILogger<RegionReporter> log)
-    : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    : IDisposable
 {
     // All times here are real times, because they are about machines, not about rules.
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
@@ -45,9 +45,6 @@ internal sealed partial class RegionReporter(
     private bool _hasFailed;
 
     private bool HasShared => rules.Current.Rules.Any(rule => rule.AcrossRegions);
-
-    public void Participate(ISiloLifecycle observer) =>
-        observer.Subscribe(nameof(RegionReporter), ServiceLifecycleStage.Active + 1, StartAsync, StopAsync);
 
     public void Dispose()
     {
@@ -117,7 +114,7 @@ internal sealed partial class RegionReporter(
         }
     }
 
-    private Task StartAsync(CancellationToken cancellationToken)
+    public void Start()
     {
         if (services.GetService<IPeerExchange>() is not null)
         {
@@ -126,14 +123,12 @@ internal sealed partial class RegionReporter(
             _loops.Repeat("The sweep of counts for other regions", () => SweepInterval, Sweep);
             _loops.Run("The report for other regions", () => Task.Run(RunAsync, _loops.Stopping));
         }
-
-        return Task.CompletedTask;
     }
 
     /// <summary>
     /// Sends a last report. Permits granted after this are counted in their buckets, which take the counts to another silo.
     /// </summary>
-    private async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
         await _loops.StopAsync().ConfigureAwait(false);
         if (_isStarted)

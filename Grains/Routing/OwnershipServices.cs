@@ -26,11 +26,9 @@ internal static class OwnershipServices
         services.AddSingleton<IShardRoutes>(provider => provider.GetRequiredService<ShardDirectory>());
         services.TryAddSingleton<ShardHost>();
         services.TryAddSingleton<ShardOpener>();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ShardOpener>());
         services.TryAddSingleton<ShardSurvey>();
         services.TryAddSingleton<HostSearch>();
         services.TryAddSingleton<Rebalancer>();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<Rebalancer>());
         services.TryAddSingleton<IGrainDirectoryCache, ShardCache>();
         services.TryAddSingleton<BucketPlacement>();
         services.AddSingleton<IPlacementStrategyResolver>(provider => provider.GetRequiredService<BucketPlacement>());

@@ -7,7 +7,7 @@ namespace Throttle.Grains.Rules;
 
 /// <summary>Holds back the answer to an edit until the silos have the new rules. A caller of the grains sends no version that would make them catch up.</summary>
 internal sealed class RuleRollout(
-    IRuleVersions silos, IOverrideFollowers followers, SiloDrain drain, IOptions<SiloMessagingOptions> messaging, TimeProvider time)
+    IRuleVersions silos, IOverrideFollowers followers, SiloLife life, IOptions<SiloMessagingOptions> messaging, TimeProvider time)
 {
     // A silo that fails to answer this often has probably crashed, and must not delay every edit for long.
     private const int MostSilences = 3;
@@ -18,7 +18,7 @@ internal sealed class RuleRollout(
     public async Task AwaitAsync(long version)
     {
         using var patience = NewPatience();
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, drain.Token);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, life.Draining);
         for (var (round, silences) = (0, 0); !ending.IsCancellationRequested; round++)
         {
             var nodes = await silos.GetAsync(ending.Token);
@@ -37,7 +37,7 @@ internal sealed class RuleRollout(
     public async Task AwaitOverridesAsync(long version)
     {
         using var patience = NewPatience();
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, drain.Token);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, life.Draining);
         await followers.EnsureAsync(version, MostSilences, ending.Token);
     }
 

@@ -10,7 +10,7 @@ namespace Throttle.Grains.Shards;
 /// <remarks>It only asks for openings. Each one takes its buckets by itself, so a step that fails loses nothing.</remarks>
 internal sealed partial class Rebalancer(
     SiloContext silo, OwnedBuckets owned, ShardHomes homes, ShardDirectory directory, SiloAgents agents, HostMembership hosts,
-    SiloMemory memory, IStorageProbe storage, ILocalSiloDetails self, ILogger<Rebalancer> log) : ILifecycleParticipant<ISiloLifecycle>
+    SiloMemory memory, IStorageProbe storage, ILocalSiloDetails self, ILogger<Rebalancer> log)
 {
     // Calls to a moving shard wait for it, so a step must be short.
     private const int BucketsOfStep = 20_000;
@@ -19,18 +19,7 @@ internal sealed partial class Rebalancer(
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestGroupMove = TimeSpan.FromSeconds(2);
 
-    public void Participate(ISiloLifecycle lifecycle)
-    {
-        if (silo.Options.IsAlone)
-        {
-            return;
-        }
-
-        // Orleans starts no grain on a silo that is shutting down. So the shards leave before that, and each answers until its turn.
-        lifecycle.Subscribe(nameof(Rebalancer), ServiceLifecycleStage.Active + 1, StartAsync, HandOverAsync);
-    }
-
-    private Task StartAsync(CancellationToken cancellationToken)
+    public void Start()
     {
         var beforePause = default(MembershipVersion);
         silo.Loops.Repeat("The rebalancing of shards", NextPause, () => RebalanceAsync(beforePause));
@@ -38,8 +27,6 @@ internal sealed partial class Rebalancer(
         {
             silo.Loops.Run("The spreading of empty shards", SpreadAtJoinsAsync);
         }
-
-        return Task.CompletedTask;
 
         TimeSpan NextPause()
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Throttle.Client.Buckets;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
@@ -12,7 +13,7 @@ namespace Throttle.Grains.Shards;
 /// </remarks>
 internal sealed class ShardOpener(
     SiloContext silo, SiloAgents agents, HostMembership hosts, ClusterLosses losses, SiloMemory memory, OwnedBuckets owned,
-    ShardDirectory directory, ShardHomes homes, ShardSurvey survey, ILocalSiloDetails self) : ILifecycleParticipant<ISiloLifecycle>
+    ShardDirectory directory, ShardHomes homes, ShardSurvey survey, SiloLife life, ILocalSiloDetails self)
 {
     private const int MostPatienceSeconds = 5;
 
@@ -21,10 +22,6 @@ internal sealed class ShardOpener(
 
     private readonly TokenBucketReferences _buckets = new(silo.Grains);
     private readonly Lock _gate = new();
-    private bool _hasStopped;
-
-    public void Participate(ISiloLifecycle lifecycle) =>
-        lifecycle.Subscribe(nameof(ShardOpener), ServiceLifecycleStage.GrainDeactivation, _ => Task.CompletedTask, StopAsync);
 
     /// <inheritdoc cref="ISiloAgent.OpenShardsAsync"/>
     public bool TryBegin(Shard[] shards)
@@ -33,7 +30,7 @@ internal sealed class ShardOpener(
         Shard[] claimed;
         lock (_gate)
         {
-            if (_hasStopped)
+            if (life.Phase >= SiloPhase.Leaving)
             {
                 return false;
             }
@@ -69,23 +66,20 @@ internal sealed class ShardOpener(
         }
     }
 
-    /// <summary>No page may arrive after the silo has said goodbye, or has stored its shards.</summary>
-    private Task StopAsync(CancellationToken cancellationToken)
+    /// <summary>Ends all openings of a leaving silo. No page may arrive after its goodbye or its snapshot.</summary>
+    public void Stop()
     {
+        Debug.Assert(life.Phase >= SiloPhase.Leaving, "No new opening can begin.");
         lock (_gate)
         {
-            _hasStopped = true;
-        }
-
-        foreach (var shard in owned.Shards.All)
-        {
-            if (shard.Claim is { } claim)
+            foreach (var shard in owned.Shards.All)
             {
-                shard.End(claim);
+                if (shard.Claim is { } claim)
+                {
+                    shard.End(claim);
+                }
             }
         }
-
-        return Task.CompletedTask;
     }
 
     private Task<Shard[]> CollectAsync(Shard[] shards, object claim, int attempt)

@@ -22,7 +22,7 @@ internal sealed partial class SiloRestore(
     ILocalSiloDetails self,
     Serializer serializer,
     [FromKeyedServices(TimeProviderNames.Membership)] TimeProvider membershipTime,
-    ILogger<SiloRestore> log) : ILifecycleParticipant<ISiloLifecycle>
+    ILogger<SiloRestore> log)
 {
     // A store that has answered for the rules, and still fails this often, must not keep the buckets in memory from answering.
     private const int MostFailures = 4;
@@ -32,21 +32,14 @@ internal sealed partial class SiloRestore(
     private readonly TaskCompletionSource _heldUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _restoring = Task.CompletedTask;
 
-    public void Participate(ISiloLifecycle lifecycle)
-    {
-        // The shards of a silo that runs alone need no opening, so nothing would hold its first calls back.
-        var stage = silo.Options.IsAlone ? LossWatch.JoinStage + 1 : ServiceLifecycleStage.Active;
-        lifecycle.Subscribe(nameof(SiloRestore), stage, StartAsync, WaitAsync);
-    }
-
     /// <summary>A silent host holds up the buckets until it is declared dead, but not the start of the application.</summary>
-    private Task StartAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken)
     {
         _restoring = RestoreAsync(cancellationToken);
         return Task.WhenAny(_restoring, _heldUp.Task).Unwrap();
     }
 
-    private async Task WaitAsync(CancellationToken cancellationToken) =>
+    public async Task WaitAsync(CancellationToken cancellationToken) =>
         await _restoring.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task RestoreAsync(CancellationToken cancellationToken)

@@ -25,8 +25,7 @@ internal sealed partial class SiloStop(
     SiloAgents agents,
     ILocalSiloDetails self,
     Serializer serializer,
-    ILogger<SiloStop> log,
-    ClusterCircuit? circuit = null) : ILifecycleParticipant<ISiloLifecycle>
+    ILogger<SiloStop> log)
 {
     private const string OutOfTime = "it has run out of time (HostOptions.ShutdownTimeout, or --drain-timeout), "
         + "or the host was disposed without a stop, as after a failed start";
@@ -47,33 +46,15 @@ internal sealed partial class SiloStop(
 
     private bool HoldsShards => owned.Shards.All.Any(shard => shard.IsHeld);
 
-    public void Participate(ISiloLifecycle lifecycle)
-    {
-        lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.Last, _ =>
-        {
-            _hasStarted = true;
-            return Task.CompletedTask;
-        });
-        lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.Active, _ => Task.CompletedTask, _ =>
-        {
-            _known = KnownEnds();
-            return Task.CompletedTask;
-        });
-        lifecycle.Subscribe(nameof(SiloStop), ServiceLifecycleStage.GrainDeactivation, _ => Task.CompletedTask, _ =>
-        {
-            circuit?.EndHosting(() => silo.HasOtherSilos);
-            return Task.CompletedTask;
-        });
+    public void NoteStart() => _hasStarted = true;
 
-        // By this stage, all grains are deactivated. A silo that runs alone has restored before it, and must undo that if its start fails.
-        var stage = silo.Options.IsAlone ? LossWatch.JoinStage : ServiceLifecycleStage.GrainDirectoryShutdown;
-        lifecycle.Subscribe(nameof(SiloStop), stage, _ => Task.CompletedTask, StopAsync);
-    }
+    /// <summary>Notes the silos that have ended. Call it while this one is still active.</summary>
+    public void NoteEnds() => _known = KnownEnds();
 
     private (SiloAddress[] Ended, long LatestLoss) KnownEnds() =>
         memory.Restored.IsCompleted ? (losses.Report().Goodbyes, losses.LatestLoss) : ([], 0);
 
-    private async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
         // A failed start gets no time for its stop, but it must not use up the snapshot that it has taken.
         var putsBack = !_hasStarted && memory.Restored.IsCompleted && memory.TryBeginStoring();

@@ -6,17 +6,13 @@ namespace Throttle.Grains.Stores;
 
 /// <summary>Ends the start of a silo whose store would make it answer with wrong balances or wrong rules.</summary>
 internal sealed partial class StartCheck(StoreSetup setup, RecordCodec codec, ILogger<StartCheck> log)
-    : ILifecycleParticipant<ISiloLifecycle>
 {
     public const string UnfinishedImport = "An import into the store has not finished. Repeat 'throttle import' with the same file.";
 
-    public void Participate(ISiloLifecycle lifecycle)
-    {
-        lifecycle.Subscribe(nameof(StartCheck), ServiceLifecycleStage.RuntimeInitialize - 1, token => CheckAsync(FaultOfAsync, token));
+    public Task CheckStoreAsync(CancellationToken cancellationToken) => CheckAsync(FaultOfAsync, cancellationToken);
 
-        // An import writes its marker and then looks for silos. The silo has written its row by this stage, so one of the two sees the other.
-        lifecycle.Subscribe(nameof(StartCheck), ServiceLifecycleStage.AfterRuntimeGrainServices + 1, token => CheckAsync((store, _) => FindImportAsync(store), token));
-    }
+    public Task CheckImportAsync(CancellationToken cancellationToken) =>
+        CheckAsync((store, _) => FindImportAsync(store), cancellationToken);
 
     private static async Task<string?> FindImportAsync(IRecords store) =>
         await store.ReadAsync(RecordNames.Import).ConfigureAwait(false) is null ? null : UnfinishedImport;

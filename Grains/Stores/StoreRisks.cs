@@ -6,7 +6,7 @@ namespace Throttle.Grains.Stores;
 
 /// <summary>Warns of risky settings of the store, in the log and in the health. They can change at any time, so it looks again and again.</summary>
 internal sealed partial class StoreRisks(IRecords store, SiloContext context, ILogger<StoreRisks> log)
-    : ILifecycleParticipant<ISiloLifecycle>, IHealthWarning, IDisposable
+    : IHealthWarning, IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
@@ -15,12 +15,11 @@ internal sealed partial class StoreRisks(IRecords store, SiloContext context, IL
 
     public string? Warning => _warning;
 
-    public void Participate(ISiloLifecycle observer) =>
-        observer.Subscribe(nameof(StoreRisks), ServiceLifecycleStage.ApplicationServices, StartAsync, _ => _loops.CancelAsync());
+    public Task StopAsync() => _loops.CancelAsync();
 
     public void Dispose() => _loops.Dispose();
 
-    private async Task StartAsync(CancellationToken cancellationToken)
+    public async Task StartAsync()
     {
         await LookAsync().ConfigureAwait(false);
         _loops.Repeat("The check of the store's settings", () => Interval, LookAsync);

@@ -25,18 +25,17 @@ internal static class StoreServices
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<StoreCircuit>());
         services.AddSingleton<IStoreState>(provider => provider.GetRequiredService<StoreCircuit>());
         services.AddKeyedSingleton<IGrainStorage, RecordStorage>(GrainStorage.StoreKey);
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StartCheck>();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StoreWatch>();
+        services.AddSingleton<StartCheck>();
+        services.AddSingleton<StoreWatch>();
 
         services.AddSingleton<StoreRisks>();
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<StoreRisks>());
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreRisks>());
 
         services.AddSingleton<UnreadableRecords>();
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<UnreadableRecords>());
         services.AddSingleton<IStoredBuckets, StoredBuckets>();
         services.AddSingleton<IGrainPropertiesProvider, SweepingHost>();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, RecordSweep>();
+        services.AddSingleton<RecordSweep>();
     }
 
     private static StoreCircuit CreateCircuit(IServiceProvider services)

@@ -5,7 +5,7 @@ namespace Throttle.Grains.Stores;
 
 /// <summary>Drives the <see cref="StoreCircuit"/>, and logs outages.</summary>
 internal sealed partial class StoreWatch(StoreCircuit circuit, SiloContext context, ILogger<StoreWatch> log)
-    : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    : IDisposable
 {
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
@@ -15,16 +15,11 @@ internal sealed partial class StoreWatch(StoreCircuit circuit, SiloContext conte
     private long _warnAtTick;
     private bool _hasWarned;
 
-    public void Participate(ISiloLifecycle observer) =>
-        observer.Subscribe(nameof(StoreWatch), ServiceLifecycleStage.ApplicationServices, StartAsync, _ => _loops.CancelAsync());
+    public void Start() => _loops.Repeat("The probe of the store", () => TickInterval, Probe);
+
+    public Task StopAsync() => _loops.CancelAsync();
 
     public void Dispose() => _loops.Dispose();
-
-    private Task StartAsync(CancellationToken cancellationToken)
-    {
-        _loops.Repeat("The probe of the store", () => TickInterval, Probe);
-        return Task.CompletedTask;
-    }
 
     private void Probe()
     {

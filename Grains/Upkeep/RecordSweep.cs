@@ -16,7 +16,7 @@ namespace Throttle.Grains.Upkeep;
 /// </summary>
 internal sealed partial class RecordSweep(
     IRecords records, RecordCodec codec, UnreadableRecords unreadable, SiloContext context, SiloAgents agents, HostMembership hosts, ILocalSiloDetails self,
-    ThrottleInstruments instruments, ILogger<RecordSweep> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    ThrottleInstruments instruments, ILogger<RecordSweep> log) : IDisposable
 {
     // A page that frees nothing is followed by a pause of this many times its duration. Deletions shorten the pause, to keep up with new keys.
     private const int RestFactor = 19;
@@ -38,14 +38,12 @@ internal sealed partial class RecordSweep(
     /// <summary>A silo with Orleans' plain provider needs the tag of a leftover for its next write.</summary>
     private bool MayDeleteLeftovers => Array.TrueForAll(agents.ActiveSilos, CanSweep);
 
-    public void Participate(ISiloLifecycle observer) => observer.Subscribe(nameof(RecordSweep), ServiceLifecycleStage.Active + 1, Start, StopAsync);
-
     public void Dispose() => _loops.Dispose();
 
     private bool CanSweep(SiloAddress silo) =>
         silo.Equals(self.SiloAddress) || hosts.ActiveHosts.Any(host => host.Silo.Equals(silo) && SweepingHost.Is(host.Properties));
 
-    private Task Start(CancellationToken cancellationToken)
+    public void Start()
     {
         instruments.Meter.CreateObservableCounter("throttle.records.expired", () => Volatile.Read(ref _expired), "{record}", "Stored records that the sweep has deleted.");
         var clock = new SweepClock(
@@ -55,10 +53,9 @@ internal sealed partial class RecordSweep(
         };
         Repeat("The sweep of the store", SweepPause, () => SweepAsync(clock));
         Repeat("The check of unreadable records", RecheckPause, unreadable.RecheckAsync);
-        return Task.CompletedTask;
     }
 
-    public Task StopAsync(CancellationToken cancellationToken) => _loops.StopAsync();
+    public Task StopAsync() => _loops.StopAsync();
 
     private void Repeat(string job, TimeSpan pause, Func<Task> run)
     {

@@ -14,31 +14,31 @@ internal sealed class MemberWatch(
     ILocalSiloDetails self,
     SiloContext context,
     IOptions<MembershipTiming> timing,
-    ILogger<MemberWatch> log) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+    ILogger<MemberWatch> log) : IDisposable
 {
     private const int SecondsBetweenChecks = 30;
     private readonly BackgroundLoops _loops = new(context.RealTime, log);
     private long _seconds;
     private int? _checkedVersion;
 
-    public void Participate(ISiloLifecycle observer)
+    /// <summary>Connects the store with the silo's log and status. Call it before the silo starts.</summary>
+    public void Attach()
     {
         store.LogTo(log);
         circuit.Heartbeats = 0;
-        observer.Subscribe(nameof(MemberWatch), ServiceLifecycleStage.ApplicationServices, StartAsync, _ => _loops.CancelAsync());
     }
+
+    public Task StopAsync() => _loops.CancelAsync();
 
     public void Dispose() => _loops.Dispose();
 
-    private Task StartAsync(CancellationToken cancellationToken)
+    public void Start()
     {
         if (table is RestoringMembershipTable)
         {
             _loops.Repeat("The check for lost writes", () => TimeSpan.FromSeconds(1), CheckAsync);
             _loops.Repeat("The heartbeat in the store", () => timing.Value.SignInterval, GiveSignAsync);
         }
-
-        return Task.CompletedTask;
     }
 
     /// <summary>See <see cref="RollCall"/>. A sign is also a write, which an old primary refuses even while no bucket writes.</summary>

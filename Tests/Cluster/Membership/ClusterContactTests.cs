@@ -35,7 +35,7 @@ public sealed class ClusterContactTests
         var throttle = cluster.ThrottleOf(cluster.Silos[0]);
         await Eventually.IsTrueAsync(async () => (await throttle.AcquireAsync([("user", "1")])).Error is null, "the bucket answers");
         var (isReachable, time) = (false, new VirtualTimeProvider(DateTimeOffset.UnixEpoch));
-        using var contact = await StartAsync(services, owned, time, () => isReachable || isListEmpty, () => isReachable);
+        using var contact = Start(services, owned, time, () => isReachable || isListEmpty, () => isReachable);
 
         await CheckUntilAsync(() => contact.LostFor > TimeSpan.Zero && !owned.IsOpen);
         Assert.Equal(isListEmpty, contact.IsUnlisted);
@@ -69,7 +69,7 @@ public sealed class ClusterContactTests
         var services = cluster.Silos[0].ServiceProvider;
         var owned = services.GetRequiredService<OwnedBuckets>();
 
-        using var contact = await StartAsync(services, owned, cluster.Time, () => false, () => false, bucketTime: cluster.Time);
+        using var contact = Start(services, owned, cluster.Time, () => false, () => false, bucketTime: cluster.Time);
 
         var longest = ClusterContact.LongestWithout(new() { ProbeTimeout = TimeSpan.FromSeconds(1) });
         Assert.Equal(isOpen, owned.IsOpenAt(owned.Clock.Now + longest.Ticks + lateTicks));
@@ -177,7 +177,7 @@ public sealed class ClusterContactTests
         services.PostConfigure<ClusterMembershipOptions>(o => o.ProbeTimeout = TimeSpan.FromDays(1));
 
     /// <summary>Starts a watch whose list of members has another silo, which nobody reaches.</summary>
-    private static async Task<ClusterContact> StartAsync(
+    private static ClusterContact Start(
         IServiceProvider services, OwnedBuckets owned, TimeProvider time, Func<bool> isReachable, Func<bool> isListed, TimeProvider? bucketTime = null)
     {
         var self = services.GetRequiredService<ILocalSiloDetails>();
@@ -198,13 +198,7 @@ public sealed class ClusterContactTests
             bucketTime ?? TimeProvider.System,
             NullLogger<ClusterContact>.Instance,
             new(time));
-        var stages = new List<ILifecycleObserver>();
-        contact.Participate(Fake.Of<ISiloLifecycle>(arguments =>
-        {
-            stages.Add((ILifecycleObserver)arguments[2]!);
-            return null;
-        }));
-        await stages[0].OnStart(CancellationToken.None);
+        contact.Start();
         return contact;
     }
 }

@@ -23,7 +23,7 @@ public sealed class ClusterLossesTests
             .AddSingleton(Fake.Of<IClusterMembershipService>(_ => members))
             .AddSingleton(Fake.Of<ILocalSiloDetails>(_ => Self))
             .AddSingleton(new MonotonicClock(TimeProvider.System))
-            .AddSingleton<SiloDrain>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
+            .AddSingleton<SiloLife>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
             .BuildServiceProvider();
         var losses = services.GetRequiredService<ClusterLosses>();
         losses.Observe(members);

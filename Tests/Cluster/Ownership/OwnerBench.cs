@@ -43,7 +43,7 @@ internal sealed class OwnerBench : IActivation, IAsyncDisposable
             .AddSingleton(Fake.Of<IGrainRuntime>(_ => throw new NotSupportedException()))
             .AddSingleton(Fake.Of<IGrainContextAccessor>(_ => throw new NotSupportedException()))
             .AddSingleton(services => new ThrottleInstruments(services))
-            .AddSingleton<SiloDrain>().AddSingleton<SiloContext>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
+            .AddSingleton<SiloLife>().AddSingleton<SiloContext>().AddSingleton<HostMembership>().AddSingleton<ClusterLosses>()
             .AddSingleton<BucketRoom>().AddSingleton<OwnedBuckets>().AddSingleton<IdleBuckets>().AddSingleton<Presumptions>()
             .AddSingleton(services => ActivatorUtilities.CreateInstance<BucketContext>(services, new HandOver(null!, null!, null!)))
             .BuildServiceProvider();

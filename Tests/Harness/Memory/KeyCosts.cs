@@ -128,7 +128,7 @@ internal static class KeyCosts
         await using var server = await builder.StartAsync();
 
         // The sweep of the store allocates by the time that passes, not by the requests.
-        await server.Services.GetServices<ILifecycleParticipant<ISiloLifecycle>>().OfType<RecordSweep>().Single().StopAsync(CancellationToken.None);
+        await server.Services.GetRequiredService<RecordSweep>().StopAsync();
 
         // The server behaves as if it had many activations already.
         server.Services.GetRequiredService<IOptions<BucketGrainOptions>>().Value.FewActivations = 0;

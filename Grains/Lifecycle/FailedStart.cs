@@ -1,24 +1,17 @@
-namespace Throttle.Grains.Membership;
+namespace Throttle.Grains.Lifecycle;
 
 /// <summary>
 /// Stops a silo whose start has failed. Orleans leaves its parts running, and its grain directory would keep a processor busy until the process ends.
 /// </summary>
 /// <remarks>This must wait for the disposal. Orleans' silo is disposed of first, and would wait for ever if its parts had been stopped without it.</remarks>
-internal sealed class FailedStart : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
+internal sealed class FailedStart : IAsyncDisposable
 {
     private ILifecycleObserver? _silo;
     private bool _isStopped;
 
-    /// <inheritdoc/>
-    public void Participate(ISiloLifecycle lifecycle)
-    {
-        _silo = lifecycle as ILifecycleObserver;
-        lifecycle.Subscribe(nameof(FailedStart), ServiceLifecycleStage.First, _ => Task.CompletedTask, _ =>
-        {
-            _isStopped = true;
-            return Task.CompletedTask;
-        });
-    }
+    public void Watch(ISiloLifecycle lifecycle) => _silo = lifecycle as ILifecycleObserver;
+
+    public void NoteStop() => _isStopped = true;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

@@ -1,0 +1,15 @@
+namespace Throttle.Grains.Lifecycle;
+
+/// <summary>The <see cref="SiloSteps"/> that only a server has. An application's silo lacks this service.</summary>
+internal interface IServerSteps
+{
+    /// <summary>Fails if the members of the cluster refuse this silo's connections.</summary>
+    Task CheckMembersAsync(CancellationToken cancellationToken);
+
+    void StartHeartbeat();
+
+    Task StopHeartbeatAsync();
+
+    /// <summary>Notes that the store has rules from now on.</summary>
+    void ReportRules();
+}
