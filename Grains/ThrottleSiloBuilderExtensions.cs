@@ -94,6 +94,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<UnsweptStorageNotice>();
         DirectorySetup.AddTo(silo);
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new SiloSteps(provider));
+        GuardedHost.AddTo(services);
         services.TryAddSingleton<ThrottleDirectory>();
         services.AddSingleton<IGrainDirectoryResolver>(provider => provider.GetRequiredService<ThrottleDirectory>());
         services.TryAddSingleton<TwinGuard>();

@@ -117,6 +117,7 @@ public sealed partial class SiloEngine : IEngine, IAsyncDisposable
             _data = orleans.GetChildren().Any()
                 ? throw new ServerStartException(["Cluster:Data (--data) and the section Orleans of the configuration are both given, but both say where the data is; use one of them."])
                 : DataFolder.Open(folder, _member.DiscardDamagedData);
+            await _data.ForgetFailedStartsAsync().ConfigureAwait(false);
         }
 
         var isAlone = _data is not null || (context.Options.VirtualClock is not null && !_hasCommonClock);

@@ -132,7 +132,6 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Start<RegionReporter>(WithRules, region => region.Start());
         steps.Start<RecordSweep>(WithRules, sweep => sweep.Start());
         steps.Start<IServerSteps>(WithRules, server => server.ReportRules());
-        steps.Start<SiloStop>(Last, stop => stop.NoteStart());
     }
 
     private void ListHandover(StepList steps)
@@ -169,7 +168,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Stop<SiloLife>(Activations, life => life.Enter(SiloPhase.Leaving));
         steps.Stop<ShardOpener>(Activations, opener => opener.Stop());
         steps.Stop<ClusterCircuit>(Activations, circuit => circuit.EndHosting(() => Silo.HasOtherSilos));
-        steps.Stop<SiloStop>(Silo.Options.IsAlone ? Losses : Directory, (stop, token) => stop.StopAsync(token));
+        steps.Stop<SiloStop>(Directory, (stop, token) => stop.StopAsync(token));
 
         // Buckets answer until they are handed over, however long that takes.
         steps.Stop<LossWatch>(AfterDirectory, (watch, _) => watch.StopAsync());

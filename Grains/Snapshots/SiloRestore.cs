@@ -31,6 +31,10 @@ internal sealed partial class SiloRestore(
 
     private readonly TaskCompletionSource _heldUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _restoring = Task.CompletedTask;
+    private volatile bool _mayHaveClaimed;
+
+    /// <summary>Whether the restore has failed after its claim. Read it after <see cref="WaitAsync"/>.</summary>
+    public bool HasLostSnapshot => _mayHaveClaimed && !memory.Restored.IsCompleted;
 
     /// <summary>A silent host holds up the buckets until it is declared dead, but not the start of the application.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
@@ -116,7 +120,9 @@ internal sealed partial class SiloRestore(
                 read ??= await store.ReadAsync(cancellationToken).ConfigureAwait(false);
 
                 // A stop must not come between the claim and its result.
+                _mayHaveClaimed = read.Whole.Count > 0;
                 var claimed = await store.ClaimAsync(read, CancellationToken.None).ConfigureAwait(false);
+                _mayHaveClaimed = claimed.Whole.Count > 0;
                 if (claimed is { Whole: [], Record.TakenBy: not null })
                 {
                     // Openings must ask the silo that was faster.

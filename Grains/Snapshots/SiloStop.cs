@@ -1,7 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Serialization;
-using Throttle.Client;
-using Throttle.Core.Time;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Grains.Queues;
@@ -15,6 +13,7 @@ namespace Throttle.Grains.Snapshots;
 internal sealed partial class SiloStop(
     SiloContext silo,
     SiloMemory memory,
+    SiloRestore restore,
     SnapshotStore store,
     LeftQueues queues,
     OwnedBuckets owned,
@@ -27,13 +26,9 @@ internal sealed partial class SiloStop(
     Serializer serializer,
     ILogger<SiloStop> log)
 {
-    private const string OutOfTime = "it has run out of time (HostOptions.ShutdownTimeout, or --drain-timeout), "
-        + "or the host was disposed without a stop, as after a failed start";
+    private const string OutOfTime = "it has run out of time (HostOptions.ShutdownTimeout, or --drain-timeout)";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPutBack = TimeSpan.FromSeconds(30);
-
-    private bool _hasStarted;
 
     // As of the last moment as an active silo. A later death may be that of a silo that has stopped together with this one.
     private (SiloAddress[] Ended, long LatestLoss)? _known;
@@ -46,31 +41,53 @@ internal sealed partial class SiloStop(
 
     private bool HoldsShards => owned.Shards.All.Any(shard => shard.IsHeld);
 
-    public void NoteStart() => _hasStarted = true;
-
     /// <summary>Notes the silos that have ended. Call it while this one is still active.</summary>
     public void NoteEnds() => _known = KnownEnds();
 
     private (SiloAddress[] Ended, long LatestLoss) KnownEnds() =>
         memory.Restored.IsCompleted ? (losses.Report().Goodbyes, losses.LatestLoss) : ([], 0);
 
+    /// <summary>Ends a silo that never became active, so that the next one does not take its row for a crash.</summary>
+    public async Task GiveUpJoinAsync(CancellationToken cancellationToken)
+    {
+        if (silo.Options.IsAlone)
+        {
+            await StopAsync(cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        var telling = TellAsync(FindListeners(), cancellationToken);
+        if (store.IsLasting)
+        {
+            await store.ChangeAsync(AddSelf, cancellationToken).ConfigureAwait(false);
+        }
+
+        await telling.ConfigureAwait(false);
+
+        // A refused silo must not leave a record in a store that no silo has used.
+        SnapshotRecord AddSelf(SnapshotRecord record) =>
+            record.Ended is [] ? record : record.WithEnds([self.SiloAddress], latestLoss: 0, silo.Clock.Now);
+    }
+
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        // A failed start gets no time for its stop, but it must not use up the snapshot that it has taken.
-        var putsBack = !_hasStarted && memory.Restored.IsCompleted && memory.TryBeginStoring();
-        using var ownTime = new CancellationTokenSource(Timeouts.OfStep(LongestPutBack), silo.RealTime);
-        var token = putsBack ? ownTime.Token : cancellationToken;
+        // An empty snapshot of a silo that runs alone would hide the crash of its predecessor.
+        if (IsClean || (silo.Options.IsAlone && !memory.Restored.IsCompleted))
+        {
+            return;
+        }
+
         try
         {
-            token.ThrowIfCancellationRequested();
-            await KeepMemoryAsync(token).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            await KeepMemoryAsync(cancellationToken).ConfigureAwait(false);
             IsClean = true;
-            await SayGoodbyeAsync(token).ConfigureAwait(false);
+            await SayGoodbyeAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            Fault = token.IsCancellationRequested ? null : ReasonOf(e);
-            if (_hasStarted)
+            Fault = cancellationToken.IsCancellationRequested ? null : ReasonOf(e);
+            if (memory.Restored.IsCompleted || restore.HasLostSnapshot)
             {
                 LogUnclean(log, Fault ?? OutOfTime);
             }
@@ -86,6 +103,10 @@ internal sealed partial class SiloStop(
     private async Task KeepMemoryAsync(CancellationToken cancellationToken)
     {
         var stranded = await handOver.EndAsync(cancellationToken).ConfigureAwait(false);
+        if (restore.HasLostSnapshot)
+        {
+            throw new IOException("the silo has not restored the snapshot that it has taken");
+        }
 
         // Each active silo either takes shards, or is about to stop, too.
         while (!memory.TryBeginStoring() && HoldsShards && owned.IsOpen)
@@ -143,7 +164,7 @@ internal sealed partial class SiloStop(
         }
 
         var told = FindListeners();
-        await agents.AskAsync(told, TellAsync, cancellationToken).ConfigureAwait(false);
+        await TellAsync(told, cancellationToken).ConfigureAwait(false);
         if (memory.Phase == MemoryPhase.Storing)
         {
             return;
@@ -157,11 +178,16 @@ internal sealed partial class SiloStop(
 
         // A silo that this one has not heard of may have asked the others too early. One that joins after this read learns it from them.
         await TryBrieflyAsync(token => hosts.Refresh(default, token).AsTask()).ConfigureAwait(false);
-        await agents.AskAsync(FindListeners().Except(told), TellAsync, cancellationToken).ConfigureAwait(false);
+        await TellAsync(FindListeners().Except(told), cancellationToken).ConfigureAwait(false);
 
         Task WriteAsync(CancellationToken token) => store.ChangeAsync(record => AddGoodbye(record, isComplete: true), token);
+    }
 
-        async Task<bool> TellAsync(ISiloAgent agent)
+    private async Task TellAsync(IEnumerable<SiloAddress> listeners, CancellationToken cancellationToken)
+    {
+        await agents.AskAsync(listeners, CallAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<bool> CallAsync(ISiloAgent agent)
         {
             await agent.GoodbyeAsync(self.SiloAddress).ConfigureAwait(false);
             return true;

@@ -9,14 +9,11 @@ internal sealed class StopTime(ServerOptions options, IOptions<HostOptions> host
 {
     public const string Overrun = "The stop took longer than --drain-timeout allows, so it counts as a crash.";
 
-    // About a quarter of the rate in the benchmark "scaling".
-    private const double BucketsPerSecond = 2_000;
-
     // The time to close files and connections after the time-out.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
     private TimeSpan Longest => options.DrainDelay
-        + (options.ChosenDrainTimeout ?? options.DrainTimeout + TimeSpan.FromSeconds((instruments?.CountBuckets() ?? 0) / BucketsPerSecond));
+        + (options.ChosenDrainTimeout ?? options.DrainTimeout + HandoverTime.Of(instruments?.CountBuckets() ?? 0));
 
     /// <summary>Waits for a stop that has begun. Orleans ignores the time-out for up to two minutes while its membership table is silent.</summary>
     /// <returns>False if the stop has overrun its time.</returns>

@@ -1,5 +1,6 @@
 using Throttle.Core;
 using Throttle.Grains;
+using Throttle.Grains.Upkeep;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Silo.Data;
@@ -35,7 +36,7 @@ internal sealed class DataFolder : IHealthWarning, IDisposable
     public RecordFile Records { get; }
 
     /// <summary>The latest instant at which the server that last used the folder can have ended; null if there was none.</summary>
-    public DateTimeOffset? LastEnd { get; }
+    public DateTimeOffset? LastEnd { get; private set; }
 
     /// <summary>A sentence about the damaged data that was found and set aside; null if there was none.</summary>
     public string? Damage { get; private set; }
@@ -88,6 +89,23 @@ internal sealed class DataFolder : IHealthWarning, IDisposable
     public static string Describe(string path, InvalidDataException damage) =>
         $"The database '{DatabaseFiles.In(path).Path}' is damaged: {CauseOf(damage)}. Restore a backup into an empty folder with 'throttle import', "
         + $"or keep the readable records with 'throttle salvage --data {path}'.";
+
+    /// <summary>Clears <see cref="LastEnd"/> if all earlier starts have ended before the first rules, and so before any bucket.</summary>
+    public async Task ForgetFailedStartsAsync()
+    {
+        if (_lock.HadRules || Damage is not null)
+        {
+            return;
+        }
+
+        // The start's own check reports a record that cannot be read.
+        var reading = Records.ReadAsync(RecordNames.Rules);
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (reading is { IsCompletedSuccessfully: true, Result: null })
+        {
+            LastEnd = null;
+        }
+    }
 
     /// <summary>Notes that the rules are stored, so that an empty database is a loss from now on.</summary>
     public void ReportRules() => _lock.Write(_lock.Stamp, hadRules: true);

@@ -6,6 +6,7 @@ using Throttle.Core.Rules;
 using Throttle.Grains.Queues;
 using Throttle.Grains.Snapshots;
 using Throttle.Server.Hosting;
+using Throttle.Silo.Data;
 using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Upkeep;
@@ -47,6 +48,18 @@ public sealed class ServerSnapshotTests
         await server.StartAsync();
 
         Assert.Equal((2, 3), (await server.RemainingAsync("jobs/ann"), await server.RemainingAsync("jobs/bob")));
+    }
+
+    [Fact]
+    public async Task Start_AfterAFirstOneThatOnlyCreatedTheFolder_PresumesNoUse()
+    {
+        await using var server = new DataServer();
+        server.Folder.Write("rules.yaml", Rules);
+        DataFolder.Open(server.Folder.Root).Dispose();
+
+        await server.StartAsync();
+
+        Assert.Equal(3, await server.RemainingAsync("jobs/ann"));
     }
 
     [Fact]

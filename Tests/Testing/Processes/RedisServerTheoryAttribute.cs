@@ -1,4 +1,4 @@
-namespace Throttle.Tests.Server.Redis;
+namespace Throttle.Testing;
 
 /// <summary>A theory that asks a server of Redis' own; skipped where it is not installed.</summary>
 [AttributeUsage(AttributeTargets.Method)]

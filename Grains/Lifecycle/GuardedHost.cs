@@ -1,0 +1,61 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Throttle.Grains.Lifecycle;
+
+/// <summary>Wraps the host of a silo, so that the silo stops cleanly however the host ends.</summary>
+/// <remarks>
+/// A host tells no service that its start has failed. It is only disposed of, and by then its container resolves
+/// nothing, so Orleans can no longer deactivate a grain.
+/// </remarks>
+internal sealed class GuardedHost(IHost host, StopGuard guard) : IHost, IAsyncDisposable
+{
+    public IServiceProvider Services => host.Services;
+
+    public static void AddTo(IServiceCollection services)
+    {
+        var registered = services.LastOrDefault(service => !service.IsKeyedService && service.ServiceType == typeof(IHost));
+        if (registered?.ImplementationFactory is not { } create)
+        {
+            return;
+        }
+
+        services.AddSingleton<StopGuard>();
+        services.Remove(registered);
+        services.AddSingleton<IHost>(provider => new GuardedHost((IHost)create(provider), provider.GetRequiredService<StopGuard>()));
+    }
+
+    public async Task StartAsync(CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            await host.StartAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            await guard.StopSiloAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken = default) => host.StopAsync(cancellationToken);
+
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    public async ValueTask DisposeAsync()
+    {
+        if (guard.IsSiloActive)
+        {
+            await guard.StopSiloAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (host is IAsyncDisposable disposable)
+        {
+            await disposable.DisposeAsync().ConfigureAwait(false);
+        }
+        else
+        {
+            host.Dispose();
+        }
+    }
+}
