@@ -43,7 +43,9 @@ public static class ThrottleSiloBuilderExtensions
     /// adds options.
     /// </summary>
     /// <remarks>
-    /// The method changes nothing for the application's own grains. It registers the silo's <see cref="ClusterRules"/> as its <see cref="IRules"/>.
+    /// The method changes no setting of the application's own grains. It stops the silo cleanly if the host's start fails,
+    /// and ahead of <c>HostOptions.ShutdownTimeout</c> if other services hold up the host's stop.
+    /// It registers the silo's <see cref="ClusterRules"/> as its <see cref="IRules"/>.
     /// Buckets use the <see cref="TimeProvider"/> of the silo's grains; register a fake one with the key <see cref="TimeProviderNames.Grains"/>.
     /// Rules of the algorithm <c>queue</c> use every registered <see cref="IWorkProcessor"/>.
     /// </remarks>

@@ -8,7 +8,7 @@ namespace Throttle.Grains.Lifecycle;
 /// A host tells no service that its start has failed. It is only disposed of, and by then its container resolves
 /// nothing, so Orleans can no longer deactivate a grain.
 /// </remarks>
-internal sealed class GuardedHost(IHost host, StopGuard guard) : IHost, IAsyncDisposable
+internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) : IHost, IAsyncDisposable
 {
     public IServiceProvider Services => host.Services;
 
@@ -21,8 +21,10 @@ internal sealed class GuardedHost(IHost host, StopGuard guard) : IHost, IAsyncDi
         }
 
         services.AddSingleton<StopGuard>();
+        services.AddSingleton<EarlyStop>();
+        services.AddHostedService(provider => provider.GetRequiredService<EarlyStop>());
         services.Remove(registered);
-        services.AddSingleton<IHost>(provider => new GuardedHost((IHost)create(provider), provider.GetRequiredService<StopGuard>()));
+        services.AddSingleton<IHost>(provider => ActivatorUtilities.CreateInstance<GuardedHost>(provider, create(provider)));
     }
 
     public async Task StartAsync(CancellationToken cancellationToken = default)
@@ -38,7 +40,19 @@ internal sealed class GuardedHost(IHost host, StopGuard guard) : IHost, IAsyncDi
         }
     }
 
-    public Task StopAsync(CancellationToken cancellationToken = default) => host.StopAsync(cancellationToken);
+    public async Task StopAsync(CancellationToken cancellationToken = default)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        early.WatchAsync(ended.Token).Ignore();
+        try
+        {
+            await host.StopAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+        }
+    }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
