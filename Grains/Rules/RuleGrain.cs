@@ -25,13 +25,15 @@ internal sealed partial class RuleGrain(
     [PersistentState(RuleGrain.StateName, GrainStorage.StoreKey)] IPersistentState<RulesRecord> stored,
     SiloContext context,
     RuleRollout rollout,
-    ILogger<RuleGrain> log) : IGrainBase, IRuleGrain, IPurgeGrain, IErasableGrain, IIncomingGrainCallFilter, IDisposable
+    ILogger<RuleGrain> log,
+    ContactClock? contact = null) : IGrainBase, IRuleGrain, IPurgeGrain, IErasableGrain, IIncomingGrainCallFilter, IDisposable
 {
     /// <summary>The name of the record with the current rules.</summary>
     public const string StateName = "rules";
 
     // Orleans logs a warning for calls that take 20 seconds.
     internal static readonly TimeSpan Slice = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SliceWhileStopping = TimeSpan.FromMilliseconds(100);
     private static readonly RuleSetWire None = new(0, []);
     private readonly SemaphoreSlim _editing = new(1);
     private readonly StoredRuleHistory _history = new(context.Storage, grainContext.GrainId);
@@ -176,11 +178,7 @@ internal sealed partial class RuleGrain(
     {
         if (await _overrides.GetVersionAsync() == overridesVersion && _current.Version == version)
         {
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, context.Draining);
-
-            // Real time, because the time-out of a call is in real time, too.
-            await _changed.Task
-                .WaitAsync(Slice, context.RealTime, ending.Token)
+            await WaitForChangeAsync(cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             cancellationToken.ThrowIfCancellationRequested();
         }
@@ -273,6 +271,20 @@ internal sealed partial class RuleGrain(
         {
             WakeWatchers();
         }
+    }
+
+    private async Task WaitForChangeAsync(CancellationToken cancellationToken)
+    {
+        // A long wait would hold up the stop. Without any, the watchers would call again and again.
+        if (context.Draining.IsCancellationRequested)
+        {
+            await _changed.Task.WaitAsync(SliceWhileStopping, contact?.Time ?? TimeProvider.System, cancellationToken);
+            return;
+        }
+
+        // Real time, because the time-out of a call is in real time, too.
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, context.Draining);
+        await _changed.Task.WaitAsync(Slice, context.RealTime, ending.Token);
     }
 
     private void WakeWatchers()

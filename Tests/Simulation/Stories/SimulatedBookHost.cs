@@ -146,7 +146,7 @@ internal sealed class SimulatedBookHost : IBookHost, ILawHost
         }
         else
         {
-            await StopAsync(silo);
+            await silo.StopAsync();
         }
 
         await UntilAsync(() => _cluster.Members.GetSiloStatus(silo.Address) == SiloStatus.Dead);
@@ -232,22 +232,13 @@ internal sealed class SimulatedBookHost : IBookHost, ILawHost
         await UntilAsync(HaveSameRules);
     }
 
-    private async Task StopAsync(Silo silo)
-    {
-        // A stopping silo answers long polls at once. Without latency, its callers would poll for ever in one instant.
-        var hadLatency = _cluster.HasLatency;
-        _cluster.HasLatency = true;
-        await silo.StopAsync();
-        _cluster.HasLatency = hadLatency;
-    }
-
     private async Task StopAllAsync()
     {
         _faults++;
         _client.Crash();
         foreach (var silo in _silos)
         {
-            await StopAsync(silo);
+            await silo.StopAsync();
             await PauseAsync(Second);
         }
     }
