@@ -34,7 +34,7 @@ internal sealed partial class BatchAnswers(
     {
         var replies = new BucketReply[batch.Keys.Length];
         var rest = AskOwned(batch, replies);
-        if (batch.IsImmediate)
+        if (batch.IsImmediate || MayBeAbandoned(batch))
         {
             rest.ForEach(i => replies[i] = Unasked(batch, i));
         }
@@ -45,6 +45,12 @@ internal sealed partial class BatchAnswers(
 
         return replies;
     }
+
+    /// <summary>
+    /// Whether the batch may have waited out a pause of this process. Passing it on would then charge requests that
+    /// <c>on-error</c> has answered long ago. A caller that still waits asks the grains itself.
+    /// </summary>
+    public bool MayBeAbandoned(BatchWire batch) => batch.Returns is null && !owned.IsOpen;
 
     /// <summary>Asks those buckets of this silo that can answer directly.</summary>
     /// <returns>The indexes of the remaining calls, in order.</returns>

@@ -33,6 +33,11 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Shar
 
     public async ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience)
     {
+        if (answers.MayBeAbandoned(batch))
+        {
+            return await answers.AskAsync(batch, patience).ConfigureAwait(false);
+        }
+
         var silos = agents.ActiveSilos is { Length: > 0 } active ? active : [self.SiloAddress];
         if (Array.Find(silos, silo => silos.Length == 1 || silo.GetConsistentHashCode() == batch.Silo) is { } named)
         {
