@@ -36,6 +36,7 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
     // Silos that do not answer at all have probably crashed, and must not delay the start for long.
     private const int MostTriesWithoutAnswer = 3;
 
+    private static readonly TimeSpan SignalInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Notable = TimeSpan.FromSeconds(1);
 
     private readonly SiloAgents _agents;
@@ -45,6 +46,8 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
     private readonly BucketGrainOptions _options;
     private readonly ILogger<ClockWatch> _log;
     private readonly BackgroundLoops _loops;
+    private readonly Lock _setting = new();
+    private long _jumps;
     private long _differenceTicks;
     private long _comparisons;
     private bool _hasClusterTime;
@@ -74,8 +77,11 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
     /// <summary>Takes the time of the other silos, if any answers.</summary>
     public Task JoinAsync(CancellationToken cancellationToken) => JoinAsync(MostTriesWithoutAnswer, cancellationToken);
 
-    public void Start() =>
+    public void Start()
+    {
         _loops.Repeat("The comparison of clocks", NextPause, () => Task.Run(() => CompareAsync(_loops.Stopping), _loops.Stopping));
+        _loops.Repeat("The time signal", () => SignalInterval, Signal);
+    }
 
     /// <summary>Ends the regular comparisons, and waits for the last one.</summary>
     public Task StopAsync() => _loops.StopAsync();
@@ -84,6 +90,24 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
 
     /// <summary>Returns the time on this silo.</summary>
     public SiloTime Read() => new(_clock.Now, _time.GetUtcNow().UtcTicks);
+
+    /// <summary>Catches up with the time at which an active silo has sent a call, if this one is clearly behind.</summary>
+    public void Hear(long callersNowTicks)
+    {
+        if (callersNowTicks - _clock.Now <= PauseTicks)
+        {
+            return;
+        }
+
+        lock (_setting)
+        {
+            var missedTicks = callersNowTicks - _clock.Now;
+            if (missedTicks > PauseTicks)
+            {
+                CatchUp(missedTicks);
+            }
+        }
+    }
 
     /// <summary>
     /// Takes the time of the others, unless the silo has it already. Call it during the join, when a silo has proved to be alive. With its own time,
@@ -94,6 +118,7 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
     /// <summary>Compares the silo's time with that of the others, and approaches it. Calls must not overlap.</summary>
     public async Task CompareAsync(CancellationToken cancellationToken)
     {
+        var jumps = Volatile.Read(ref _jumps);
         var others = await AskAsync([.. _agents.ActiveSilos.Where(silo => !silo.Equals(_self.SiloAddress))], cancellationToken).ConfigureAwait(false);
         others = others.ConvertAll(AtLeast);
         others.RemoveAll(other => other is { UncertainTicks: > MostUncertainTicks, AheadTicks: <= PauseTicks });
@@ -103,10 +128,43 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
         }
 
         Report(others);
+        lock (_setting)
+        {
+            // After a jump, the answers would add the missed time again.
+            if (_jumps == jumps)
+            {
+                Approach(others);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Tells the next silo the time. A frozen machine cannot notice its pause, and would refuse clients by its old time
+    /// until its next comparison. This way, the time waits for it along with the calls.
+    /// </summary>
+    private void Signal()
+    {
+        var silos = _agents.ActiveSilos;
+        var place = Array.IndexOf(silos, _self.SiloAddress);
+        if (place >= 0 && silos.Length > 1)
+        {
+            var next = silos[(place + 1) % silos.Length];
+            _agents.AskAsync<SiloTime>([next], agent => agent.GetTimeAsync(_clock.Now)!, _loops.Stopping).Ignore();
+        }
+    }
+
+    private void CatchUp(long missedTicks)
+    {
+        _clock.Set(_clock.Now + missedTicks);
+        _jumps++;
+        LogBehind(_log, TimeSpan.FromTicks(missedTicks));
+    }
+
+    private void Approach(List<Other> others)
+    {
         if (others.MaxBy(other => other.AheadTicks) is { AheadTicks: > PauseTicks } furthest)
         {
-            _clock.Set(_clock.Now + furthest.AheadTicks);
-            LogBehind(_log, TimeSpan.FromTicks(furthest.AheadTicks), furthest.Silo);
+            CatchUp(furthest.AheadTicks);
             return;
         }
 
@@ -170,7 +228,7 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
             async agent =>
             {
                 var before = Read();
-                var there = await agent.GetTimeAsync().ConfigureAwait(false);
+                var there = await agent.GetTimeAsync(callersNowTicks: 0).ConfigureAwait(false);
 
                 // The answer was given at some moment in between. The middle is the best guess, and a difference that this can explain is none.
                 var half = (_clock.Now - before.NowTicks + 1) / 2;
@@ -195,8 +253,8 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
     [LoggerMessage(1, LogLevel.Warning, "{Warning}")]
     private static partial void LogDifferent(ILogger log, string warning);
 
-    [LoggerMessage(2, LogLevel.Information, "This silo's time was {Missed} behind that of {Silo}, as after a pause of the machine. The silo has caught up")]
-    private static partial void LogBehind(ILogger log, TimeSpan missed, SiloAddress silo);
+    [LoggerMessage(2, LogLevel.Information, "This silo's time was {Missed} behind that of its cluster, as after a pause of the machine. The silo has caught up")]
+    private static partial void LogBehind(ILogger log, TimeSpan missed);
 
     /// <summary>The time of another silo, compared with this one.</summary>
     /// <param name="AheadTicks">How far its time is ahead.</param>

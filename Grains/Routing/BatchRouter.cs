@@ -62,5 +62,8 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Shar
 
     private ValueTask<BucketReply[]> AskSiloAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) => silo.Equals(self.SiloAddress)
         ? answers.AskAsync(batch, patience)
-        : new(answers.TryAsync(silo, batch, batch.Keys.Length, () => agents.AskEachAsync(silo, batch, TimeShares.Forwarded(patience)), patience));
+        : new(answers.TryAsync(silo, batch, batch.Keys.Length, () => ForwardAsync(silo, batch, patience), patience));
+
+    private ValueTask<BucketReply[]> ForwardAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) =>
+        agents.AskEachAsync(silo, batch, TimeShares.Forwarded(patience), owned.Clock.Now);
 }

@@ -74,8 +74,11 @@ internal interface ISiloAgent : IGrainService
     Task<LossReport> GetLossesAsync();
 
     /// <summary>Returns the time on this silo.</summary>
+    /// <param name="callersNowTicks">
+    /// The time of an active caller, with which this silo catches up; otherwise 0. Version 0.4.0 omits and ignores it.
+    /// </param>
     [Alias("GetTime")]
-    Task<SiloTime> GetTimeAsync();
+    Task<SiloTime> GetTimeAsync(long callersNowTicks);
 
     /// <summary>Returns the version of the rules that this silo applies.</summary>
     [Alias("GetRulesVersion")]
@@ -98,8 +101,9 @@ internal interface ISiloAgent : IGrainService
     Task<string[]> ListDeadLetterKeysAsync(string ruleId, string? after);
 
     /// <summary>Asks buckets that are expected on this silo; see <see cref="IBatchGrain.AskEachAsync"/>.</summary>
+    /// <remarks>The caller's time works as in <see cref="GetTimeAsync"/>.</remarks>
     [Alias("AskEach")]
-    ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience);
+    ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience, long callersNowTicks);
 
     /// <summary>Tells how this silo works.</summary>
     [Alias("GetDetails")]

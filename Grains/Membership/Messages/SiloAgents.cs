@@ -42,8 +42,8 @@ internal sealed class SiloAgents(
     }
 
     /// <summary>Asks buckets of one silo; see <see cref="ISiloAgent.AskEachAsync"/>.</summary>
-    public ValueTask<BucketReply[]> AskEachAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) =>
-        find(silo).AskEachAsync(batch, patience);
+    public ValueTask<BucketReply[]> AskEachAsync(SiloAddress silo, BatchWire batch, TimeSpan patience, long nowTicks) =>
+        find(silo).AskEachAsync(batch, patience, nowTicks);
 
     /// <summary>Asks all of these silos at once.</summary>
     /// <returns>The answers in the order of the silos; null for a silo that failed or took longer than a second, and after a cancellation.</returns>

@@ -1,10 +1,12 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
 using Throttle.Client;
+using Throttle.Client.Buckets;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Grains;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Membership;
 using Throttle.Tests.Cluster.Harness;
 using Throttle.Tests.Cluster.Lifetime;
@@ -163,9 +165,7 @@ public sealed class ClockTests
         await using var cluster = await StartAsync(secondsAhead: 0);
         foreach (var paused in cluster.Silos)
         {
-            // A comparison in the background would add the missed time a second time.
             var watch = paused.ServiceProvider.GetRequiredService<ClockWatch>();
-            await watch.StopAsync();
             var clock = paused.ServiceProvider.GetRequiredService<MonotonicClock>();
             clock.Set(clock.Now - (5 * Ticks.PerSecond));
 
@@ -173,6 +173,54 @@ public sealed class ClockTests
 
             Assert.Equal(cluster.Time.GetUtcNow().UtcTicks, clock.Now);
         }
+    }
+
+    [Fact]
+    public async Task Compare_OvertakenByAnotherSilosTime_AddsThePauseOnce()
+    {
+        var held = new AsyncLocal<Task?>();
+        var filter = new CallFilter(async call =>
+        {
+            await call.Invoke();
+            await (held.Value ?? Task.CompletedTask);
+        });
+        await using var cluster = await ThrottleCluster.StartAsync(new() { Services = filter.AddTo });
+        var watch = cluster.Silos[0].ServiceProvider.GetRequiredService<ClockWatch>();
+        var clock = cluster.Silos[0].ServiceProvider.GetRequiredService<MonotonicClock>();
+        var now = clock.Now;
+        var told = new TaskCompletionSource();
+        clock.Set(now - (5 * Ticks.PerSecond));
+        held.Value = told.Task;
+
+        var comparing = watch.CompareAsync(CancellationToken.None);
+        watch.Hear(now);
+        var heard = clock.Now;
+        told.SetResult();
+        await comparing;
+
+        Assert.Equal((now, now), (heard, clock.Now));
+    }
+
+    [Fact]
+    public async Task Batch_ToAMachineThatWasPaused_BringsTheTime()
+    {
+        await using var cluster = await StartAsync(secondsAhead: 0);
+        await Task.WhenAll(cluster.Silos.Select(silo => silo.ServiceProvider.GetRequiredService<ClockWatch>().StopAsync()));
+        var paused = cluster.Silos[1];
+        var now = NowOf(paused);
+        paused.ServiceProvider.GetRequiredService<MonotonicClock>().Set(now - (5 * Ticks.PerSecond));
+        var batch = new BatchWire
+        {
+            Owners = ["token"],
+            OwnerOf = [0],
+            Keys = ["1"],
+            Permits = [1],
+            Silo = paused.SiloAddress.GetConsistentHashCode(),
+        };
+
+        await cluster.Silos[0].ServiceProvider.GetRequiredService<ILocalSilo>().AskEachAsync(batch, Patience.OfCall);
+
+        Assert.Equal(now, NowOf(paused));
     }
 
     [Fact]

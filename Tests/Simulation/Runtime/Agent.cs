@@ -59,7 +59,11 @@ internal sealed class Agent(
 
     public Task<LossReport> GetLossesAsync() => Task.FromResult(memory.Report());
 
-    public Task<SiloTime> GetTimeAsync() => Task.FromResult(clock.Read());
+    public Task<SiloTime> GetTimeAsync(long callersNowTicks)
+    {
+        clock.Hear(callersNowTicks);
+        return Task.FromResult(clock.Read());
+    }
 
     public Task<long> GetRulesVersionAsync() => Task.FromResult(rules.Current.Version);
 
@@ -73,7 +77,11 @@ internal sealed class Agent(
 
     public Task<string[]> ListDeadLetterKeysAsync(string ruleId, string? after) => Task.FromResult(queues.ListDeadLetterKeys(ruleId, after));
 
-    public ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience) => answers.AskAsync(batch, patience);
+    public ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience, long callersNowTicks)
+    {
+        clock.Hear(callersNowTicks);
+        return answers.AskAsync(batch, patience);
+    }
 
     public Task<SiloDetailsWire?> GetDetailsAsync() => Task.FromResult<SiloDetailsWire?>(reports.Describe());
 

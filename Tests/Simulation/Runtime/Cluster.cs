@@ -162,7 +162,16 @@ internal sealed class Cluster
             ColdStarts.RemoveAll(start => start.Silo == caller);
         }
 
-        if (call.Method == nameof(ISiloAgent.GetTimeAsync) && ColdStarts.Find(start => start.Silo == from) is { } cold && cold.Silent.Remove(caller))
+        if (call.Method == nameof(ISiloAgent.GetTimeAsync))
+        {
+            HearTime(from, caller);
+        }
+    }
+
+    /// <summary>Notes that one silo has received the time of another.</summary>
+    public void HearTime(Node from, Silo to)
+    {
+        if (ColdStarts.Find(start => start.Silo == from) is { } cold && cold.Silent.Remove(to))
         {
             cold.Instants.Add(Timeline.Now);
         }

@@ -246,6 +246,12 @@ internal sealed class Silo : Node, IGrainContextAccessor, IPlacementContext
     private async Task AnswerAsync(GrainCall call)
     {
         using var request = (Orleans.Serialization.Invocation.IInvokable)Wire.Read<object>(call.Request);
+        var isSignal = call.Method == nameof(ISiloAgent.GetTimeAsync) && request.GetArgument(0) is not 0L;
+        if (isSignal || call.Method == nameof(ISiloAgent.AskEachAsync))
+        {
+            Cluster.HearTime(call.Caller, this);
+        }
+
         request.SetTarget(new AgentTarget(Get<ISiloAgent>()));
         Cluster.Router.Answer(this, call, await request.Invoke());
     }
