@@ -74,8 +74,26 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
         ? $"The clock of this machine is {Describe(Difference)} the clocks of the other silos; correct it, for example with NTP."
         : null;
 
-    /// <summary>Takes the time of the other silos, if any answers.</summary>
-    public Task JoinAsync(CancellationToken cancellationToken) => JoinAsync(MostTriesWithoutAnswer, cancellationToken);
+    /// <summary>Takes the time of the other silos. If none answers, it goes on from the time of their stop.</summary>
+    /// <param name="findLastStop">Returns that instant in ticks; 0 if it is not known.</param>
+    /// <param name="cancellationToken">Ends the start.</param>
+    public async Task JoinAsync(Func<CancellationToken, Task<long>> findLastStop, CancellationToken cancellationToken)
+    {
+        await JoinAsync(MostTriesWithoutAnswer, cancellationToken).ConfigureAwait(false);
+        if (_hasClusterTime || _options.IsAlone)
+        {
+            return;
+        }
+
+        // Otherwise the buckets would move back to this clock, and refill when it catches up with another starting silo.
+        var stoppedAt = await findLastStop(cancellationToken).ConfigureAwait(false);
+        var behindTicks = stoppedAt - _clock.Now;
+        if (behindTicks > 0 && behindTicks <= _options.MaxClockDifference.Ticks)
+        {
+            _clock.Set(stoppedAt);
+            _clock.Follow(leadTicks: 0);
+        }
+    }
 
     public void Start()
     {
