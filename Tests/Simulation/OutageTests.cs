@@ -5,7 +5,7 @@ namespace Throttle.Tests.Simulation;
 /// <summary>The stories of concurrent deliveries to a receiver with outages.</summary>
 public sealed class OutageTests
 {
-    internal const string Seeds = "1470001-1470040";
+    internal const string Seeds = "1470001-1470040,1481097,1490346";
 
     /// <summary>The kinds of steps that only these stories have.</summary>
     internal static readonly string[] Kinds = [nameof(EditDelivery), nameof(FixAnswer), nameof(PutBack), nameof(RetryAll)];

@@ -27,6 +27,9 @@ internal sealed class SeedRunner(TextWriter output)
     /// <summary>Whether the stories are those of <see cref="OutageWriter"/>.</summary>
     public bool HasOutages { get; init; }
 
+    /// <summary>The scene that replaces the steps of each story; null for none.</summary>
+    public Scene? Scene { get; init; }
+
     /// <summary>The file that receives every event; null for none.</summary>
     public FileInfo? Trace { get; init; }
 
@@ -79,6 +82,7 @@ internal sealed class SeedRunner(TextWriter output)
     {
         var story = StoryWriter.Write(seed, Mode) with { IsByMessage = IsByMessage };
         story = HasOutages ? OutageWriter.Rewrite(story) : story;
+        story = Scene is { } scene ? SceneWriter.Rewrite(story, scene) : story;
         story = Only is { Length: > 0 } only ? story.Only(only) : story;
         using var trace = Trace?.CreateText();
         var outcome = Stories.Run.Of(story, trace is null ? null : trace.WriteLine);
@@ -133,6 +137,7 @@ internal sealed class SeedRunner(TextWriter output)
     private void ShowCommand(ulong seed, IEnumerable<int> steps) => output.WriteLine(
         "  Run it again: dotnet run -c Checked --project Tests/Simulation -- "
         + $"{(IsBook ? "--book " : "")}{(HasOutages ? "--outages " : "")}--seeds {seed} {(IsByMessage ? "--by-message " : "")}"
+        + (Scene is null ? "" : $"--scene {Scene} ")
         + $"{(Mode == SiloMode.Awake ? "" : $"--mode {Mode} ")}--only {string.Join(' ', steps)}");
 
     private readonly record struct Totals(long Seeds, long Steps, long Faults, long Violations)

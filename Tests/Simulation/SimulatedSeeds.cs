@@ -8,7 +8,10 @@ public sealed partial class SimulatedSeeds : IAsyncLifetime
 {
     /// <summary>The seeds that <c>./check</c> runs. Each one above 100 has found a fault that the first 100 miss; add any other that does.</summary>
     public static readonly IReadOnlyList<int> All =
-        [.. Enumerable.Range(1, 100), 119, 121, 123, 453, 827, 867, 100128, 100214, 400074, 400912, 500188, 500299, 1340004, 1450050, 1450547];
+    [
+        .. Enumerable.Range(1, 100),
+        119, 121, 123, 453, 827, 867, 100128, 100214, 400074, 400912, 500188, 500299, 1340004, 1450050, 1450547, 1460144,
+    ];
 
     private readonly Dictionary<int, string> _reports = [];
 

@@ -53,13 +53,14 @@ public static class SimulationCommand
         };
         var inProcess = new Option<bool>("--in-process") { Description = "Check the laws without silos, which is much faster." };
         var outages = new Option<bool>("--outages") { Description = "Run stories of concurrent deliveries to a receiver with outages." };
+        var scene = new Option<Scene?>("--scene") { Description = "Run a written scene instead of the steps of each story." };
         var trace = new Option<FileInfo?>("--trace") { Description = "Write every event to a file.", HelpName = "FILE" };
         var enough = new Option<int>("--enough") { Description = "Stop after so many seeds that break a promise.", HelpName = "N", DefaultValueFactory = _ => int.MaxValue };
         var silent = new Option<bool>("--no-progress") { Description = "Do not show the progress." };
         var quiet = new Option<bool>("--no-shrink") { Description = "Do not look for a shorter story when a promise is broken." };
         var root = new RootCommand("Run Throttle's cluster on simulated machines, which fail, and check every promise.")
         {
-            seeds, steps, only, byMessage, mode, book, laws, inProcess, outages, trace, quiet, silent, enough,
+            seeds, steps, only, byMessage, mode, book, laws, inProcess, outages, scene, trace, quiet, silent, enough,
         };
         root.SetAction(parsed => parsed.GetResult(laws) is null ? RunSeeds(parsed) : RunLaws(parsed));
         root.Add(CreateMutants());
@@ -83,6 +84,7 @@ public static class SimulationCommand
             Mode = parsed.GetValue(mode) ?? SiloMode.Awake,
             IsBook = parsed.GetValue(book),
             HasOutages = parsed.GetValue(outages),
+            Scene = parsed.GetValue(scene),
             Trace = parsed.GetValue(trace),
             IsShrinking = !parsed.GetValue(quiet),
             HasProgress = !parsed.GetValue(silent),

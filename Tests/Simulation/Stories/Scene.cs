@@ -1,0 +1,14 @@
+namespace Throttle.Tests.Simulation.Stories;
+
+/// <summary>Written stories of events that random ones hardly ever combine.</summary>
+internal enum Scene
+{
+    /// <summary>A silo with a slow clock restores the snapshot, while one with the cluster's time is still joining.</summary>
+    SlowClockRestores,
+
+    /// <summary>A machine and its clock freeze for too short a time to be declared dead. It gets calls as it wakes.</summary>
+    FrozenOwner,
+
+    /// <summary>A paused silo is declared dead. It then finds batches whose callers have long given up.</summary>
+    PausedGateway,
+}
