@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Throttle.Client.Filters;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Checks;
 
 namespace Orleans.Hosting;
 

@@ -17,7 +17,7 @@ using Throttle.Core.Inline;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Engines;
 
 namespace Throttle.Client;
 

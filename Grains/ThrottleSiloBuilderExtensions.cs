@@ -7,7 +7,6 @@ using Orleans.Metadata;
 using Orleans.Runtime.GrainDirectory;
 using Orleans.Serialization;
 using Orleans.Serialization.Configuration;
-using Throttle.AspNetCore.Queues;
 using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Audit;
@@ -30,7 +29,9 @@ using Throttle.Grains.Rules;
 using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Checks;
+using Throttle.Hosting.Engines;
+using Throttle.Hosting.Queues;
 
 namespace Throttle.Grains;
 

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
-using Throttle.AspNetCore.Configuration;
 using Throttle.Client;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Grains;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Checks;
+using Throttle.Hosting.Configuration;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Engines;
 
 namespace Throttle.Remote;
 

@@ -1,13 +1,14 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using Throttle.AspNetCore.Queues;
 using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Checks;
+using Throttle.Hosting.Engines;
+using Throttle.Hosting.Queues;
 using Throttle.Server.RuleFiles;
 
 namespace Microsoft.Extensions.DependencyInjection;

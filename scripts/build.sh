@@ -14,7 +14,7 @@ is_built() {
 
 # sources [TEST...]: lists the files from which the command and the server are built.
 sources() {
-  find Admin AspNetCore Cli Client Core Grains Grains.Interfaces Persistence.Redis Remote RuleFiles Server Shared Silo \
+  find Admin AspNetCore Cli Client Core Grains Grains.Interfaces Hosting Persistence.Redis Remote RuleFiles Server Shared Silo \
     Directory.* global.json samples/rules.yaml \
     \( -name bin -o -name obj -o -path Silo/data \) -prune -o -type f "$@" -print 2>/dev/null || true
 }

@@ -2,12 +2,14 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
-using Throttle.AspNetCore.Queues;
 using Throttle.Core.Local;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Checks;
+using Throttle.Hosting.Configuration;
+using Throttle.Hosting.Engines;
+using Throttle.Hosting.Queues;
 
 namespace Throttle.AspNetCore.Configuration;
 

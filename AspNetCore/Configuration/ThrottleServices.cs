@@ -1,10 +1,9 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.AspNetCore.Queues;
 using Throttle.Core;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Configuration;
 
 namespace Throttle.AspNetCore.Configuration;
 
@@ -26,15 +25,5 @@ public static class ThrottleServices
         var (rules, options) = ThrottleConfiguration.Read(section);
         LocalEngine.Of(services).Add(section, rules, options);
         return services;
-    }
-
-    /// <summary>Adds the log of warnings about rules. The server cannot name its type, which two of its libraries compile.</summary>
-    internal static void AddRuleWarningLog(IServiceCollection services) => RuleWarningLog.AddTo(services);
-
-    /// <summary>Adds the log of queued work, and returns the way to get it. The server cannot name its type, which two of its libraries compile.</summary>
-    internal static Func<IServiceProvider, Action<WorkFailure>> AddWorkLog(IServiceCollection services)
-    {
-        WorkLog.AddTo(services);
-        return provider => provider.GetRequiredService<WorkLog>().Write;
     }
 }

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Checks;
 
 namespace Throttle.AspNetCore.Outgoing;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.AspNetCore.Configuration;
 using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
+using Throttle.Hosting.Configuration;
 
 namespace Throttle.AspNetCore.Requests;
 

@@ -5,7 +5,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Throttle.Core;
-using Throttle.Remote.Hosting;
+using Throttle.Hosting.Checks;
+using Throttle.Hosting.Engines;
 
 namespace Throttle.AspNetCore.Requests;
 

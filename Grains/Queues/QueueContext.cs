@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.AspNetCore.Queues;
 using Throttle.Client;
 using Throttle.Core.Queues;
+using Throttle.Hosting.Queues;
 
 namespace Throttle.Grains.Queues;
 

@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Throttle.AspNetCore.Configuration;
 using Throttle.Core.Time;
+using Throttle.Hosting.Engines;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Server.Http;
@@ -19,7 +19,7 @@ internal sealed class HttpFront : IFront
     {
         HttpJson.AddTo(services, HttpJson.Default);
         services.AddThrottleDescription();
-        ThrottleServices.AddRuleWarningLog(services);
+        RuleWarningLog.AddTo(services);
         services.AddSingleton<NodeHealth>().AddHealthChecks().AddCheck<NodeHealth>("node");
 
         // The answer already tells that the node is not ready. The log would repeat this for every health check.

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Throttle.AspNetCore.Configuration;
 using Throttle.Core;
 using Throttle.Core.Audit;
 using Throttle.Core.Budgets;
@@ -13,6 +12,7 @@ using Throttle.Core.Queues;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
+using Throttle.Hosting.Queues;
 using Throttle.Server.Audit;
 using Throttle.Server.Hosting;
 using Throttle.Server.RuleFiles;
@@ -42,7 +42,7 @@ public sealed partial class LocalEngine : IEngine
         }
 
         var state = new LocalState();
-        var workLogOf = ThrottleServices.AddWorkLog(services);
+        WorkLog.AddTo(services);
         services.AddSingleton<INodeState>(state);
         services.AddSingleton(provider => RuleHistoryFile.Open(context.RuleFile, context.Clock, RulesLog(provider)))
             .AddSingleton<IRuleHistory>(provider => provider.GetRequiredService<RuleHistory>())
@@ -61,7 +61,7 @@ public sealed partial class LocalEngine : IEngine
             .AddSingleton<IWorkQueues>(provider => new LocalWorkQueues(
                 provider.GetRequiredService<LocalThrottle>(), provider.GetRequiredService<IWorkProcessor>())
             {
-                OnFailure = workLogOf(provider),
+                OnFailure = provider.GetRequiredService<WorkLog>().Write,
             });
         return Task.CompletedTask;
     }

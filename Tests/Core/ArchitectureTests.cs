@@ -15,17 +15,25 @@ public sealed class ArchitectureTests
     /// <summary>These projects reference neither Orleans nor anything further out than themselves.</summary>
     [Theory]
     [InlineData("Core", "")]
-    [InlineData("AspNetCore", "Core")]
-    [InlineData("Remote", "Core")]
-    [InlineData("RuleFiles", "Core")]
-    [InlineData("Admin", "AspNetCore Core RuleFiles")]
-    [InlineData("Server", "Admin AspNetCore Core RuleFiles")]
+    [InlineData("Hosting", "Core")]
+    [InlineData("AspNetCore", "Core Hosting")]
+    [InlineData("Remote", "Core Hosting")]
+    [InlineData("RuleFiles", "Core Hosting")]
+    [InlineData("Admin", "AspNetCore Core Hosting RuleFiles")]
+    [InlineData("Server", "Admin AspNetCore Core Hosting RuleFiles")]
     [InlineData("Cli", "Silo Server Core")]
     public void Project_ReferencesOnlyInward(string folder, string projects)
     {
         var expected = projects.Split(' ', StringSplitOptions.RemoveEmptyEntries).Order(StringComparer.Ordinal);
         Assert.Equal(expected, ProjectFiles.ReferencedBy(folder).Order(StringComparer.Ordinal));
         Assert.DoesNotContain(ProjectFiles.Items(folder, "PackageReference"), package => package.StartsWith("Microsoft.Orleans.", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Hosting_UsesOnlyAbstractions()
+    {
+        Assert.Empty(ProjectFiles.Items("Hosting", "FrameworkReference"));
+        Assert.Equal(["Microsoft.Extensions.Hosting.Abstractions"], ProjectFiles.Items("Hosting", "PackageReference"));
     }
 
     [Fact]
@@ -67,6 +75,7 @@ public sealed class ArchitectureTests
     /// <summary>The namespaces of a project use one another in one direction, by their using directives.</summary>
     [Theory]
     [InlineData("Core")]
+    [InlineData("Hosting")]
     [InlineData("AspNetCore")]
     [InlineData("Remote")]
     [InlineData("Admin")]
@@ -96,7 +105,7 @@ public sealed class ArchitectureTests
         var linked = ProjectFiles.Shipped.SelectMany(folder => ProjectFiles.Items(folder, "Compile")).ToList();
 
         Assert.NotEmpty(linked);
-        Assert.All(linked, pattern => Assert.StartsWith("../Shared/", pattern, StringComparison.Ordinal));
+        Assert.All(linked, pattern => Assert.StartsWith("../Shared/Messages/", pattern, StringComparison.Ordinal));
     }
 
     private static Dictionary<string, HashSet<string>> UsesOf(string folder)

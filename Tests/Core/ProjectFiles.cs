@@ -8,8 +8,8 @@ internal static class ProjectFiles
     /// <summary>The folders of the projects that users get.</summary>
     public static IReadOnlyList<string> Shipped { get; } =
     [
-        "Core", "AspNetCore", "Remote", "RuleFiles", "Admin", "Server", "Grains.Interfaces", "Grains", "Client", "Persistence.Redis",
-        "Testing", "Silo", "Cli",
+        "Core", "Hosting", "AspNetCore", "Remote", "RuleFiles", "Admin", "Server", "Grains.Interfaces", "Grains", "Client",
+        "Persistence.Redis", "Testing", "Silo", "Cli",
     ];
 
     /// <summary>The folders of the projects that one references.</summary>

@@ -1,8 +1,8 @@
 using System.Text;
 using Microsoft.Extensions.Configuration;
-using Throttle.AspNetCore.Configuration;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Hosting.Configuration;
 
 namespace Throttle.Tests.AspNetCore.Configuration;
 

@@ -1,10 +1,10 @@
 using Microsoft.Extensions.Logging;
-using Throttle.AspNetCore.Queues;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
+using Throttle.Hosting.Queues;
 
 namespace Throttle.Tests.AspNetCore.Queues;
 

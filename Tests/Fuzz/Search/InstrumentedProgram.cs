@@ -7,8 +7,8 @@ internal static class InstrumentedProgram
 {
     private static readonly string[] Parsers =
     [
-        "Throttle.Core", "Throttle.AspNetCore", "Throttle.RuleFiles", "Throttle.Admin", "Throttle.Server", "Throttle.Grains.Interfaces",
-        "Throttle.Grains", "throttle", "YamlDotNet",
+        "Throttle.Core", "Throttle.Hosting", "Throttle.AspNetCore", "Throttle.RuleFiles", "Throttle.Admin", "Throttle.Server",
+        "Throttle.Grains.Interfaces", "Throttle.Grains", "throttle", "YamlDotNet",
     ];
 
     /// <summary>Makes the copy.</summary>

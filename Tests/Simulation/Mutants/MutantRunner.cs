@@ -16,7 +16,8 @@ internal sealed partial class MutantRunner(TextWriter output)
     /// <summary>The folders that are copied.</summary>
     internal static readonly string[] Sources =
     [
-        "Admin", "AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Remote", "RuleFiles", "Server", "Shared", "samples",
+        "Admin", "AspNetCore", "Core", "Client", "Grains", "Grains.Interfaces", "Hosting", "Remote", "RuleFiles", "Server",
+        "Shared", "samples",
         "Tests/Book", "Tests/Simulation", "Tests/Testing",
         "Cli", "Persistence.Redis", "Silo", "Testing", "Tests/Cluster", "Tests/Harness", "Tests/Server/Applications",
     ];

@@ -1,7 +1,7 @@
-using System.Runtime.CompilerServices;
+using System.Reflection;
 using Microsoft.Extensions.Configuration;
 
-namespace Throttle.AspNetCore.Configuration;
+namespace Throttle.Hosting.Configuration;
 
 /// <summary>Tells which source gave a key, and in which spelling. A section shows the spelling of an arbitrary source.</summary>
 internal sealed class ConfigurationSources(IConfiguration configuration)
@@ -28,16 +28,12 @@ internal sealed class ConfigurationSources(IConfiguration configuration)
     // No public member leads from a section to its sources. Without them, the section's own spelling counts.
     private static IConfigurationRoot? RootOf(IConfiguration configuration)
     {
-        try
+        if (configuration is IConfigurationRoot root)
         {
-            return configuration is ConfigurationSection section ? RootField(section) : configuration as IConfigurationRoot;
+            return root;
         }
-        catch (MissingFieldException)
-        {
-            return null;
-        }
-    }
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_root")]
-    private static extern ref IConfigurationRoot RootField(ConfigurationSection section);
+        var rootField = configuration.GetType().GetField("_root", BindingFlags.Instance | BindingFlags.NonPublic);
+        return rootField?.GetValue(configuration) as IConfigurationRoot;
+    }
 }

@@ -5,7 +5,7 @@ using Throttle.Core.Fields;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 
-namespace Throttle.AspNetCore.Configuration;
+namespace Throttle.Hosting.Configuration;
 
 /// <summary>Reads rules and options out of an <see cref="IConfiguration"/>, with the names and the texts of rule files.</summary>
 internal static class ThrottleConfiguration

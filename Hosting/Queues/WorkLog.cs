@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Throttle.Core;
 using Throttle.Core.Queues;
 
-namespace Throttle.AspNetCore.Queues;
+namespace Throttle.Hosting.Queues;
 
 /// <summary>
 /// Logs the failures of queued work. A receiver that is down fails for all keys alike, so each rule gets a few entries a minute for each kind of

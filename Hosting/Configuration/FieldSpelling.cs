@@ -4,7 +4,7 @@ using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
-namespace Throttle.AspNetCore.Configuration;
+namespace Throttle.Hosting.Configuration;
 
 /// <summary>Translates the spellings of .NET to those of rule files: <c>OnError</c>, <c>TOKEN_BUCKET</c>, <c>00:01:00</c>.</summary>
 /// <remarks>The fields come from the schema of rules. Unknown text stays as it is, so that its fault quotes it.</remarks>

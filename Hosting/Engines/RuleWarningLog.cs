@@ -5,7 +5,7 @@ using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 
-namespace Throttle.Remote.Hosting;
+namespace Throttle.Hosting.Engines;
 
 /// <summary>Logs the warnings about the rules in force at the start, and the new ones after each edit.</summary>
 internal sealed partial class RuleWarningLog(IServiceProvider services) : IHostedService
@@ -17,14 +17,8 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
     private HashSet<RuleWarning> _known = [];
     private IRules? _rules;
 
-    /// <summary>Registers the service once. Each package compiles its own copy of this class, so the name is compared.</summary>
-    public static void AddTo(IServiceCollection services)
-    {
-        if (!services.Any(service => service.ImplementationType?.FullName == typeof(RuleWarningLog).FullName))
-        {
-            services.AddHostedService<RuleWarningLog>();
-        }
-    }
+    /// <summary>Registers the service once.</summary>
+    public static void AddTo(IServiceCollection services) => services.AddHostedService<RuleWarningLog>();
 
     public Task StartAsync(CancellationToken cancellationToken)
     {

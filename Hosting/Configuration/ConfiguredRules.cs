@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using Throttle.Core.Rules;
 
-namespace Throttle.AspNetCore.Configuration;
+namespace Throttle.Hosting.Configuration;
 
 /// <summary>The rules of a configuration. After a reload the new rules are in force. If they are faulty, the old ones stay, and a warning is logged.</summary>
 internal sealed partial class ConfiguredRules : IRules, IDisposable

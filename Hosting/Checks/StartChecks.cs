@@ -5,9 +5,9 @@ using Microsoft.Extensions.Logging;
 using Throttle.Core;
 using Throttle.Core.Rules;
 
-namespace Throttle.Remote.Hosting;
+namespace Throttle.Hosting.Checks;
 
-/// <summary>Makes a host warn at its start of limits that have no effect. Each package that registers an engine compiles this folder.</summary>
+/// <summary>Makes a host warn at its start of limits that have no effect.</summary>
 internal static class StartChecks
 {
     /// <summary>

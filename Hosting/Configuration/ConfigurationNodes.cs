@@ -2,7 +2,7 @@ using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Throttle.Core.Fields;
 
-namespace Throttle.AspNetCore.Configuration;
+namespace Throttle.Hosting.Configuration;
 
 /// <summary>Converts sections to the nodes from which rules are read.</summary>
 internal sealed class ConfigurationNodes(ConfigurationSources sources)

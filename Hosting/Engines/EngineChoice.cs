@@ -1,8 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Queues;
+using Throttle.Hosting.Checks;
 
-namespace Throttle.Remote.Hosting;
+namespace Throttle.Hosting.Engines;
 
 /// <summary>
 /// Chooses among several registered engines. A shared engine replaces that of <c>AddThrottle</c>, because otherwise each replica would count alone.
@@ -50,7 +51,7 @@ internal static class EngineChoice
     /// <remarks>The engines' packages do not reference one another, so a registration is recognized by the assembly of its factory.</remarks>
     public static bool RemoveLocal<TService>(IServiceCollection services) =>
         services.FirstOrDefault(Is<TService>) is { ImplementationFactory.Target: { } factory } local
-        && factory.GetType().Assembly.GetName().Name is "Throttle.AspNetCore" or "Throttle.RuleFiles"
+        && factory.GetType().Assembly.GetName().Name is "Throttle.AspNetCore" or "Throttle.RuleFiles" or "Throttle.Hosting"
         && services.Remove(local);
 
     private static bool Is<TService>(ServiceDescriptor service) => !service.IsKeyedService && service.ServiceType == typeof(TService);

@@ -4,9 +4,9 @@ using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Queues;
 
-namespace Throttle.AspNetCore.Queues;
+namespace Throttle.Hosting.Queues;
 
-/// <summary>Connects work queues with the services of a host. Each package that registers an engine compiles this folder.</summary>
+/// <summary>Connects work queues with the services of a host.</summary>
 internal static class HostedWork
 {
     /// <summary>Adds <see cref="IWorkQueues"/> for the registered <see cref="LocalThrottle"/>, unless there are queues already.</summary>
