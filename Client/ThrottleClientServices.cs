@@ -70,11 +70,11 @@ public static class ThrottleClientServices
         services.AddHostedService(provider => provider.GetRequiredService<Prefetcher>());
         services.AddSingleton<UsageReporter>();
         services.AddHostedService(provider => provider.GetRequiredService<UsageReporter>());
-        services.TryAddSingleton<IUsage, ClusterUsage>();
         services.AddSingleton<ClusterHistory>();
         services.TryAddSingleton<IRuleHistory>(provider => provider.GetRequiredService<ClusterHistory>());
         services.TryAddSingleton<IAuditLog>(provider => provider.GetRequiredService<ClusterHistory>());
         EngineChoice.TryAddShared(services, nameof(AddThrottleClient), provider => provider.GetRequiredService<ClusterThrottle>());
+        services.TryAddSingleton<IUsage, ClusterUsage>();
         services.AddSingleton<ClusterInlineLimits>();
         services.TryAddSingleton<IInlineLimits, StartingInlineLimits>();
         services.TryAddSingleton<IAnswerStore, ClusterAnswers>();

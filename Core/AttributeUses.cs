@@ -55,7 +55,7 @@ internal static class AttributeUses
     }
 
     /// <summary>Whether an assembly is known to have no such attribute. Searching it would only delay the start.</summary>
-    private static bool IsLibrary(string? name) =>
+    public static bool IsLibrary(string? name) =>
         name is null or "throttle" or "Throttle.Silo" or "Throttle.Server" or "Throttle.Admin" or "Throttle.Grains" or "Throttle.Testing"
         || name.Split('.')[0] is "System" or "Microsoft" or "Orleans";
 

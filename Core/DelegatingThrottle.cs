@@ -7,7 +7,7 @@ namespace Throttle.Core;
 /// <summary>
 /// A throttle that passes every call on to another one. Derive from it and override single methods, for example to count or to log.
 /// </summary>
-public abstract class DelegatingThrottle : IThrottle, IClockedThrottle, IRemoteThrottle
+public abstract class DelegatingThrottle : IThrottle
 {
     /// <inheritdoc/>
     public virtual bool AnswersAtOnce => Inner.AnswersAtOnce;
@@ -15,9 +15,7 @@ public abstract class DelegatingThrottle : IThrottle, IClockedThrottle, IRemoteT
     /// <inheritdoc/>
     public virtual ICallSpacing Spacing => Inner.Spacing;
 
-    TimeProvider? IClockedThrottle.Time => (Inner as IClockedThrottle)?.Time;
-
-    bool IRemoteThrottle.IsRemote => Inner is IRemoteThrottle { IsRemote: true };
+    internal IThrottle Decorated => Inner;
 
     /// <summary>The throttle that receives the calls.</summary>
     protected abstract IThrottle Inner { get; }

@@ -24,7 +24,7 @@ public sealed class PermitLease : IAsyncDisposable
         if (_lease is not null)
         {
             var ticks = decision.Rules.Min(rule => rule.Lease is not null && rule.Rule.Limit is ConcurrencySpec spec ? spec.LeaseTicks : long.MaxValue);
-            var own = (throttle as IClockedThrottle)?.Time;
+            var own = Decorators.Find<IClockedThrottle>(throttle)?.Time;
             var time = timeProvider ?? own ?? TimeProvider.System;
             _timer = LeaseTimer.Start(ticks, time, isClockOfBucket: time == own, () => TryAsync(throttle.RenewLeaseAsync));
         }

@@ -106,6 +106,9 @@ public static class ThrottleSiloBuilderExtensions
         services.AddSingleton<ICallProbe>(provider => provider.GetRequiredService<CallProbe>());
         services.TryAddSingleton<RuleSourceWatch>();
         services.TryAddSingleton<FirstRulesCheck>();
+        EngineChoice.RemoveLocal<IBucketList>(services);
+        EngineChoice.RemoveLocal<IRecentDecisions>(services);
+        StartChecks.MarkGrains(services);
         StartChecks.AddAttributes(services);
         RuleWarningLog.AddTo(services);
     }

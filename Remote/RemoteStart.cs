@@ -1,8 +1,8 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Throttle.Core;
 using Throttle.Core.Time;
+using Throttle.Hosting.Engines;
 
 namespace Throttle.Remote;
 
@@ -18,7 +18,8 @@ internal sealed class RemoteStart(IServiceProvider services, TimeSpan timeout) :
         await using var scope = services.CreateAsyncScope();
         using var patience = new CancellationTokenSource(Timeouts.OfCall(timeout), TimeProvider.System);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
-        if (scope.ServiceProvider.GetService<IThrottle>() is not RemoteThrottle throttle || await throttle.CheckHealthAsync(cancellationToken).ConfigureAwait(false) is null)
+        var throttle = EngineInUse.Find<RemoteThrottle>(scope.ServiceProvider);
+        if (throttle is null || await throttle.CheckHealthAsync(cancellationToken).ConfigureAwait(false) is null)
         {
             return;
         }

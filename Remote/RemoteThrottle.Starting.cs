@@ -12,7 +12,7 @@ namespace Throttle.Remote;
 /// <content>Starts granted calls under rules that space them.</content>
 public sealed partial class RemoteThrottle
 {
-    private sealed class RemoteSpacing(RemoteThrottle throttle) : ICallSpacing
+    private sealed class RemoteSpacing(RemoteThrottle throttle) : ICallSpacing, IRemoteThrottle
     {
         public ValueTask<StartDecision> StartAsync(Decision decision, CancellationToken cancellationToken = default) =>
             StartAsync(CallOf(decision), _ => FailsOpen(decision), cancellationToken);

@@ -72,8 +72,6 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
     /// <inheritdoc/>
     public ICallSpacing Spacing { get; }
 
-    bool IRemoteThrottle.IsRemote => true;
-
     internal ConnectionString Servers { get; }
 
     /// <summary>Creates a throttle for one or more servers of a cluster. It connects with the first request, and fails over among them.</summary>

@@ -1,14 +1,10 @@
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Throttle.Core;
 using Throttle.Core.Local;
-using Throttle.Core.Regions;
 using Throttle.Core.Rules;
-using Throttle.Core.Usage;
 using Throttle.Hosting.Checks;
 using Throttle.Hosting.Engines;
-using Throttle.Hosting.Queues;
 using Throttle.Server.RuleFiles;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -32,10 +28,9 @@ public static partial class ThrottleRuleFileExtensions
 
         // A fault must stop the start, not the first request. The watch begins only when a service provider can end it.
         var first = Open(path, new() { IsWatched = false });
-        services.TryAddSingleton<IRules>(provider => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
-        EngineChoice.TryAdd(services, nameof(AddThrottleRuleFile), provider => Create(provider, options ?? new(), LogOf(provider)));
-        HostedWork.TryAddLocalQueues(services);
-        RuleWarningLog.AddTo(services);
+        EngineChoice.TryAddLocal<IRules>(services, provider => first.Path is null ? first : Watch(first.Path, LogOf(provider)));
+        LocalEngineServices.Add(
+            services, nameof(AddThrottleRuleFile), provider => provider.GetRequiredService<IRules>(), _ => options ?? new());
         return services;
     }
 
@@ -63,16 +58,6 @@ public static partial class ThrottleRuleFileExtensions
         file.Reported += report => Log(log, report.Error is null ? LogLevel.Information : LogLevel.Warning, report.Message);
         return file;
     }
-
-    private static LocalThrottle Create(IServiceProvider provider, LocalThrottleOptions options, ILogger log) => new(
-        provider.GetRequiredService<IRules>(),
-        options with
-        {
-            TimeProvider = options.TimeProvider == TimeProvider.System ? provider.GetService<TimeProvider>() ?? TimeProvider.System : options.TimeProvider,
-            RegionCounts = options.RegionCounts ?? provider.GetService<RegionCounts>(),
-            MonitoredKeys = MonitorDemand.KeysOf(provider, options.MonitoredKeys),
-            OnUnmatched = options.OnUnmatched ?? (sentence => Log(log, LogLevel.Warning, sentence)),
-        });
 
     private static ILogger LogOf(IServiceProvider provider) => provider.GetService<ILoggerFactory>()?.CreateLogger("Throttle.Rules") ?? NullLogger.Instance;
 

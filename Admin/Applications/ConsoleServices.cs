@@ -10,6 +10,7 @@ using Throttle.Core.Queues;
 using Throttle.Core.Regions;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
+using Throttle.Hosting.Engines;
 using Throttle.Server.Audit;
 using Throttle.Server.Console;
 using Throttle.Server.Http;
@@ -35,7 +36,7 @@ internal sealed partial class ConsoleServices : IDisposable
         _services = new(application);
         _log = log;
         var throttle = application.GetService<IThrottle>() ?? throw NoEngine(nameof(IThrottle));
-        var local = throttle as LocalThrottle;
+        var local = EngineInUse.Find<LocalThrottle>(application);
         var rules = application.GetService<IRules>() ?? local?.Rules ?? throw NoEngine(nameof(IRules));
         var clock = local?.Time ?? application.GetService<TimeProvider>() ?? TimeProvider.System;
         AddOptions(clock, rules as RuleFile);
@@ -96,7 +97,7 @@ internal sealed partial class ConsoleServices : IDisposable
         }
         catch (InvalidOperationException e)
         {
-            // The application has wrapped or replaced the throttle of AddThrottle, for example in its tests. It must still start.
+            // The application has replaced the throttle of AddThrottle, for example in its tests. It must still start.
             LogNoQueues(_log, e.Message);
             return null;
         }
@@ -104,9 +105,11 @@ internal sealed partial class ConsoleServices : IDisposable
 
     private void AddLocalParts(LocalThrottle throttle)
     {
+        // AddThrottle registers these three. An application that registers only its own LocalThrottle lacks them.
         _services.SetDefault<IBucketList>(throttle);
         _services.SetDefault(throttle.Usage);
         _services.SetDefault(throttle.Recent);
+
         _services.SetDefault<INodes>(ActivatorUtilities.CreateInstance<LocalNodes>(_services, throttle));
 
         // An erasure must be complete, and cannot reach into queues or an audit log that the application has written itself.

@@ -9,24 +9,25 @@ using Throttle.AspNetCore.Requests;
 using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Hosting.Checks;
+
+[assembly: StartCheck(typeof(Throttle.AspNetCore.Checks.EndpointCheck))]
 
 namespace Throttle.AspNetCore.Checks;
 
 /// <summary>Warns at the start of limits on requests that have no effect. The application starts all the same.</summary>
-/// <remarks>Other packages register this class by its name.</remarks>
-internal sealed partial class EndpointCheck(IServiceProvider services) : IHostedLifecycleService
+internal sealed partial class EndpointCheck(IServiceProvider services) : IStartCheck
 {
     private static readonly string[] OfRequests =
         [AttributeNames.Ip, AttributeNames.Method, AttributeNames.Path, AttributeNames.Host, AttributeNames.User, AttributeNames.Route];
 
     private string? Application => services.GetService<IHostEnvironment>()?.ApplicationName;
 
-    /// <summary>The pipeline is complete only now.</summary>
-    public Task StartedAsync(CancellationToken cancellationToken)
+    public void Run()
     {
         if (services.GetService<ILogger<EndpointCheck>>() is not { } log)
         {
-            return Task.CompletedTask;
+            return;
         }
 
         var parts = services.GetService<RegisteredParts>();
@@ -38,19 +39,7 @@ internal sealed partial class EndpointCheck(IServiceProvider services) : IHosted
                 LogFault(log, fault);
             }
         }
-
-        return Task.CompletedTask;
     }
-
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>
     /// Finds names that a later <c>RequireThrottle</c> replaces, although it is no nearer to the endpoint. On a hub, it limits only the connections.

@@ -1,20 +1,16 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Local;
-using Throttle.Core.Regions;
 using Throttle.Core.Rules;
-using Throttle.Core.Usage;
 using Throttle.Hosting.Checks;
 using Throttle.Hosting.Configuration;
 using Throttle.Hosting.Engines;
-using Throttle.Hosting.Queues;
 
 namespace Throttle.AspNetCore.Configuration;
 
 /// <summary>The throttle of <c>AddThrottle</c>. It has the rules of all calls: from code, and from one section of the configuration.</summary>
-internal sealed partial class LocalEngine(IServiceCollection services)
+internal sealed class LocalEngine(IServiceCollection services)
 {
     private const string Method = "AddThrottle";
 
@@ -29,10 +25,10 @@ internal sealed partial class LocalEngine(IServiceCollection services)
     {
         if (services.FirstOrDefault(service => service.ServiceType == typeof(LocalEngine))?.ImplementationInstance is not LocalEngine engine)
         {
-            services.AddSingleton(engine = new(services)).TryAddSingleton(engine.CreateRules);
-            EngineChoice.TryAdd(services, Method, engine.CreateThrottle);
-            HostedWork.TryAddLocalQueues(services);
-            RuleWarningLog.AddTo(services);
+            engine = new(services);
+            services.AddSingleton(engine);
+            EngineChoice.TryAddLocal(services, engine.CreateRules);
+            LocalEngineServices.Add(services, Method, engine.RulesOf, _ => engine._options);
         }
 
         return engine;
@@ -51,9 +47,6 @@ internal sealed partial class LocalEngine(IServiceCollection services)
             StartChecks.Warn(services, $"{Method} follows only its first section of the configuration; move the rules of the second one there.");
         }
     }
-
-    [LoggerMessage(1, LogLevel.Warning, "{Sentence}")]
-    private static partial void LogUnmatched(ILogger log, string sentence);
 
     /// <summary>Returns the rules whose ids are free. The first rule with an id stays.</summary>
     private List<Rule> NewOf(IReadOnlyList<Rule> rules)
@@ -85,15 +78,5 @@ internal sealed partial class LocalEngine(IServiceCollection services)
         ? _rules!
         : new ConfiguredRules(_section, [.. _configured, .. _fromCode], provider.GetRequiredService<ILogger<ConfiguredRules>>(), _fromCode);
 
-    private LocalThrottle CreateThrottle(IServiceProvider provider)
-    {
-        var log = provider.GetService<ILogger<LocalThrottle>>();
-        return new(_section is null ? _rules! : provider.GetRequiredService<IRules>(), _options with
-        {
-            TimeProvider = provider.GetService<TimeProvider>() ?? TimeProvider.System,
-            RegionCounts = provider.GetService<RegionCounts>(),
-            MonitoredKeys = MonitorDemand.KeysOf(provider, _options.MonitoredKeys),
-            OnUnmatched = log is null ? null : sentence => LogUnmatched(log, sentence),
-        });
-    }
+    private IRules RulesOf(IServiceProvider provider) => _section is null ? _rules! : provider.GetRequiredService<IRules>();
 }

@@ -43,7 +43,7 @@ public sealed class ThrottleHandler : DelegatingHandler
         ArgumentNullException.ThrowIfNull(throttle);
         (_throttle, _options, _holds) = (throttle, options.Checked(), holds);
         _clock = new(_options.TimeProvider);
-        _remote = throttle is IRemoteThrottle { IsRemote: true } ? new(throttle, _clock) : null;
+        _remote = IRemoteThrottle.IsRemote(throttle) ? new(throttle, _clock) : null;
     }
 
     /// <summary>The warnings of a client, and their log; null for a handler that was made by hand.</summary>

@@ -3,6 +3,7 @@ using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Hosting.Configuration;
+using Throttle.Hosting.Engines;
 
 namespace Throttle.AspNetCore.Requests;
 
@@ -12,12 +13,22 @@ internal static class RulesInForce
     /// <summary>
     /// Returns their source; null if this process does not have it. Beside a remote throttle, the rules of <c>AddThrottle</c> are not in force.
     /// </summary>
-    public static IRules? SourceOf(IServiceProvider services) => services.GetService<IThrottle>() switch
+    public static IRules? SourceOf(IServiceProvider services)
     {
-        LocalThrottle local => local.Rules,
-        { } throttle when services.GetService<IRules>() is { } rules && (throttle.AnswersAtOnce || rules is not (LocalRules or ConfiguredRules)) => rules,
-        _ => null,
-    };
+        if (services.GetService<IThrottle>() is not { } throttle)
+        {
+            return null;
+        }
+
+        var ofEngine = EngineInUse.Find<LocalThrottle>(services)?.Rules;
+        if (throttle.AnswersAtOnce)
+        {
+            return ofEngine ?? services.GetService<IRules>();
+        }
+
+        var rules = services.GetService<IRules>();
+        return rules is null or LocalRules or ConfiguredRules ? ofEngine : rules;
+    }
 
     /// <summary>Returns the present rules; null if they are not known.</summary>
     public static RuleSet? Of(IServiceProvider services)

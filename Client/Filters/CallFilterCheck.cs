@@ -4,18 +4,20 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Throttle.Core;
+using Throttle.Hosting.Checks;
+
+[assembly: StartCheck(typeof(Throttle.Client.Filters.CallFilterCheck))]
 
 namespace Throttle.Client.Filters;
 
 /// <summary>Warns of a <see cref="ThrottleAttribute"/> that nothing enforces. The filter is not added by default, because it slows every grain call.</summary>
-/// <remarks>Other packages register this class by its name.</remarks>
-internal sealed partial class CallFilterCheck(IServiceProvider services) : IHostedService
+internal sealed partial class CallFilterCheck(IServiceProvider services) : IStartCheck
 {
-    public Task StartAsync(CancellationToken cancellationToken)
+    public void Run()
     {
         if (services.GetService<ILogger<CallFilterCheck>>() is not { } log)
         {
-            return Task.CompletedTask;
+            return;
         }
 
         var isSilo = services.GetService<ILocalSiloDetails>() is not null;
@@ -43,11 +45,7 @@ internal sealed partial class CallFilterCheck(IServiceProvider services) : IHost
         {
             LogIgnored(log, AttributeUses.NameOf(limited), "Call AddThrottleCallFilter() on the silo");
         }
-
-        return Task.CompletedTask;
     }
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     [LoggerMessage(1, LogLevel.Warning, "[Throttle] on {Method} limits nothing. {Fix}")]
     private static partial void LogIgnored(ILogger log, string method, string fix);

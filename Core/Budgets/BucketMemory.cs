@@ -5,11 +5,11 @@ namespace Throttle.Core.Budgets;
 /// <param name="countsKeys">False if a maximum number of buckets bounds the keys instead. Contents then get half of the bytes.</param>
 internal sealed class BucketMemory(long bytes, bool countsKeys)
 {
-    /// <summary>The warning of a server that has no room, with the places Rule and Max.</summary>
+    /// <summary>The warning of an engine that has no room, with the places Rule and Max.</summary>
     public const string NoRoomWarning =
         "There is no room for a new bucket, id or lease of {Rule}, so the rule's on-error decides. About {Max} buckets fit, and each "
-        + "rule leaves room for the others. Give the process more memory, or raise --max-buckets if you have set it. This warning appears "
-        + "at most once a minute; /metrics counts each case in throttle_buckets_refused_total";
+        + "rule leaves room for the others. Give the process more memory, or raise MaxBuckets (--max-buckets) if you have "
+        + "set it. This warning appears at most once a minute; the metric throttle_buckets_refused_total counts each case";
 
     private const int UsualKeyBytes = 200;
 

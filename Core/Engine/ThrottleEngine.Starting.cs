@@ -5,10 +5,12 @@ using Throttle.Core.Rules;
 namespace Throttle.Core.Engine;
 
 /// <content>Starts granted calls, unless a pause or a rule that spaces them keeps them back.</content>
-public sealed partial class ThrottleEngine : ICallSpacing
+public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
 {
     /// <inheritdoc/>
     public ICallSpacing Spacing => this;
+
+    TimeProvider IClockedThrottle.Time => _clock.Time;
 
     /// <inheritdoc/>
     public ValueTask<StartDecision> StartAsync(Decision decision, CancellationToken cancellationToken = default) =>

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Throttle.Core;
@@ -10,22 +9,13 @@ namespace Throttle.Hosting.Checks;
 /// <summary>Makes a host warn at its start of limits that have no effect.</summary>
 internal static class StartChecks
 {
-    /// <summary>
-    /// Adds the checks of both <c>[Throttle]</c> attributes. Their packages are found by name, because an application that has forgotten to register
-    /// one of them has called only a method of another package.
-    /// </summary>
-    public static void AddAttributes(IServiceCollection services)
-    {
-        if (Type.GetType("Throttle.AspNetCore.Checks.EndpointCheck, Throttle.AspNetCore") is { } endpoints)
-        {
-            services.TryAddEnumerable(ServiceDescriptor.Singleton(typeof(IHostedService), endpoints));
-        }
+    private static readonly ServiceDescriptor Grains = ServiceDescriptor.Singleton(new GrainsMarker());
 
-        if (Type.GetType("Throttle.Client.Filters.CallFilterCheck, Throttle.Client") is { } grains)
-        {
-            services.TryAddEnumerable(ServiceDescriptor.Singleton(typeof(IHostedService), grains));
-        }
-    }
+    /// <summary>Adds the checks of both <c>[Throttle]</c> attributes, once.</summary>
+    public static void AddAttributes(IServiceCollection services) => services.AddHostedService<PackageChecks>();
+
+    /// <summary>Notes that the host is a silo with Throttle's grains.</summary>
+    public static void MarkGrains(IServiceCollection services) => services.Add(Grains);
 
     /// <summary>Registers the source of an own silo's rules.</summary>
     public static IServiceCollection AddSiloRules(IServiceCollection services, string method, Func<IServiceProvider, IRules> create)
@@ -33,14 +23,12 @@ internal static class StartChecks
         var source = ServiceDescriptor.KeyedSingleton(SiloRules.ServiceKey, (provider, _) => create(provider));
         services.Add(source);
         AddAttributes(services);
-        Warn(services, $"{method} limits nothing; call AddThrottleGrains on the silo.", () => !services.Any(IsOfGrains));
+        Warn(services, $"{method} limits nothing; call AddThrottleGrains on the silo.", _ => !services.Contains(Grains));
         Warn(
             services,
             $"{method} limits nothing, because a later call gives the silo other rules; remove one of the two.",
-            () => services.LastOrDefault(IsSource) != source);
+            _ => services.LastOrDefault(IsSource) != source);
         return services;
-
-        static bool IsOfGrains(ServiceDescriptor service) => service.ServiceType.FullName == "Throttle.Grains.SiloContext";
 
         static bool IsSource(ServiceDescriptor service) => service.ServiceKey is SiloRules.ServiceKey && service.ServiceType == typeof(IRules);
     }
@@ -49,14 +37,21 @@ internal static class StartChecks
     /// <param name="services">The services of the host.</param>
     /// <param name="sentence">The fault and its fix.</param>
     /// <param name="isDue">Tells at the start, when all services are registered, whether the fault is there; null if it is.</param>
-    public static void Warn(IServiceCollection services, string sentence, Func<bool>? isDue = null) =>
-        services.AddSingleton<IHostedService>(provider => new Warning(isDue?.Invoke() == false ? null : provider.GetService<ILogger<IThrottle>>(), sentence));
+    public static void Warn(IServiceCollection services, string sentence, Func<IServiceProvider, bool>? isDue = null) =>
+        services.AddSingleton<IHostedService>(provider => new Warning(provider, sentence, isDue));
 
-    private sealed class Warning(ILogger? log, string sentence) : IHostedService
+    private sealed class GrainsMarker;
+
+    private sealed class Warning(IServiceProvider services, string sentence, Func<IServiceProvider, bool>? isDue)
+        : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {
-            log?.LogWarning("{Sentence}", sentence);
+            if (isDue is null || isDue(services))
+            {
+                services.GetService<ILogger<IThrottle>>()?.LogWarning("{Sentence}", sentence);
+            }
+
             return Task.CompletedTask;
         }
 

@@ -1,6 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Throttle.Core;
+using Throttle.Core.Inline;
+using Throttle.Core.Local;
 using Throttle.Core.Queues;
+using Throttle.Core.Usage;
 using Throttle.Hosting.Checks;
 
 namespace Throttle.Hosting.Engines;
@@ -19,17 +23,35 @@ internal static class EngineChoice
     public static bool TryAddShared(IServiceCollection services, string method, Func<IServiceProvider, IThrottle> create)
     {
         RemoveLocal<IWorkQueues>(services);
+        RemoveLocal<IInlineLimits>(services);
+        RemoveLocal<IUsage>(services);
+        RemoveLocal<LocalThrottle>(services);
         if (RemoveLocal<IThrottle>(services))
         {
             StartChecks.Warn(services, $"{method} replaces AddThrottle, whose rules limit nothing; remove one of the two calls.");
         }
 
-        return TryAdd(services, method, create);
+        var shared = ServiceDescriptor.Singleton(provider => EngineInUse.Record(provider, create(provider)));
+        return TryAdd(services, method, shared);
     }
 
-    /// <summary>Registers an engine as <see cref="IThrottle"/>, unless there is one.</summary>
+    /// <summary>Registers the in-process engine as <see cref="IThrottle"/>, unless there is one.</summary>
     /// <inheritdoc cref="TryAddShared"/>
-    public static bool TryAdd(IServiceCollection services, string method, Func<IServiceProvider, IThrottle> create)
+    public static bool TryAddLocalThrottle(
+        IServiceCollection services, string method, Func<IServiceProvider, IThrottle> create) =>
+        TryAdd(services, method, new LocalDescriptor(typeof(IThrottle), create));
+
+    /// <summary>Registers a service of the in-process engine, unless there is one.</summary>
+    /// <param name="services">The services of the host.</param>
+    /// <param name="create">Creates the service. It returns null if the host has no such service.</param>
+    public static void TryAddLocal<TService>(IServiceCollection services, Func<IServiceProvider, TService?> create)
+        where TService : class => services.TryAdd(new LocalDescriptor(typeof(TService), create));
+
+    /// <summary>Removes a service if it belongs to the in-process engine.</summary>
+    public static bool RemoveLocal<TService>(IServiceCollection services) =>
+        services.FirstOrDefault(Is<TService>) is LocalDescriptor local && services.Remove(local);
+
+    private static bool TryAdd(IServiceCollection services, string method, ServiceDescriptor own)
     {
         StartChecks.AddAttributes(services);
         if (services.Any(Is<IThrottle>))
@@ -38,21 +60,35 @@ internal static class EngineChoice
             return false;
         }
 
-        var own = ServiceDescriptor.Singleton(create);
+        services.TryAddSingleton<EngineInUse>();
         services.Add(own);
         StartChecks.Warn(
             services,
             $"{method} does not provide the IThrottle, because another one was registered afterwards; remove one of the two.",
-            () => services.Contains(own) && services.Last(Is<IThrottle>) != own);
+            provider => IsOverridden(services, own, provider));
         return true;
     }
 
-    /// <summary>Removes a service if <c>AddThrottle</c> has registered it.</summary>
-    /// <remarks>The engines' packages do not reference one another, so a registration is recognized by the assembly of its factory.</remarks>
-    public static bool RemoveLocal<TService>(IServiceCollection services) =>
-        services.FirstOrDefault(Is<TService>) is { ImplementationFactory.Target: { } factory } local
-        && factory.GetType().Assembly.GetName().Name is "Throttle.AspNetCore" or "Throttle.RuleFiles" or "Throttle.Hosting"
-        && services.Remove(local);
+    /// <summary>Whether a later registration hides an engine, and does not decorate it.</summary>
+    private static bool IsOverridden(IServiceCollection services, ServiceDescriptor own, IServiceProvider provider)
+    {
+        if (!services.Contains(own))
+        {
+            return false;
+        }
+
+        var last = services.Last(Is<IThrottle>);
+        if (last == own)
+        {
+            return false;
+        }
+
+        // A scoped throttle may need a request, so the start does not create it.
+        return last.Lifetime != ServiceLifetime.Singleton || EngineInUse.FindRegistered(provider) is null;
+    }
 
     private static bool Is<TService>(ServiceDescriptor service) => !service.IsKeyedService && service.ServiceType == typeof(TService);
+
+    private sealed class LocalDescriptor(Type service, Func<IServiceProvider, object?> create)
+        : ServiceDescriptor(service, create!, ServiceLifetime.Singleton);
 }

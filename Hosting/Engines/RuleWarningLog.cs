@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 
@@ -37,7 +36,7 @@ internal sealed partial class RuleWarningLog(IServiceProvider services) : IHoste
     {
         try
         {
-            _rules = services.GetService<IRules>() ?? (services.GetService<IThrottle>() as LocalThrottle)?.Rules;
+            _rules = services.GetService<IRules>() ?? EngineInUse.Find<LocalThrottle>(services)?.Rules;
             if (_rules is not null)
             {
                 _rules.Changed += Check;

@@ -4,6 +4,7 @@ using OpenTelemetry.Metrics;
 using Throttle.Core;
 using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
+using Throttle.Hosting.Engines;
 
 namespace Throttle.Server.Metrics;
 
@@ -40,7 +41,7 @@ internal static class MetricsServices
         services.ConfigureOpenTelemetryMeterProvider((provider, metrics) =>
         {
             var meters = provider.GetRequiredService<IMeterFactory>();
-            var throttle = provider.GetRequiredService<IThrottle>();
+            var throttle = EngineInUse.FindRegistered(provider) ?? provider.GetRequiredService<IThrottle>();
             MeasureThreadPool(meters.Create(ThreadPoolMeter));
             metrics.AddView(instrument => Configure(instrument, meters, throttle));
             metrics.AddView(instrument => ReferenceEquals(instrument.Meter.Scope, meters) ? UnderOldName(instrument) : null);

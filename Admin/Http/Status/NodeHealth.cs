@@ -3,14 +3,20 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
+using Throttle.Hosting.Engines;
 using Throttle.Server.Hosting;
 
 namespace Throttle.Server.Http;
 
 /// <summary>Checks whether this node accepts requests, and writes the bodies of <c>/health/live</c> and <c>/health/ready</c>.</summary>
-internal sealed class NodeHealth(IRules rules, ThrottleApiOptions options, IHostApplicationLifetime lifetime, INodeState? state = null) : IHealthCheck
+internal sealed class NodeHealth(
+    IRules rules,
+    ThrottleApiOptions options,
+    IHostApplicationLifetime lifetime,
+    INodeState? state = null,
+    BucketWarnings? buckets = null) : IHealthCheck
 {
-    private string? Warning => state?.Warning ?? options.Warning?.Invoke();
+    private string? Warning => state?.Warning ?? buckets?.Health ?? options.Warning?.Invoke();
 
     private bool IsStopping => lifetime.ApplicationStopping.IsCancellationRequested;
 

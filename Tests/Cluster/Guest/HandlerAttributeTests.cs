@@ -98,7 +98,7 @@ public sealed class HandlerAttributeTests
             .AddSingleton<IIncomingGrainCallFilter, ThrottleCallFilter>()
             .Configure<GrainTypeOptions>(options => options.Classes.UnionWith(grains))
             .BuildServiceProvider();
-        await new CallFilterCheck(services).StartAsync(CancellationToken.None);
+        new CallFilterCheck(services).Run();
         return log;
     }
 

@@ -1,0 +1,50 @@
+using Microsoft.Extensions.Logging;
+using Throttle.Core.Budgets;
+
+namespace Throttle.Hosting.Engines;
+
+/// <summary>Reports the requests that the in-process engine cannot limit. Safe for concurrent use.</summary>
+internal sealed partial class BucketWarnings(ILogger log, TimeProvider time)
+{
+    private const long Never = long.MinValue;
+
+    // Health endpoints are often public, so only the log names the rule.
+    private const string NoRoom = "A rule had no room for a new bucket, id or lease within the last minute; see the log.";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    private long _lackedRoomAt = Never;
+    private long _loggedAt = Never;
+
+    /// <summary>The reason why the host is degraded; null if every call of the last minute found room.</summary>
+    public string? Health => IsRecent(Volatile.Read(ref _lackedRoomAt)) ? NoRoom : null;
+
+    /// <summary>Notes that a rule has no room, and logs that at most once a minute. It does not throw.</summary>
+    public void ReportNoRoom(string rule, long maxBuckets)
+    {
+        var now = time.GetTimestamp();
+        Volatile.Write(ref _lackedRoomAt, now);
+        var loggedAt = Volatile.Read(ref _loggedAt);
+        if (IsRecent(loggedAt) || Interlocked.CompareExchange(ref _loggedAt, now, loggedAt) != loggedAt)
+        {
+            return;
+        }
+
+        try
+        {
+            LogNoRoom(log, rule, maxBuckets);
+        }
+        catch (AggregateException)
+        {
+            // A provider of the log has failed. The request must still get its answer.
+        }
+    }
+
+    [LoggerMessage(2, LogLevel.Warning, "{Sentence}")]
+    public partial void LogUnmatched(string sentence);
+
+    [LoggerMessage(1, LogLevel.Warning, BucketMemory.NoRoomWarning)]
+    private static partial void LogNoRoom(ILogger log, string rule, long max);
+
+    private bool IsRecent(long timestamp) => timestamp != Never && time.GetElapsedTime(timestamp) < Interval;
+}
