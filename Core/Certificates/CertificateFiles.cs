@@ -18,6 +18,7 @@ public sealed class CertificateFiles
     private static readonly TimeSpan Warning = TimeSpan.FromDays(14);
 
     private readonly string[] _files;
+    private readonly bool _storesKey;
     private readonly Lock _gate = new();
     private long _checkedAt = Environment.TickCount64;
     private DateTime[] _stamps;
@@ -30,8 +31,15 @@ public sealed class CertificateFiles
     /// <param name="authorities">The path of a file with the authorities whose certificates are accepted; null to ask nobody for a certificate.</param>
     /// <exception cref="IOException">A file cannot be read, or does not contain what it should.</exception>
     public CertificateFiles(string certificate, string? key = null, string? authorities = null)
+        : this(certificate, key, authorities, storesKey: OperatingSystem.IsWindows())
+    {
+    }
+
+    /// <summary>Lets a test on any system load the key as on Windows.</summary>
+    internal CertificateFiles(string certificate, string? key, string? authorities, bool storesKey)
     {
         ArgumentException.ThrowIfNullOrEmpty(certificate);
+        _storesKey = storesKey;
         _files = [certificate, key ?? certificate, .. authorities is null ? Array.Empty<string>() : [authorities]];
         (_stamps, _current) = (Stamps(), Read());
     }
@@ -118,6 +126,27 @@ public sealed class CertificateFiles
     /// <summary>Tools write names in any encoding between the blocks of a PEM file, where they have no effect.</summary>
     private static string ReadPem(string path) => SavedText.DecodeLoosely(File.ReadAllBytes(path));
 
+    private X509Certificate2 LoadWithKey(string certificatePem, string keyPem)
+    {
+        if (!_storesKey)
+        {
+            return X509Certificate2.CreateFromPem(certificatePem, keyPem);
+        }
+
+        // TLS on Windows refuses a key that is only in this process's memory. An import of PKCS#12 stores the key.
+        using var inMemory = X509Certificate2.CreateFromPem(certificatePem, keyPem);
+        var pkcs12 = inMemory.Export(X509ContentType.Pkcs12);
+        try
+        {
+            // EphemeralKeySet would not store the key, and PersistKeySet would leave a file behind at each renewal.
+            return X509CertificateLoader.LoadPkcs12(pkcs12, password: null, X509KeyStorageFlags.DefaultKeySet);
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(pkcs12);
+        }
+    }
+
     private LoadedCertificate Read()
     {
         try
@@ -134,7 +163,7 @@ public sealed class CertificateFiles
 
             return authorities is { Count: 0 }
                 ? throw new IOException($"'{_files[2]}' contains no certificate in the PEM format.")
-                : new(X509Certificate2.CreateFromPem(certificate, ReadPem(_files[1])), chain, authorities);
+                : new(LoadWithKey(certificate, ReadPem(_files[1])), chain, authorities);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or UnauthorizedAccessException)
         {
