@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core;
 
 /// <summary>
@@ -7,7 +5,6 @@ namespace Throttle.Core;
 /// at which they were granted. <see cref="PermitExtensions"/> does all of this for you.
 /// </summary>
 /// <remarks>Under other rules, only a pause keeps a granted call from starting. Safe from any number of threads.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICallSpacing
 {
     /// <summary>Asks, just before a granted call is made, whether it may start now. Asking again is safe until the call is made.</summary>

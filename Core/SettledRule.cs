@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
@@ -13,7 +12,6 @@ namespace Throttle.Core;
 /// </param>
 /// <param name="Remaining">The permits that are left in the bucket.</param>
 /// <param name="Error">The reason why the bucket could not be asked, or null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SettledRule(Rule Rule, string Key, Settlement? Settlement, long Remaining, Failure? Error)
 {
     /// <summary>Whether the hold was settled before. The settlement is then the first one, and nothing has changed.</summary>

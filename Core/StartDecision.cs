@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
@@ -6,7 +5,6 @@ using Throttle.Core.Time;
 namespace Throttle.Core;
 
 /// <summary>The answer to a caller that is about to make a granted call.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StartDecision
 {
     /// <summary>Creates an answer that another process has given.</summary>

@@ -1,12 +1,10 @@
 using System.Collections;
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace Throttle.Core;
 
 /// <summary>An immutable list. Two lists are equal when they have the same items in the same order.</summary>
 [CollectionBuilder(typeof(ValueListBuilder), nameof(ValueListBuilder.Create))]
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ValueList<T> : IReadOnlyList<T>, IEquatable<ValueList<T>>
 {
     private readonly T[] _items;

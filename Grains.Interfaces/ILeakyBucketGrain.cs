@@ -10,7 +10,34 @@ namespace Throttle.Grains.Interfaces;
 /// <para>Work is stored before it is confirmed, unless the rule's durability is memory. It is delivered at least once, in order, and by
 /// default one item at a time. Adding work with a known id has no effect, but a crash can cause a second delivery.</para>
 /// <para>All calls about work can safely be repeated.</para>
+/// <para>Get the grain with <c>GetLeakyBucket(rule, key)</c> of the package and namespace <c>Throttle.Client</c>.
+/// Applications call these extension methods:</para>
+/// <list type="table">
+/// <listheader><term>Call</term><description>Effect</description></listheader>
+/// <item><term>EnqueueAsync</term><description>Queues an item of work under its id.</description></item>
+/// <item><term>CancelAsync</term><description>Removes an item that is still waiting.</description></item>
+/// <item><term>InspectQueueAsync</term><description>Reads the state of the queue.</description></item>
+/// <item><term>ListFailedAsync</term><description>Lists dead letters.</description></item>
+/// <item><term>PutBackAsync</term><description>Queues a dead letter again.</description></item>
+/// <item><term>RemoveFailedAsync</term><description>Deletes a dead letter.</description></item>
+/// <item><term>AcquireAsync</term><description>Takes all of the permits or none, and answers at once.</description></item>
+/// <item><term>AcquireEachAsync</term><description>Answers several independent requests in order.</description></item>
+/// <item><term>WaitForPermitsAsync</term><description>Takes permits, and completes when the caller may use them.</description></item>
+/// <item><term>LeaseAsync</term><description>Takes permits, and keeps those of a concurrency limit until disposal.</description></item>
+/// <item><term>ReturnAsync</term><description>Gives the permits of a reply back.</description></item>
+/// <item><term>GetStateAsync</term><description>Reads the bucket, and takes nothing.</description></item>
+/// <item><term>ResetAsync</term><description>Makes the bucket like a new one.</description></item>
+/// <item><term>RunAsync</term><description>Runs an operation on the bucket.</description></item>
+/// </list>
 /// </remarks>
+/// <example>
+/// Here, <c>grains</c> is an <see cref="IGrainFactory"/>. The example of <see cref="IRuleGrain"/> sets the rule.
+/// <code>
+/// var queue = grains.GetLeakyBucket("mail", "ada");
+/// var mail = await queue.EnqueueAsync("order-17", "Thanks for your order");
+/// var isQueued = mail.Outcome == WorkOutcome.Queued;
+/// </code>
+/// </example>
 [Alias("throttle.ILeakyBucketGrain")]
 public interface ILeakyBucketGrain : IBucketGrain
 {

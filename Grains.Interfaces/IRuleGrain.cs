@@ -3,6 +3,26 @@ using System.ComponentModel;
 namespace Throttle.Grains.Interfaces;
 
 /// <summary>The cluster's rules, in the configured storage. There is one such grain, with the key <see cref="Key"/>.</summary>
+/// <remarks>
+/// <para>Get the grain with <c>GetRules()</c> of the package and namespace <c>Throttle.Client</c>.
+/// Applications call these extension methods:</para>
+/// <list type="table">
+/// <listheader><term>Call</term><description>Effect</description></listheader>
+/// <item><term>SetAsync</term><description>Adds a rule, or replaces the one with its id, on every silo.</description></item>
+/// <item><term>GetAsync</term><description>Returns the rule with an id, or null.</description></item>
+/// <item><term>ListAsync</term><description>Returns all rules.</description></item>
+/// <item><term>RemoveAsync</term><description>Removes the rule with an id.</description></item>
+/// </list>
+/// </remarks>
+/// <example>
+/// Here, <c>grains</c> is an <see cref="IGrainFactory"/>.
+/// <code>
+/// var rules = grains.GetRules();
+/// await rules.SetAsync(LimitBy.TokenBucket("orders", capacity: 10, refill: "1/h", key: "user"));
+/// await rules.SetAsync(LimitBy.Queue("mail", capacity: 100, drain: "1/s", key: "user"));
+/// var orders = await rules.GetAsync("orders");
+/// </code>
+/// </example>
 [Alias("throttle.IRuleGrain")]
 public interface IRuleGrain : IGrainWithStringKey
 {

@@ -6,6 +6,29 @@ namespace Throttle.Grains.Interfaces;
 /// The bucket of a rule with any algorithm except <c>queue</c>, or a bucket with an inline limit. When the rule's algorithm changes, the
 /// same grain continues with the new one.
 /// </summary>
+/// <remarks>
+/// <para>Get the grain with <c>GetTokenBucket(rule, key)</c> of the package and namespace <c>Throttle.Client</c>.
+/// Applications call these extension methods:</para>
+/// <list type="table">
+/// <listheader><term>Call</term><description>Effect</description></listheader>
+/// <item><term>AcquireAsync</term><description>Takes all of the permits or none, and answers at once.</description></item>
+/// <item><term>AcquireEachAsync</term><description>Answers several independent requests in order.</description></item>
+/// <item><term>WaitForPermitsAsync</term><description>Takes permits, and completes when the caller may use them.</description></item>
+/// <item><term>LeaseAsync</term><description>Takes permits, and keeps those of a concurrency limit until disposal.</description></item>
+/// <item><term>ReturnAsync</term><description>Gives the permits of a reply back.</description></item>
+/// <item><term>GetStateAsync</term><description>Reads the bucket, and takes nothing.</description></item>
+/// <item><term>ResetAsync</term><description>Makes the bucket like a new one.</description></item>
+/// <item><term>RunAsync</term><description>Runs an operation on the bucket.</description></item>
+/// </list>
+/// </remarks>
+/// <example>
+/// Here, <c>grains</c> is an <see cref="IGrainFactory"/>. The example of <see cref="IRuleGrain"/> sets the rule.
+/// <code>
+/// var bucket = grains.GetTokenBucket("orders", "ada");
+/// var reply = await bucket.AcquireAsync(permits: 2);
+/// var answer = reply.IsAllowed ? $"{reply.Remaining} left" : $"Retry in {reply.RetryAfter}";
+/// </code>
+/// </example>
 [Alias("throttle.ITokenBucketGrain")]
 public interface ITokenBucketGrain : IBucketGrain
 {

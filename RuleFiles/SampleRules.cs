@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Server.RuleFiles;
 
 /// <summary>The rules of a node that starts without a rule file: <c>samples/rules.yaml</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SampleRules
 {
     private const string Resource = "Throttle.Server.samples.rules.yaml";

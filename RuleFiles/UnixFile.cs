@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 
 namespace Throttle.Server.RuleFiles;
@@ -6,6 +7,7 @@ namespace Throttle.Server.RuleFiles;
 /// Determines the type of a file before it is opened, because opening a pipe waits for a writer, and reading some devices never ends. This
 /// works on Linux and macOS. On other systems, every path counts as a regular file.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class UnixFile
 {
     // The layout of Linux' struct statx is the same on every processor.

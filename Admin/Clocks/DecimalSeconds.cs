@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Globalization;
 using Throttle.Core.Time;
 
 namespace Throttle.Server.Clocks;
 
 /// <summary>Decimal seconds since 1970-01-01T00:00:00Z, exact to 100 ns. Further digits are cut off.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DecimalSeconds
 {
     /// <summary>Converts the number to ticks, if it lies in the years 1 to 9999.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 
 namespace Throttle.Server.Clocks;
@@ -6,6 +7,7 @@ namespace Throttle.Server.Clocks;
 /// Instants in ISO 8601: <c>2015-05-17T10:05:03.25Z</c>, <c>2015-05-17T12:05:03+02:00</c>. An instant without an offset is UTC. Digits
 /// beyond 100 ns are cut off.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class IsoTime
 {
     private const int MaxLength = 64;

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Throttle.Server.Hosting;
 
 /// <summary>Extracts readable messages from exceptions.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Errors
 {
     /// <summary>Returns the message without the parameter name that the runtime appends.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Server.Hosting;
 
 /// <summary>
@@ -8,6 +10,7 @@ namespace Throttle.Server.Hosting;
 /// <param name="value">The placeholder for the value in the help, such as <c>PORT</c>.</param>
 /// <param name="effect">The effect of the option, in a sentence or two.</param>
 [AttributeUsage(AttributeTargets.Property)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OptionAttribute(string name, string value, string effect) : Attribute
 {
     /// <summary>The name on the command line.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
@@ -6,6 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Throttle.AspNetCore.Answers;
 
 /// <summary>JSON answers, written in one piece and with their length. The buffers are kept for each thread: writing never waits.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class JsonBody
 {
     // The answer to a batch of 1,000 requests has about 400 kB. Without a kept buffer, each would need several arrays that are thrown away.

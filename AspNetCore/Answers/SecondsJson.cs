@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
 using Throttle.Core.Time;
@@ -6,6 +7,7 @@ using Throttle.Core.Time;
 namespace Throttle.AspNetCore.Answers;
 
 /// <summary>Ticks as decimal seconds in JSON: exact to 100 ns, no needless zeros, no floating point on the way.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SecondsJson
 {
     private const int MaxLength = 32;

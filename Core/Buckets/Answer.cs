@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Throttle.Core.Failures;
 
 namespace Throttle.Core.Buckets;
@@ -7,7 +6,6 @@ namespace Throttle.Core.Buckets;
 /// <typeparam name="TResult">
 /// The answer's type: <see cref="Limiters.LimiterDecision"/>, or the result of an <see cref="IBucketOp{TResult}"/>.
 /// </typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Answer<TResult>
 {
     /// <summary>Creates an answer.</summary>

@@ -7,7 +7,6 @@ namespace Throttle.Core.Buckets;
 /// simulator. Operations are immutable.
 /// </summary>
 /// <typeparam name="TResult">The operation's result.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBucketOp<TResult>
 {
     /// <summary>
@@ -18,10 +17,12 @@ public interface IBucketOp<TResult>
     /// <summary>Runs the operation.</summary>
     /// <typeparam name="TState">The state of the bucket's limiter.</typeparam>
     /// <param name="bucket">The bucket. An unused bucket is created for the call, and stored only if it is not fresh afterwards.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     TResult Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct;
 
     /// <summary>Tells what storage must hold before the caller gets the result.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     OpEffect EffectOf(TResult result);
 
     /// <summary>The permits that the operation returned to the bucket; negative if it took some. Other regions are told about them.</summary>

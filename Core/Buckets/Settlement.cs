@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Buckets;
 
 /// <summary>The real cost of a request with an id, in one bucket.</summary>
@@ -10,7 +8,6 @@ namespace Throttle.Core.Buckets;
 /// <param name="IsLate">
 /// Whether the time of the hold, or the window in which its permits counted, was over. No permits come back then, but missing ones are taken.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Settlement(long Charged, long Uncharged, bool IsLate)
 {
     /// <summary>Whether all permits of the request came back.</summary>

@@ -10,7 +10,6 @@ namespace Throttle.Core.Certificates;
 /// A certificate with its key, and the authorities whose certificates are accepted from others, in PEM files. The files are read again after
 /// they have changed, so a renewed certificate needs no restart. Open connections keep the old one. Safe for concurrent use.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CertificateFiles
 {
     private const long CheckIntervalMs = 1_000;
@@ -48,6 +47,7 @@ public sealed class CertificateFiles
     public event Action<Exception?, string>? Reported;
 
     /// <summary>The content of the files, at most a second old. After a faulty change, the previous content.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public LoadedCertificate Current
     {
         get

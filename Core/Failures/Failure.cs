@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Failures;
 
 /// <summary>
@@ -7,7 +5,6 @@ namespace Throttle.Core.Failures;
 /// log of the process has the details under the same id.
 /// </summary>
 /// <remarks>All protocols return only this, so that no answer reveals addresses, storage keys or stack traces.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Failure
 {
     private const string IdStart = " (failure ";

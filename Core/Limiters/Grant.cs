@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Limiters;
 
 /// <summary>The permits that an allowed call was given. It holds everything needed to return them.</summary>
@@ -9,7 +7,6 @@ namespace Throttle.Core.Limiters;
 /// The last instant at which the permits may be used, in ticks; <see cref="Time.Ticks.Never"/> when they do not expire.
 /// </param>
 /// <param name="LeaseId">The lease that holds the permits, or <see cref="Guid.Empty"/> when there is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Grant(long Permits, long ValidAt, long ExpiresAt = Time.Ticks.Never, Guid LeaseId = default)
 {
     /// <summary>Creates a grant that does not expire, for an object initializer.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using Throttle.Core.Time;
 
@@ -8,7 +7,6 @@ namespace Throttle.Core.Limiters;
 /// The answer of a limiter. All durations are in 100 ns ticks and rounded up, so that a caller who waits that long is never too early.
 /// </summary>
 /// <remarks>Only the factory methods create answers, so an answer cannot contradict itself.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LimiterDecision
 {
     private LimiterDecision(

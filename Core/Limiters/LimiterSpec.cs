@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Nodes;
 using Throttle.Core.Time;
 
@@ -14,6 +15,7 @@ public abstract record LimiterSpec
     public string Algorithm => Kind.Name;
 
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public abstract Algorithm Kind { get; }
 
     /// <summary>
@@ -79,6 +81,7 @@ public abstract record LimiterSpec
     /// Creates the ids of leases, see <see cref="Concurrency(long, long, Func{Guid})"/>; null for random ids.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">A number is out of range. Validated rules have no such number.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public abstract TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null);
 
     /// <summary>Passes a limiter to a visitor, with the <see cref="Lockout"/> if there is one.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Throttle.Core.Buckets.Ops;
 
 namespace Throttle.Core.Local;
@@ -6,7 +5,6 @@ namespace Throttle.Core.Local;
 /// <summary>A page of the live buckets of a rule.</summary>
 /// <param name="Buckets">The buckets. In a cluster they are ordered by key; on a single node they have no particular order.</param>
 /// <param name="Next">The start of the next page; null on the last page.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BucketPage(IReadOnlyList<RuleDecision> Buckets, string? Next)
 {
     /// <summary>The nodes of the cluster that did not answer in time, so that their buckets are missing. Empty on a single node.</summary>

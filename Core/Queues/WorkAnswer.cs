@@ -1,10 +1,8 @@
-using System.ComponentModel;
 using Throttle.Core.Failures;
 
 namespace Throttle.Core.Queues;
 
 /// <summary>The result of adding work to a queue.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WorkAnswer
 {
     private WorkAnswer(WorkAnswerStatus status) => Status = status;

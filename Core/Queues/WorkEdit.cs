@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Queues;
 
 /// <summary>The outcome of a change to one work item.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WorkEdit
 {
     /// <summary>The change was made.</summary>

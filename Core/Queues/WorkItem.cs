@@ -1,10 +1,8 @@
-using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Queues;
 
 /// <summary>An item in a work queue, waiting or permanently failed. All instants are in ticks.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WorkItem
 {
     // The approximate size of an item without its texts and payload: numbers, references, and their names in storage.

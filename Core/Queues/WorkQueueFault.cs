@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Queues;
 
 /// <summary>The reason why a work queue cannot be used.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WorkQueueFault
 {
     /// <summary>There is no such rule.</summary>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Queues;
 
 /// <summary>Confirms that work was accepted. The receipt is the same each time that the work is added.</summary>
@@ -8,5 +6,4 @@ namespace Throttle.Core.Queues;
 /// <param name="DueAt">
 /// The expected delivery time, in ticks. It can become earlier when items in front are cancelled, and later when deliveries take long.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WorkReceipt(string Id, long EnqueuedAt, long DueAt);

@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Queues;
 
 /// <summary>The outcome of one attempt to do queued work.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WorkResultKind
 {
     /// <summary>The work is done.</summary>

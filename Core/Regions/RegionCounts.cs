@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 
 namespace Throttle.Core.Regions;
 
@@ -78,6 +80,7 @@ public class RegionCounts : IRegionLog, IRegionInbox
     }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public RegionPage ReadPage(long after, int maxEntries = RegionLimits.MaxEntries, int maxKeyLength = int.MaxValue) =>
         RegionPages.Read(
             _own, (Region, Incarnation), after, (maxEntries, maxKeyLength), entry => _buckets?.MissingOf(entry.Rule, entry.Key) ?? 0);
@@ -91,6 +94,7 @@ public class RegionCounts : IRegionLog, IRegionInbox
     /// The nodes are not configured for each other, or the page is from an earlier run; nothing has changed.
     /// </exception>
     /// <exception cref="InvalidOperationException">This object does not belong to a throttle yet.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public RegionReceipt Receive(RegionPage page)
     {
         ArgumentNullException.ThrowIfNull(page);

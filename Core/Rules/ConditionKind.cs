@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Rules;
 
 /// <summary>What a <see cref="Condition"/> demands of its attribute.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ConditionKind
 {
     /// <summary>The value matches one of the patterns.</summary>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Rules;
 
 /// <summary>
@@ -7,7 +5,6 @@ namespace Throttle.Core.Rules;
 /// are compared. Without any flag, they are compared as written.
 /// </summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum IgnoredSpelling
 {
     /// <summary>No difference is ignored: case and every character matter.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using Throttle.Core.Budgets;
 
 namespace Throttle.Core.Rules;
@@ -10,7 +9,6 @@ namespace Throttle.Core.Rules;
 /// </summary>
 /// <remarks>The most specific override counts: that of the key, then the longest pattern. An override that has ended no longer counts.
 /// The overrides of a renamed rule are kept, and named here, by its <see cref="Rule.Buckets"/>.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyOverrides
 {
     /// <summary>The most overrides of all rules together.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using Throttle.Core.Rules.Patterns;
@@ -19,7 +18,6 @@ namespace Throttle.Core.Rules;
 /// </list>
 /// A part that cannot be read is a fault of its rule, and causes no exception here. Equal parts make equal keys.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyPart : IEquatable<KeyPart>
 {
     private const string Special = "/|,\\";

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Rules;
 
 /// <summary>Explains whether one rule matches a request.</summary>
@@ -9,5 +7,4 @@ namespace Throttle.Core.Rules;
 /// The first reason why it does not match, such as <c>path '/x' does not match /api/**</c>, or the values that match.
 /// </param>
 /// <param name="Key">The key of the bucket; null when the rule does not match.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleExplanation(Rule Rule, bool Matches, string Reason, string? Key);

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Rules;
 
 /// <summary>
@@ -7,7 +5,6 @@ namespace Throttle.Core.Rules;
 /// than <see cref="MaxChangedRules"/> rules together, so that its memory is bounded. Safe from any number of threads.
 /// </summary>
 /// <param name="time">The clock for the instants of edits; null for the system clock.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RuleHistory(TimeProvider? time = null) : IRuleHistory
 {
     /// <summary>The most changed rules that are kept for all versions together.</summary>

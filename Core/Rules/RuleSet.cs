@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Throttle.Core.Rules.Matching;
 
 namespace Throttle.Core.Rules;
@@ -67,6 +68,7 @@ public sealed partial class RuleSet
     /// key and cost, its mode is not off, and no other match applies instead of it. If rules differ in an exact, prefix or CIDR condition, the cost grows only with the rules
     /// that nearly match, not with all rules. Nothing is allocated while the buffer has room.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Match(in Attributes attributes, ref MatchBuffer matches) => MatchCounting(attributes, ref matches);
 
     /// <summary>Whether another rule overflows into this one.</summary>

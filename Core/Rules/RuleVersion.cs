@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Rules;
 
 /// <summary>One version of the rules: when it came, who made it, and how much it changed.</summary>
@@ -9,7 +7,6 @@ namespace Throttle.Core.Rules;
 /// <param name="Added">The number of rules that the version before did not have.</param>
 /// <param name="Removed">The number of rules that only the version before had.</param>
 /// <param name="Changed">The number of rules that both versions have, with different contents.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleVersion(long Number, DateTimeOffset At, EditNote Note, int Added, int Removed, int Changed)
 {
     /// <summary>Describes the version that replaces other rules.</summary>

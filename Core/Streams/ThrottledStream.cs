@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Streams;
 
 /// <summary>
@@ -13,7 +11,6 @@ namespace Throttle.Core.Streams;
 /// response. Synchronous calls block a thread while they wait. Like other streams, it supports one read and one write at a time. It cannot
 /// seek.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ThrottledStream : Stream
 {
     private readonly Stream _inner;

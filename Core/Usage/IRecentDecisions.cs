@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Usage;
 
 /// <summary>The recent decisions of a throttle, as each node of it saw them. Nothing of this outlives the node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecentDecisions
 {
     /// <summary>The current time of the decisions, in ticks.</summary>

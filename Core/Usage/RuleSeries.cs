@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Usage;
 
 /// <summary>The decisions of one rule over time: one number for each slot, the oldest first.</summary>
@@ -8,7 +6,6 @@ namespace Throttle.Core.Usage;
 /// <param name="Refused">Decisions that refused the request.</param>
 /// <param name="ShadowRefused">Decisions that a shadow rule would have refused.</param>
 /// <param name="Errors">Decisions for which the rule could not be asked.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleSeries(string Rule, long[] Allowed, long[] Refused, long[] ShadowRefused, long[] Errors)
 {
     /// <summary>Adds several series of the same rule, slot by slot.</summary>

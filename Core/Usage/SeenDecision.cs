@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Usage;
 
 /// <summary>One decision of one rule.</summary>
@@ -10,6 +8,5 @@ namespace Throttle.Core.Usage;
 /// <param name="Permits">The permits asked for.</param>
 /// <param name="Remaining">The permits left in the bucket afterwards; 0 if it could not be asked.</param>
 /// <param name="RetryAfterTicks">The ticks until the same request would succeed; 0 if it was allowed or can never succeed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SeenDecision(
     long At, string Rule, string Key, UsageOutcome Outcome, long Permits, long Remaining, long RetryAfterTicks);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Usage;
@@ -8,7 +7,6 @@ namespace Throttle.Core.Usage;
 /// <param name="SlotSeconds">The length of a slot: 1 or 60.</param>
 /// <param name="First">The number of the first slot, counted from the start of <see cref="Ticks"/>.</param>
 /// <param name="Count">The number of slots, 1 or more.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SeriesQuery(string? Rule, int SlotSeconds, long First, int Count)
 {
     /// <summary>The longest time that is kept in slots of one second.</summary>

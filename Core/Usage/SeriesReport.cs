@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Usage;
 
 /// <summary>The decisions in a period of time.</summary>
@@ -7,7 +5,6 @@ namespace Throttle.Core.Usage;
 /// <param name="AllowedLatencies">How long requests took that were allowed, as counts for the buckets of <see cref="Latencies"/>.</param>
 /// <param name="RefusedLatencies">The same for requests that were refused.</param>
 /// <remarks>Latencies are those of a sample of all requests that cannot wait for permits.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SeriesReport(IReadOnlyList<RuleSeries> Rules, long[] AllowedLatencies, long[] RefusedLatencies)
 {
     /// <summary>The requests. Null in the report of a node about one rule, and in that of a node of version 0.1.0.</summary>

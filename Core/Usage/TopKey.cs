@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Usage;
 
 /// <summary>A key with many decisions.</summary>
@@ -7,5 +5,4 @@ namespace Throttle.Core.Usage;
 /// <param name="Key">The bucket's key within the rule.</param>
 /// <param name="Count">The most decisions that there can have been.</param>
 /// <param name="Error">How much lower the true count may be.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TopKey(string Rule, string Key, long Count, long Error);

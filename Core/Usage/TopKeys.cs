@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Usage;
 
 /// <summary>The keys of one rule with the most decisions of one kind.</summary>
 /// <param name="Rule">The rule's id.</param>
 /// <param name="Missing">The most decisions that a key can have had that is not in the list.</param>
 /// <param name="Keys">The keys, the largest count first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopKeys(string Rule, long Missing, IReadOnlyList<TopKey> Keys)
 {
     /// <summary>Adds the counts of several lists of the same rule. The errors are added, too.</summary>

@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Usage;
 
 /// <summary>The keys with the most decisions.</summary>
 /// <param name="Since">The start of the counts.</param>
 /// <param name="Rules">The keys by rule.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopReport(DateTimeOffset Since, IReadOnlyList<TopKeys> Rules)
 {
     /// <summary>Adds the reports of several nodes, and returns the keys with the largest counts, the largest first.</summary>

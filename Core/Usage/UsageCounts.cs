@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Usage;
 
 /// <summary>
@@ -11,7 +9,6 @@ namespace Throttle.Core.Usage;
 /// <param name="ShadowRefused">The decisions in which a shadow rule would have refused a request.</param>
 /// <param name="Errors">The decisions without an answer, in which the rule's <c>on-error</c> decided.</param>
 /// <param name="Permits">The permits granted. Returned permits are not subtracted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct UsageCounts(long Allowed, long Refused, long ShadowRefused, long Errors, long Permits)
 {
     /// <summary>Whether all counts are zero.</summary>

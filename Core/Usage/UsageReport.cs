@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Throttle.Core.Rules;
 
 namespace Throttle.Core.Usage;
@@ -7,7 +6,6 @@ namespace Throttle.Core.Usage;
 /// <param name="Since">The start of the counts.</param>
 /// <param name="Nodes">The nodes, ordered by name.</param>
 /// <param name="Rows">The counts that are not zero, ordered by rule and node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UsageReport(DateTimeOffset Since, IReadOnlyList<UsageNode> Nodes, IReadOnlyList<UsageRow> Rows)
 {
     /// <summary>Stands for removed rules when there are too many to keep each of them. No rule can have this id.</summary>

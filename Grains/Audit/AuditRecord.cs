@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
 
@@ -6,6 +7,7 @@ namespace Throttle.Grains.Audit;
 /// <summary>A part of the cluster's audit log in storage.</summary>
 [GenerateSerializer]
 [Alias("throttle.AuditRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuditRecord : ILogRecord<AuditEntryWire>
 {
     /// <inheritdoc/>

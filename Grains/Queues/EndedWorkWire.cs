@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Queues;
 
 /// <summary>A finished work item, kept so that a repeated submission is recognized.</summary>
@@ -8,6 +10,7 @@ namespace Throttle.Grains.Queues;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.EndedWorkWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EndedWorkWire(
     [property: Id(0)] string Id,
     [property: Id(1)] long EnqueuedAtTicks,

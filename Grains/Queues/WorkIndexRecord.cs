@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Queues;
 
 /// <summary>One partition of the index in storage.</summary>
 [GenerateSerializer]
 [Alias("throttle.WorkIndexRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WorkIndexRecord
 {
     /// <summary>The grain keys of queues that may hold work.</summary>

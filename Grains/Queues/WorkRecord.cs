@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Queues;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Storage;
@@ -7,6 +8,7 @@ namespace Throttle.Grains.Queues;
 /// <summary>A work queue in storage, or on its way to another silo.</summary>
 [GenerateSerializer]
 [Alias("throttle.WorkRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WorkRecord : IKeyedRecord
 {
     /// <summary>
@@ -84,6 +86,7 @@ public sealed class WorkRecord : IKeyedRecord
     public long PausedUntil { get; set; }
 
     /// <summary>Creates the record of a queue.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static WorkRecord From(SavedWork saved)
     {
         ArgumentNullException.ThrowIfNull(saved);

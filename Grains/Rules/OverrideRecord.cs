@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Rules;
@@ -5,6 +6,7 @@ namespace Throttle.Grains.Rules;
 /// <summary>A part of the cluster's overrides in storage.</summary>
 [GenerateSerializer]
 [Alias("throttle.OverrideRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OverrideRecord
 {
     /// <summary>The overrides.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Rules;
@@ -5,6 +6,7 @@ namespace Throttle.Grains.Rules;
 /// <summary>A part of the history of the cluster's rules in storage.</summary>
 [GenerateSerializer]
 [Alias("throttle.RuleHistoryRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RuleHistoryRecord : ILogRecord<RuleVersionRecord>
 {
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 
@@ -10,6 +11,7 @@ namespace Throttle.Grains.Rules;
 /// <param name="Order">The <see cref="RuleDelta.Order"/> of the steps back.</param>
 [GenerateSerializer]
 [Alias("throttle.RuleVersionRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RuleVersionRecord(
     [property: Id(0)] RuleVersionWire Version,
     [property: Id(1)] RuleWire[] Rules,

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Rules;
@@ -5,6 +6,7 @@ namespace Throttle.Grains.Rules;
 /// <summary>The cluster's rules in storage.</summary>
 [GenerateSerializer]
 [Alias("throttle.RulesRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RulesRecord
 {
     /// <summary>The rules; null if nobody has set any yet.</summary>

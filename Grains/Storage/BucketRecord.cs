@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Buckets;
 using Throttle.Grains.Interfaces;
 
@@ -6,6 +7,7 @@ namespace Throttle.Grains.Storage;
 /// <summary>A bucket in storage.</summary>
 [GenerateSerializer]
 [Alias("throttle.BucketRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BucketRecord : IKeyedRecord
 {
     /// <summary>The algorithm and the limits that the state belongs to.</summary>

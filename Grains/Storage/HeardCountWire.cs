@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Storage;
 
 /// <summary>The part of another region's count that a bucket has been charged for.</summary>
@@ -8,6 +10,7 @@ namespace Throttle.Grains.Storage;
 [GenerateSerializer]
 [Immutable]
 [Alias("throttle.HeardCountWire")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HeardCountWire(
     [property: Id(0)] string Region,
     [property: Id(1)] long Count,

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
 
@@ -6,6 +7,7 @@ namespace Throttle.Grains.Usage;
 /// <summary>The cluster's usage in storage.</summary>
 [GenerateSerializer]
 [Alias("throttle.UsageRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class UsageRecord
 {
     /// <summary>The instant in ticks at which the count began; 0 if nothing was stored yet.</summary>

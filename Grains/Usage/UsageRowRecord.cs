@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Usage;
@@ -8,6 +9,7 @@ namespace Throttle.Grains.Usage;
 /// <param name="Counts">The counts.</param>
 [GenerateSerializer]
 [Alias("throttle.UsageRowRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UsageRowRecord(
     [property: Id(0)] string Rule,
     [property: Id(1)] int Source,

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Throttle.Grains.Usage;
 
 /// <summary>One node's count in storage.</summary>
@@ -6,6 +8,7 @@ namespace Throttle.Grains.Usage;
 /// <param name="HeardAt">The instant of the node's last report, in ticks.</param>
 [GenerateSerializer]
 [Alias("throttle.UsageSourceRecord")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UsageSourceRecord(
     [property: Id(0)] string Node,
     [property: Id(1)] long Incarnation,

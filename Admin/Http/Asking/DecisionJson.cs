@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using Throttle.Core;
 using Throttle.Core.Limiters;
@@ -13,6 +14,7 @@ namespace Throttle.Server.Http;
 /// <c>limit</c> and <c>remaining</c> are null. If no rule matched at all, <c>matched</c> is false, and <c>reason</c> explains it.
 /// <c>limit</c> and <c>remaining</c> are also null if there is an <c>error</c> or no limit. <c>reason</c> is also that of a rule that blocks.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DecisionJson
 {
     private static readonly DateTimeOffset NeverExpires = Ticks.ToInstant(Ticks.Never);

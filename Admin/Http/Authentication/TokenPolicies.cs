@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.ExceptionServices;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Authentication;
@@ -13,6 +14,7 @@ namespace Throttle.Server.Http;
 /// scheme with the same name. A policy needs a token with its scope, as Bearer. If the server has no tokens, callers on this machine are
 /// accepted.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TokenPolicies
 {
     /// <summary>For requests that take permits. It applies only to a server on which asking needs a token.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -6,7 +5,6 @@ namespace Throttle.Core.Buckets.Ops;
 /// <summary>The result of a <see cref="CreditOp"/> or a <see cref="DebitOp"/>.</summary>
 /// <param name="Outcome">Whether the permits were added.</param>
 /// <param name="Present">The bucket's state afterwards, as the answer to a request for 0 permits.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CreditResult(CreditOutcome Outcome, LimiterDecision Present)
 {
     private readonly long _debt;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Limiters;
 
 namespace Throttle.Core.Buckets.Ops;
@@ -20,10 +21,12 @@ public sealed record DebitOp(long Permits, string Id) : IBucketOp<CreditResult>
     internal long Call { get; init; }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public CreditResult Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct => bucket.Book(Permits, isDebit: true, Id, Call);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public OpEffect EffectOf(CreditResult result) =>
         result.Outcome is CreditOutcome.Added or CreditOutcome.Repeated ? OpEffect.SaveExactlyFirst : OpEffect.None;
 }

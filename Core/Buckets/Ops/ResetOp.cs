@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 
 namespace Throttle.Core.Buckets.Ops;
 
@@ -8,9 +10,11 @@ public sealed record ResetOp : IBucketOp<bool>
     public bool IsRepeatable => true;
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct => bucket.ResetOnce(id: default, call: 0).WasUsed;
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public OpEffect EffectOf(bool result) => OpEffect.SaveExactlyFirst;
 }

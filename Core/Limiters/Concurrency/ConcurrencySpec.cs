@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -8,6 +9,7 @@ namespace Throttle.Core.Limiters;
 public sealed record ConcurrencySpec(long Limit, long LeaseTicks) : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<ConcurrencySpec> Definition { get; } = new(
         "concurrency",
         "So many permits are held at once, each under a lease that its holder renews or gives back.",
@@ -18,6 +20,7 @@ public sealed record ConcurrencySpec(long Limit, long LeaseTicks) : LimiterSpec
             new Field<ConcurrencySpec, long>("lease", Kinds.Period, s => s.LeaseTicks, (s, v) => s with { LeaseTicks = v }, "How long a lease lives without being renewed.") { IsRequired = true }));
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -27,6 +30,7 @@ public sealed record ConcurrencySpec(long Limit, long LeaseTicks) : LimiterSpec
     public override Quota Quota => new(Limit, 0, IsConcurrent: true);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
         visitor.Visit(new Concurrency(Limit, LeaseTicks, newLeaseId));
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -11,6 +12,7 @@ public sealed record BlockSpec(string? Reason = null, bool IsForbidden = false) 
     public const int MaxReasonLength = 500;
 
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<BlockSpec> Definition { get; } = new(
         "block",
         "Refuses every call.",
@@ -21,6 +23,7 @@ public sealed record BlockSpec(string? Reason = null, bool IsForbidden = false) 
             new Field<BlockSpec, bool>("forbidden", Kinds.Flag, s => s.IsForbidden, (s, v) => s with { IsForbidden = v }, "Whether the HTTP status is 403 instead of 429.")));
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -33,6 +36,7 @@ public sealed record BlockSpec(string? Reason = null, bool IsForbidden = false) 
     public override Quota Quota => new(0, 0);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => visitor.Visit(new ConstantLimiter(isAllowed: false));
 
     private static string? ReasonFault(string reason) =>

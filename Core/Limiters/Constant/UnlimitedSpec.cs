@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -6,10 +7,12 @@ namespace Throttle.Core.Limiters;
 public sealed record UnlimitedSpec : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<UnlimitedSpec> Definition { get; } = new(
         "unlimited", "Allows every call, and counts it in usage.", [ConstantLimiter.StateKind], new FieldTable<UnlimitedSpec>(new()));
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -22,5 +25,6 @@ public sealed record UnlimitedSpec : LimiterSpec
     public override Quota Quota => new(Limits.MaxPermits, 0);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => visitor.Visit(new ConstantLimiter(isAllowed: true));
 }

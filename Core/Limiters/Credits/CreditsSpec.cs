@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 using Throttle.Core.Time;
 
@@ -9,6 +10,7 @@ namespace Throttle.Core.Limiters;
 public sealed record CreditsSpec(long Max, long Initial) : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<CreditsSpec> Definition { get; } = new(
         "credits",
         "A prepaid balance: a new key has the initial permits, nothing comes back by time, and permits are added by a credit.",
@@ -35,6 +37,7 @@ public sealed record CreditsSpec(long Max, long Initial) : LimiterSpec
     public long Debt { get; init; }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -44,5 +47,6 @@ public sealed record CreditsSpec(long Max, long Initial) : LimiterSpec
     public override Quota Quota => new(Max, 0);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => visitor.Visit(new Credits(Initial, Max, Debt));
 }

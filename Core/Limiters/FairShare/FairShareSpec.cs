@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -19,6 +20,7 @@ public sealed record FairShareSpec(Rate Rate, long Burst, string By) : LimiterSp
     private FrozenDictionary<Guid, long>? _weightsById;
 
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<FairShareSpec> Definition { get; } = new(
         "fair-share",
         "One budget for a group, divided among its active members. An unused share goes to the others.",
@@ -54,6 +56,7 @@ public sealed record FairShareSpec(Rate Rate, long Burst, string By) : LimiterSp
     public long Floor { get; init; }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -87,6 +90,7 @@ public sealed record FairShareSpec(Rate Rate, long Burst, string By) : LimiterSp
     }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => visitor.Visit(new FairShare(this));
 
     /// <summary>Whether the numbers are equal.</summary>

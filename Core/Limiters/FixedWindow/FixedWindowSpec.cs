@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 using Throttle.Core.Time;
 
@@ -20,6 +21,7 @@ public sealed record FixedWindowSpec(
     DayOfWeek WeekStart = DayOfWeek.Monday) : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<FixedWindowSpec> Definition { get; } = new(
         "fixed-window",
         "So many permits in each window; the windows are aligned to the clock or to the calendar, or start with their first use.",
@@ -90,6 +92,7 @@ public sealed record FixedWindowSpec(
     internal BillingCycle Cycle { get; init; }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -120,6 +123,7 @@ public sealed record FixedWindowSpec(
     });
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
         Calendar is not { } unit ? VisitWithLockout(visitor, new FixedWindow(Limit, WindowTicks, Anchor))
         : BillingDayBy is null ? VisitWithLockout(visitor, new FixedWindow(Limit, unit, FindZone(), WeekStart))

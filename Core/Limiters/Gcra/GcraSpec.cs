@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -10,6 +11,7 @@ namespace Throttle.Core.Limiters;
 public sealed record GcraSpec(Rate Rate, long Burst) : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<GcraSpec> Definition { get; } = new(
         "gcra",
         "The generic cell rate algorithm: a sustained rate, with a burst.",
@@ -21,6 +23,7 @@ public sealed record GcraSpec(Rate Rate, long Burst) : LimiterSpec
             KeyLockout.FieldOf<GcraSpec>()));
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -35,5 +38,6 @@ public sealed record GcraSpec(Rate Rate, long Burst) : LimiterSpec
     internal override IReadOnlyList<Rate> SteadyRates => [Rate];
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => VisitWithLockout(visitor, new Gcra(Rate, Burst));
 }

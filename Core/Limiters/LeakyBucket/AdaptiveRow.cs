@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -11,7 +10,6 @@ namespace Throttle.Core.Limiters;
 /// The level, above <paramref name="Low"/> and up to 1, from which the factor is multiplied by <paramref name="HighFactor"/>.
 /// </param>
 /// <param name="HighFactor">1, or 0.1 to 0.99. An almost full bucket leaks more slowly.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AdaptiveRow(long Capacity, Factor Low, Factor LowFactor, Factor High, Factor HighFactor)
 {
     // With a factor close to 1, it would take millions of steps to change anything.

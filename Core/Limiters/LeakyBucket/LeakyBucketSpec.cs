@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 using Throttle.Core.Time;
 
@@ -10,6 +11,7 @@ namespace Throttle.Core.Limiters;
 public sealed record LeakyBucketSpec(long Capacity, Rate Leak, AdaptiveNumbers? Adaptive = null) : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<LeakyBucketSpec> Definition { get; } = new(
         "leaky-bucket",
         "A meter that starts empty, rises by each cost and leaks at a rate, which may follow the level.",
@@ -25,6 +27,7 @@ public sealed record LeakyBucketSpec(long Capacity, Rate Leak, AdaptiveNumbers? 
         });
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -41,6 +44,7 @@ public sealed record LeakyBucketSpec(long Capacity, Rate Leak, AdaptiveNumbers? 
     internal override IReadOnlyList<Rate> SteadyRates => [Leak];
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
         Adaptive is { } adaptive ? visitor.Visit(new AdaptiveLeakyBucket(Capacity, Leak, adaptive)) : VisitWithLockout(visitor, new LeakyBucket(Capacity, Leak));
 }

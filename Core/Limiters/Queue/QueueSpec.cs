@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -11,6 +12,7 @@ namespace Throttle.Core.Limiters;
 public sealed record QueueSpec(long Capacity, Rate Drain, long? MaxAgeTicks = null) : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<QueueSpec> Definition { get; } = new(
         "queue",
         "Callers and work wait in line, and one goes each interval of the drain.",
@@ -22,6 +24,7 @@ public sealed record QueueSpec(long Capacity, Rate Drain, long? MaxAgeTicks = nu
             new Field<QueueSpec, long?>("max-age", new OptionalKind<long>(Kinds.Period), s => s.MaxAgeTicks, (s, v) => s with { MaxAgeTicks = v }, "The longest that anything waits; without it, as long as it takes.")));
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -34,6 +37,7 @@ public sealed record QueueSpec(long Capacity, Rate Drain, long? MaxAgeTicks = nu
     public override Quota Quota => new(1, IntervalTicks);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
         visitor.Visit(new LeakyQueue(Capacity, Drain, MaxAgeTicks));
 }

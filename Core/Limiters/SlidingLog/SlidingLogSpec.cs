@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -8,6 +9,7 @@ namespace Throttle.Core.Limiters;
 public sealed record SlidingLogSpec(long Limit, long WindowTicks) : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<SlidingLogSpec> Definition { get; } = new(
         "sliding-log",
         "So many permits in any window, exactly, at the price of remembering each instant.",
@@ -19,6 +21,7 @@ public sealed record SlidingLogSpec(long Limit, long WindowTicks) : LimiterSpec
             KeyLockout.FieldOf<SlidingLogSpec>()));
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -28,5 +31,6 @@ public sealed record SlidingLogSpec(long Limit, long WindowTicks) : LimiterSpec
     public override Quota Quota => new(Limit, WindowTicks);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => VisitWithLockout(visitor, new SlidingLog(Limit, WindowTicks));
 }

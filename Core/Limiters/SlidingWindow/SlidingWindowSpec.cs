@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -10,6 +11,7 @@ namespace Throttle.Core.Limiters;
 public sealed record SlidingWindowSpec(long Limit, long WindowTicks) : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<SlidingWindowSpec> Definition { get; } = new(
         "sliding-window",
         "This window's count, plus the previous one's weighted by how much of it is still in view.",
@@ -21,6 +23,7 @@ public sealed record SlidingWindowSpec(long Limit, long WindowTicks) : LimiterSp
             KeyLockout.FieldOf<SlidingWindowSpec>()));
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -35,6 +38,7 @@ public sealed record SlidingWindowSpec(long Limit, long WindowTicks) : LimiterSp
     internal override long LongestUseTicks => AtLeastLockout(2 * WindowTicks);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
         VisitWithLockout(visitor, new SlidingWindow(Limit, WindowTicks));
 }

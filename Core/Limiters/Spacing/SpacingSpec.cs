@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 using Throttle.Core.Time;
 
@@ -12,6 +13,7 @@ namespace Throttle.Core.Limiters;
 public sealed record SpacingSpec(long IntervalTicks, int Reservations, long? GraceTicks = null) : LimiterSpec
 {
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<SpacingSpec> Definition { get; } = new(
         "spacing",
         "One call an interval; unused capacity is lost, and a bounded number of callers reserve ahead.",
@@ -36,6 +38,7 @@ public sealed record SpacingSpec(long IntervalTicks, int Reservations, long? Gra
         });
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -46,6 +49,7 @@ public sealed record SpacingSpec(long IntervalTicks, int Reservations, long? Gra
     public override Quota Quota => new(1, IntervalTicks);
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) =>
         visitor.Visit(new Spacing(IntervalTicks, Reservations, GraceTicks));
 

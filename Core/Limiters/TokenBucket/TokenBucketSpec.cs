@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Fields;
 
 namespace Throttle.Core.Limiters;
@@ -13,6 +14,7 @@ public sealed record TokenBucketSpec(ValueList<Bandwidth> Bandwidths) : LimiterS
     }
 
     /// <summary>The algorithm.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Algorithm<TokenBucketSpec> Definition { get; } = new(
         "token-bucket",
         "A bucket of permits that refills at a rate, or several such bandwidths that must all have the permits.",
@@ -37,6 +39,7 @@ public sealed record TokenBucketSpec(ValueList<Bandwidth> Bandwidths) : LimiterS
     public long Debt { get; init; }
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override Algorithm Kind => Definition;
 
     /// <inheritdoc/>
@@ -78,6 +81,7 @@ public sealed record TokenBucketSpec(ValueList<Bandwidth> Bandwidths) : LimiterS
     internal override IReadOnlyList<Rate> SteadyRates => [.. Bandwidths.Select(bandwidth => bandwidth.Refill)];
 
     /// <inheritdoc/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public override TResult Accept<TResult>(ILimiterVisitor<TResult> visitor, Func<Guid>? newLeaseId = null) => Bandwidths is [var only]
         ? VisitWithLockout(visitor, new TokenBucket(only.Capacity, only.Refill, Debt))
         : VisitWithLockout(visitor, new MultiTokenBucket(Bandwidths));

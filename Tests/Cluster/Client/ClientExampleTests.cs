@@ -3,6 +3,7 @@ using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains;
+using Throttle.Grains.Interfaces;
 using Throttle.Tests.Cluster.Guest;
 
 namespace Throttle.Tests.Cluster.Client;
@@ -29,5 +30,29 @@ public sealed class ClientExampleTests
             .AddThrottleGrains(options => options.FirstRules = new([LimitBy.TokenBucket("per-user", 10, "5/s", "user")])));
 
         Assert.Equal(9, (await ApplicationCluster.GrainsOf(silo).GetTokenBucket("per-user", "42").AcquireAsync()).Remaining);
+    }
+
+    /// <summary><c>VisibleMethodTests</c> compares the examples in the grains' comments with these lines.</summary>
+    [Fact]
+    public async Task Grains_AsInTheApiReference_Answer()
+    {
+        await using var app = new ApplicationCluster();
+        var grains = ApplicationCluster.GrainsOf(await app.StartAsync(app.AddThrottle));
+
+        var rules = grains.GetRules();
+        await rules.SetAsync(LimitBy.TokenBucket("orders", capacity: 10, refill: "1/h", key: "user"));
+        await rules.SetAsync(LimitBy.Queue("mail", capacity: 100, drain: "1/s", key: "user"));
+        var orders = await rules.GetAsync("orders");
+        Assert.NotNull(orders);
+
+        var bucket = grains.GetTokenBucket("orders", "ada");
+        var reply = await bucket.AcquireAsync(permits: 2);
+        var answer = reply.IsAllowed ? $"{reply.Remaining} left" : $"Retry in {reply.RetryAfter}";
+        Assert.Equal("8 left", answer);
+
+        var queue = grains.GetLeakyBucket("mail", "ada");
+        var mail = await queue.EnqueueAsync("order-17", "Thanks for your order");
+        var isQueued = mail.Outcome == WorkOutcome.Queued;
+        Assert.True(isQueued);
     }
 }

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Xml.Linq;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Tests.Cluster.Wire;
@@ -30,6 +31,23 @@ public sealed class VisibleMethodTests
         var namespaces = VisibleMethodsOf(grain).Select(method => method.DeclaringType!.Namespace);
 
         Assert.Equal(["Orleans"], namespaces.Distinct());
+    }
+
+    [Theory]
+    [MemberData(nameof(Grains))]
+    public void Comment_OfAGrain_ListsItsCallsAndATestedExample(Type grain)
+    {
+        var source = File.ReadLines(Path.Combine(Repository.Root, "Grains.Interfaces", $"{grain.Name}.cs"));
+        var lines = source.Where(line => line.StartsWith("///", StringComparison.Ordinal)).Select(line => line[3..].Trim());
+        var comment = XElement.Parse($"<comment>{string.Join('\n', lines)}</comment>");
+        var tests = File.ReadLines(Path.Combine(Repository.Root, "Tests", "Cluster", "Client", "ClientExampleTests.cs"));
+
+        var calls = VisibleMethodsOf(grain).Select(method => method.Name).ToHashSet(StringComparer.Ordinal);
+        var listed = comment.Descendants("item").Elements("term").Select(term => term.Value).ToHashSet(StringComparer.Ordinal);
+        var example = Assert.Single(comment.Descendants("code")).Value;
+
+        Assert.Equal(calls, listed);
+        Assert.Contains(example, string.Join('\n', tests.Select(line => line.Trim())), StringComparison.Ordinal);
     }
 
     private static MethodInfo[] VisibleMethodsOf(Type grain)
