@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Throttle.Core.Buckets;
 using Throttle.Core.Time;
+using Throttle.Grains.Interfaces;
 
 namespace Throttle.Tests.Cluster.Harness;
 
@@ -8,8 +9,19 @@ namespace Throttle.Tests.Cluster.Harness;
 public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = default) : TimeProvider
 {
     private readonly ConcurrentDictionary<CountedTimer, long> _dueAt = new();
+    private readonly ConcurrentDictionary<CountedTimer, long> _ticking = new();
+    private readonly TimerOwners _owners = TimerOwners.Shared;
     private long _offsetTicks = offset.Ticks;
     private int _turns;
+
+    /// <summary>Is raised when a timer was set or disposed.</summary>
+    public ChangeSignal Changed { get; init; } = new();
+
+    /// <summary>
+    /// Whether the timer of a bucket has fired, and Orleans has not set it again. It does that only after the tick, with the
+    /// delay that the bucket has computed during the tick. A move of the clock in between would make the next tick late.
+    /// </summary>
+    public bool IsTicking => _ticking.Any(tick => !tick.Key.IsDisposed);
 
     /// <summary>How many of the timers that wait are for callers that were told their turn.</summary>
     public int Turns => Volatile.Read(ref _turns);
@@ -44,16 +56,22 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
     {
         private ITimer? _inner;
         private int _isArmed;
+        private long _ticks;
         private bool _isPeriodic;
+        private volatile bool _isDisposed;
         private volatile bool _isChanging;
 
         /// <summary>Whether the delay has not begun yet. An advance of the clock would not count toward it.</summary>
         public bool IsChanging => _isChanging;
 
+        public bool IsDisposed => _isDisposed;
+
         /// <summary>Orleans has a timer for each second, which is often due together with that of a bucket.</summary>
-        public bool IsOfOrleans => state is IGrainTimer && $"{state}".Contains("[SystemTarget:", StringComparison.Ordinal);
+        public bool IsOfOrleans => state is IGrainTimer && Owner?.GrainId.IsSystemTarget() != false;
 
         public TaskScheduler Creator { get; } = TaskScheduler.Current;
+
+        private IGrainContext? Owner => state is IGrainTimer timer ? clock._owners.Find(timer) : null;
 
         public void Start(TimeSpan dueTime, TimeSpan period)
         {
@@ -63,6 +81,8 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
+            // The timer can fire again before this method returns, and that tick must stay noted.
+            var endedTick = Volatile.Read(ref _ticks);
             _isChanging = true;
             _isPeriodic = period > TimeSpan.Zero;
             Count(dueTime >= TimeSpan.Zero);
@@ -73,6 +93,8 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
 
             var isChanged = _inner!.Change(dueTime, period);
             _isChanging = false;
+            clock._ticking.TryRemove(new(this, endedTick));
+            clock.Changed.Raise();
             return isChanged;
         }
 
@@ -80,6 +102,9 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
         {
             Count(isArmed: false);
             _inner!.Dispose();
+            _isDisposed = true;
+            clock._ticking.TryRemove(this, out _);
+            clock.Changed.Raise();
         }
 
         public ValueTask DisposeAsync()
@@ -93,6 +118,11 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
             if (!_isPeriodic)
             {
                 Count(isArmed: false);
+            }
+
+            if (Owner?.GrainInstance is IBucketGrain)
+            {
+                clock._ticking[this] = Interlocked.Increment(ref _ticks);
             }
 
             callback(state);

@@ -46,6 +46,9 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
     public CallWatch Calls { get; }
 
+    /// <summary>Is raised when a silo has set or disposed a timer.</summary>
+    public required ChangeSignal Timers { get; init; }
+
     public TestStorage Storage => Setup.Storage;
 
     /// <summary>The external client.</summary>
@@ -67,12 +70,13 @@ public sealed class ThrottleCluster : IAsyncDisposable
         setup ??= new();
         var time = new VirtualTimeProvider(setup.Start);
         var calls = new CallWatch();
+        var timers = new ChangeSignal();
         var gateways = new GatewayWatch();
         var builder = new InProcessTestClusterBuilder(setup.Silos);
         builder.Options.ConfigureFileLogging = false;
         builder.Options.UseDistributedGrainDirectory = true;
         builder.ConfigureSilo((options, silo) =>
-            ConfigureSilo(silo, setup, new TestClock(time, setup.ClockOffset(options.SiloName)), calls));
+            ConfigureSilo(silo, setup, new TestClock(time, setup.ClockOffset(options.SiloName)) { Changed = timers }, calls));
         builder.ConfigureClient(client =>
         {
             UseClock(client.Services, new(time));
@@ -84,7 +88,7 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
         var host = ClusterPorts.Build(builder);
         await EndsAsync(host.DeployAsync(), "the cluster to start");
-        return new(host, setup, time, calls, gateways);
+        return new(host, setup, time, calls, gateways) { Timers = timers };
     }
 
     /// <summary>The throttle inside a silo.</summary>
@@ -165,24 +169,26 @@ public sealed class ThrottleCluster : IAsyncDisposable
             && other.ServiceProvider.GetRequiredService<ClusterLosses>().LatestLoss > 0;
     }
 
-    /// <summary>Moves the clock, once everything that was asked before has arrived.</summary>
+    /// <summary>Moves the clock, once the buckets have handled its last move, and every earlier call has arrived.</summary>
     public async Task AdvanceAsync(TimeSpan duration)
     {
+        await TicksEndedAsync();
         await SettleAsync();
         Time.Advance(duration);
     }
 
     /// <summary>Moves the clock in small steps until a condition holds.</summary>
     public Task AdvanceUntilAsync(Func<bool> isTrue, string expected) => Eventually.IsTrueAsync(
-        () =>
+        async () =>
         {
+            await TicksEndedAsync();
             Time.Advance(TimeSpan.FromMilliseconds(250));
             return isTrue();
         },
         expected);
 
     /// <summary>Returns once a silo has set a timer for an instant, so that the clock may be moved there.</summary>
-    public Task ArmedAsync(long instant) => Eventually.IsTrueAsync(
+    public Task ArmedAsync(long instant) => Timers.UntilAsync(
         () => Silos.Any(s => ClockOf(s).IsArmedFor(instant)), $"a timer is set for {new DateTime(instant, DateTimeKind.Utc):O}");
 
     /// <summary>Returns once every call has been answered, or is held by a bucket until its turn.</summary>
@@ -206,6 +212,9 @@ public sealed class ThrottleCluster : IAsyncDisposable
         var scheduler = await CatchUpAsync(grain);
         return Silos.Sum(silo => ClockOf(silo).CountArmed(scheduler));
     }
+
+    private Task TicksEndedAsync() => Timers.UntilAsync(
+        () => !Silos.Any(silo => silo.IsActive && ClockOf(silo).IsTicking), "each bucket has handled its timer");
 
     private int Acquiring => _throttles.Values.Sum(t => t.UnderWay);
 

@@ -463,6 +463,29 @@ public sealed class QueueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Advance_WhileATickWaitsForItsGrain_MovesTheClockOnlyAfterIt()
+    {
+        await FillAsync("fleeting", "1", 2);
+        await LengthAsync("fleeting", "1", 1);
+        var dueAt = _cluster.Time.GetUtcNow() + Second;
+        await _cluster.ArmedAsync(dueAt.UtcTicks);
+        var scheduler = await _cluster.CatchUpAsync(_cluster.Bucket("fleeting", "1"));
+        using var free = new ManualResetEventSlim();
+        var busy = Task.Factory.StartNew(
+            () => free.Wait(Patience.OfTest), CancellationToken.None, TaskCreationOptions.None, scheduler);
+        _cluster.Time.Advance(Second);
+        await _cluster.SettleAsync();
+
+        var advancing = _cluster.AdvanceAsync(Second);
+        var meanwhile = _cluster.Time.GetUtcNow();
+        free.Set();
+        await Task.WhenAll(busy, advancing);
+
+        Assert.Equal(dueAt, meanwhile);
+        Assert.Equal(dueAt + Second, _cluster.Time.GetUtcNow());
+    }
+
+    [Fact]
     public async Task Enqueue_NobodyDoesTheWork_SaysSo()
     {
         _worker.IsWilling = false;
@@ -554,20 +577,24 @@ public sealed class QueueTests : IAsyncLifetime
     private async Task UntilAcceptedAsync(string key, string id) => await Eventually.IsTrueAsync(
         async () => (await _cluster.Queues.EnqueueAsync("mail", key, Work(id))).IsAccepted, $"{id} of {key} is accepted");
 
-    private Task GotAsync(string key, int count) =>
-        Eventually.IsTrueAsync(() => _worker.Of(key).Count >= count, $"{count} deliveries of {key}, of which there are {_worker.Of(key).Count}");
+    private Task GotAsync(string key, int count) => _worker.GotAsync(key, count);
 
     private Task LengthAsync(string rule, string key, int length) => Eventually.IsTrueAsync(
         async () => await _cluster.Queues.InspectAsync(rule, key) is { IsDelivering: false } status && status.Length == length, $"{length} in line");
 
     private Task EmptyAsync(string rule, string key) => LengthAsync(rule, key, 0);
 
-    /// <summary>Moves the clock until everything is delivered.</summary>
+    /// <summary>Moves the clock until everything is delivered, but not during a delivery, which would time out.</summary>
     private async Task DrainAsync(string rule, string key) => await Eventually.IsTrueAsync(
         async () =>
         {
-            await _cluster.AdvanceAsync(Second);
-            return (await _cluster.Queues.InspectAsync(rule, key)).Length == 0;
+            var status = await _cluster.Queues.InspectAsync(rule, key);
+            if (!status.IsDelivering)
+            {
+                await _cluster.AdvanceAsync(Second);
+            }
+
+            return status.Length == 0;
         },
         "everything is delivered");
 }

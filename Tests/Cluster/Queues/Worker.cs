@@ -1,5 +1,6 @@
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
+using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Queues;
 
@@ -7,6 +8,7 @@ namespace Throttle.Tests.Cluster.Queues;
 internal sealed class Worker : IWorkProcessor
 {
     private readonly Lock _gate = new();
+    private readonly ChangeSignal _begun = new();
     private readonly List<(string Key, string Id, int Attempt)> _got = [];
     private readonly Dictionary<string, int> _underWay = [];
 
@@ -28,11 +30,15 @@ internal sealed class Worker : IWorkProcessor
         }
     }
 
+    /// <summary>Returns once this many deliveries of a key have begun.</summary>
+    public Task GotAsync(string key, int count) => _begun.UntilAsync(() => Of(key).Count >= count, $"{count} deliveries of {key}");
+
     public bool CanProcess(Rule rule) => IsWilling;
 
     public async ValueTask<WorkResult> ProcessAsync(WorkDelivery delivery, CancellationToken cancellationToken)
     {
         Note(delivery.Key, delivery.Work.Id, delivery.Attempt, by: 1);
+        _begun.Raise();
         try
         {
             return await Answer(delivery, cancellationToken);
