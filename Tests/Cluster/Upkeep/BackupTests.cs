@@ -14,6 +14,7 @@ namespace Throttle.Tests.Cluster.Upkeep;
 public sealed class BackupTests
 {
     [BothStoresFact]
+    [Trait("Category", "Exhaustive")]
     public async Task DataFolder_OfEachRelease_MovedToRedisAndThenToPostgres_HasEveryValueAndAnswer()
     {
         await using var redis = await RedisServer.StartAsync();
@@ -28,8 +29,8 @@ public sealed class BackupTests
             await ImportAsync(await ExportAsync(first), second);
             await ImportAsync(await ExportAsync(second), last);
 
-            Assert.Equal(WithDeadLetterIndex(await ValuesAsync(first)), await ValuesAsync(second));
-            Assert.Equal(WithDeadLetterIndex(await ValuesAsync(first)), await ValuesAsync(last));
+            Assert.Equal(AsImported(await ValuesAsync(first)), await ValuesAsync(second));
+            Assert.Equal(AsImported(await ValuesAsync(first)), await ValuesAsync(last));
             await using var server = await FixtureServer.OpenAsync(Fixtures.PathOf(release), Store.DataFolder);
             server.OtherStore = new() { ["Cluster:Postgres"] = postgres.ConnectionString, ["Cluster:ServiceId"] = release, ["Cluster:ClusterId"] = release };
             await StoredDataTests.CompareAsync(server, release, Store.DataFolder);
@@ -50,7 +51,7 @@ public sealed class BackupTests
 
             await ImportAsync(export, new(imported.Root));
 
-            Assert.Equal(WithDeadLetterIndex(await ValuesAsync(new(original.Root))), await ValuesAsync(new(imported.Root)));
+            Assert.Equal(AsImported(await ValuesAsync(new(original.Root))), await ValuesAsync(new(imported.Root)));
             await using var server = await FixtureServer.OpenAsync(Fixtures.PathOf(release), Store.DataFolder);
             server.OtherStore = new() { ["Cluster:Data"] = imported.Root };
             await StoredDataTests.CompareAsync(server, release, Store.DataFolder);
@@ -58,6 +59,7 @@ public sealed class BackupTests
     }
 
     [RedisFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Records_ThatAnOwnSiloWroteAsJson_SurviveASalvageAndAreExportedWhole()
     {
         await using var redis = await RedisServer.StartAsync();
@@ -170,9 +172,16 @@ public sealed class BackupTests
         return await store.ChangeAsync(records => import.WriteAsync(records, OfflineStore.Codec, replaces, report ?? (_ => { }), default), mayCreate: true, default);
     }
 
-    /// <summary>An import enters the fixtures' dead letter into its index, which releases before 0.3.0 did not have.</summary>
-    private static string[] WithDeadLetterIndex(string[] values) =>
-        [.. values.Union(["work-index/throttle-work-index/failed-54 mail/a"], StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+    /// <summary>
+    /// An import enters the fixtures' dead letter into its index, which releases before 0.3.0 did not have. The mark of the
+    /// sweep's clock belongs to its store, so an export leaves it out.
+    /// </summary>
+    private static string[] AsImported(string[] values) =>
+    [
+        .. values.Where(value => !value.StartsWith($"{RecordNames.Clock} ", StringComparison.Ordinal))
+            .Union(["work-index/throttle-work-index/failed-54 mail/a"], StringComparer.Ordinal)
+            .Order(StringComparer.Ordinal),
+    ];
 
     private static Task<string[]> ValuesAsync(OfflineStore store) => store.ReadAsync(
         records => records.PagesAsync(null, default).SelectMany(page => page)

@@ -17,6 +17,9 @@ internal sealed partial class FixtureWriter(string program, string folder)
     // A later release may change its wording, its size estimates and the hold texts that it gives out. Nodes have random ports.
     private static readonly string[] Unrecorded = ["type", "title", "detail", "bytes", "hold", "nodes"];
 
+    // Replaces <filler> in a line. Two dead letters of this size move to a page.
+    private static readonly string Filler = new('x', 17_000);
+
     public async Task WriteAsync()
     {
         if (Path.Exists(folder))
@@ -45,6 +48,7 @@ internal sealed partial class FixtureWriter(string program, string folder)
     private static IEnumerable<string> LinesOf(string script, Store store) =>
         File.ReadLines(Path.Combine(Scripts, $"{script}-rules.txt"))
             .Concat(store == Store.RuleFile ? [] : File.ReadLines(Path.Combine(Scripts, $"{script}-buckets.txt")))
+            .Select(line => line.Replace("<filler>", Filler, StringComparison.Ordinal))
             .SelectMany(Expand);
 
     private static IEnumerable<string> Expand(string line) => Repetition.Match(line) is { Success: true, Groups: var parts }

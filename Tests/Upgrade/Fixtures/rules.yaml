@@ -142,6 +142,48 @@ rules:
     match: { bulk: { present: true } }
     key: [bulk]
     limit: { algorithm: queue, capacity: 40, drain: 1/h, max-age: 2d }
+  - id: snapshot
+    match: { snapshot: { present: true } }
+    key: [snapshot]
+    limit: { algorithm: fixed-window, limit: 90, window: 1d }
+    durability: memory
+    on-error: deny
+  - id: seats
+    match: { seats: { present: true } }
+    key: [seats]
+    limit: { algorithm: concurrency, limit: 6, lease: 30m }
+    durability: memory
+  - id: fleeting
+    match: { fleeting: { present: true } }
+    key: [fleeting]
+    limit: { algorithm: queue, capacity: 5, drain: 1/s }
+    durability: memory
+    deliver: { paused: true }
+  - id: idle
+    match: { idle: { present: true } }
+    key: [idle]
+    limit: { algorithm: token-bucket, capacity: 1000, refill: 1/s }
+  - id: recounted
+    match: { recounted: { present: true } }
+    key: [recounted]
+    limit: { algorithm: fixed-window, limit: 400, calendar: week }
+  - id: allowance
+    match: { allowance: { present: true } }
+    key: [allowance]
+    limit: { algorithm: fixed-window, limit: 100, calendar: month }
+    overflow: topup
+  - id: topup
+    only-by-name: true
+    key: [allowance]
+    limit: { algorithm: credits, max: 5000, initial: 900 }
+  - id: letters
+    match: { letters: { present: true } }
+    key: [letters]
+    limit: { algorithm: queue, capacity: 5, drain: 1/s }
+    deliver: { concurrency: 2, retention: 3d, counts-against: postage }
+  - id: postage
+    only-by-name: true
+    limit: { algorithm: credits, max: 100, initial: 60 }
   - id: removed
     match: { path: /removed }
     limit: { algorithm: gcra, burst: 90, rate: 3/s }

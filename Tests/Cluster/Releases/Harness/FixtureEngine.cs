@@ -13,7 +13,8 @@ namespace Throttle.Tests.Cluster.Releases.Harness;
 
 /// <summary>
 /// The silo of the product, without its refusal to use stored data on a virtual clock. It takes queued work itself, and lists the
-/// attempts at <c>/deliveries</c>. The first attempt of an item fails for good if its id is "fail", and for now if it is "retry".
+/// attempts at <c>/deliveries</c>. The first attempt of an item fails for good if its id begins with "fail", and for
+/// now if it is "retry".
 /// </summary>
 internal sealed class FixtureEngine(Action<IServiceCollection> configure) : IEngine, IWorkProcessor, IAsyncDisposable
 {
@@ -46,7 +47,7 @@ internal sealed class FixtureEngine(Action<IServiceCollection> configure) : IEng
         _deliveries.Enqueue(new { work.Id, Text = Encoding.UTF8.GetString(work.Payload.Span), work.ContentType, delivery.Attempt, delivery.EnqueuedAt });
         return new((work.Id, delivery.Attempt) switch
         {
-            ("fail", 1) => WorkResult.Failed("no such address"),
+            (_, 1) when work.Id.StartsWith("fail", StringComparison.Ordinal) => WorkResult.Failed("no such address"),
 
             // Longer than the backoff of the rule, which has a random part.
             ("retry", 1) => WorkResult.Retry("mailbox busy", TimeSpan.FromMinutes(5)),
