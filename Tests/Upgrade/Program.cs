@@ -16,7 +16,7 @@ try
             await new FixtureWriter(program, Path.GetFullPath(folder)).WriteAsync();
             return 0;
         case ["upgrade", var oldProgram, var newProgram, var logs]:
-            return await RollingUpgrade.RunAsync(oldProgram, newProgram, logs) ? 0 : 1;
+            return await new UpgradeTest(oldProgram, newProgram, logs).RunAsync() ? 0 : 1;
         default:
             Console.Error.WriteLine("Start this program with scripts/upgrade-test.");
             return 2;

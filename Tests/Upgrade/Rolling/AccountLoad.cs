@@ -30,7 +30,7 @@ internal sealed class AccountLoad(Clients clients) : ILoad
         order.Hold = (await clients.AcquireAsync(step + 2, order.HoldRequest)).Hold ?? throw new InvalidOperationException($"The hold of {order} was refused.");
         _orders.Add(order);
 
-        // Every third hold stays open until all silos are new.
+        // Every third hold stays open until all silos are replaced.
         var earlier = _orders[_random.Next(_orders.Count)];
         await RepeatAsync(earlier, step, counts);
         if (earlier.Number % 3 != 0)
@@ -41,7 +41,7 @@ internal sealed class AccountLoad(Clients clients) : ILoad
         await CompareAsync(earlier.Account, step + 2, counts);
     }
 
-    public async Task CheckAsync(Counts counts)
+    public async Task CheckAsync(Counts counts, Disruptions disruptions)
     {
         await Task.WhenAll(_orders.GroupBy(order => order.Account).Select(async (account, turn) =>
         {

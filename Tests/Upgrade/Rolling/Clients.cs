@@ -19,10 +19,15 @@ internal sealed class Clients(IHost host, IEnumerable<Member> silos) : IAsyncDis
 
     public int RouteCount => _routes.Length;
 
-    public static async Task<Clients> ConnectAsync(string redis, IEnumerable<Member> silos)
+    public static async Task<Clients> ConnectAsync(Action<IClientBuilder> findSilos, IEnumerable<Member> silos)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.UseOrleansClient(client => client.UseRedisClustering(redis).Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = ("throttle", "throttle")));
+        builder.UseOrleansClient(findSilos);
+        builder.Services.Configure<ClusterOptions>(cluster =>
+        {
+            cluster.ClusterId = "throttle";
+            cluster.ServiceId = "throttle";
+        });
         builder.Services.AddThrottleClient(client => client.Timeout = TimeSpan.FromSeconds(30));
         var host = builder.Build();
         using var patience = new CancellationTokenSource(Wait.Patience);
@@ -56,7 +61,7 @@ internal sealed class Clients(IHost host, IEnumerable<Member> silos) : IAsyncDis
             {
                 error = errorOf(answer = await send(route));
             }
-            catch (Exception e) when (e is FailureException or WorkQueueException)
+            catch (Exception e) when (e is FailureException or WorkQueueException || IsUnknownGrain(e))
             {
                 error = e.Message;
             }
@@ -89,4 +94,8 @@ internal sealed class Clients(IHost host, IEnumerable<Member> silos) : IAsyncDis
         await host.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         host.Dispose();
     }
+
+    // After a stop of all silos, the client may know no grain types until its next refresh.
+    private static bool IsUnknownGrain(Exception error) =>
+        error is ArgumentException && error.Message.StartsWith("Could not find an implementation", StringComparison.Ordinal);
 }

@@ -31,7 +31,7 @@ internal sealed class EditLoad(Clients clients) : ILoad
         _audited.UnionWith((await ReadAuditAsync(null, 20)).Entries);
     }
 
-    public async Task CheckAsync(Counts counts)
+    public async Task CheckAsync(Counts counts, Disruptions disruptions)
     {
         for (var turn = 0; turn < clients.RouteCount; turn++)
         {

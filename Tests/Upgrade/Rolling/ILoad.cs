@@ -8,11 +8,11 @@ internal interface ILoad
 
     TimeSpan Pause { get; }
 
-    /// <summary>Whether the state outlasts a stop of all silos.</summary>
+    /// <summary>Whether the state outlasts a crash.</summary>
     bool IsStored => true;
 
     Task StepAsync(int step, Counts counts);
 
-    /// <summary>Compares the cluster with the record, after the last step. It can be repeated.</summary>
-    Task CheckAsync(Counts counts);
+    /// <summary>Compares the cluster with the record, while no step runs. It can be repeated.</summary>
+    Task CheckAsync(Counts counts, Disruptions disruptions);
 }

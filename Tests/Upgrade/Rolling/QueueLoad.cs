@@ -26,7 +26,7 @@ internal sealed class QueueLoad(Clients clients, Webhook webhook, string key) : 
         await Wait.ForAsync($"deliveries of queue {key}", () => Task.FromResult(Deliveries.Count() + Backlog >= _accepted ? null : $"{Deliveries.Count()} of {_accepted} came"));
     }
 
-    public async Task CheckAsync(Counts counts)
+    public async Task CheckAsync(Counts counts, Disruptions disruptions)
     {
         await Wait.ForAsync($"queue {key} to drain", async () =>
             await clients.CallAsync($"queue {key}", 0, _ => clients.Get<IWorkQueues>().InspectAsync("work", key), _ => null) is { Length: > 0 } status ? $"{status}" : null);
@@ -36,7 +36,7 @@ internal sealed class QueueLoad(Clients clients, Webhook webhook, string key) : 
         var items = all.Where((item, i) => i == 0 || item != all[i - 1]).ToArray();
         counts.Compare("Work: items delivered", key, _accepted, items.Length);
         counts.Compare("Work: items in order and unchanged", key, _accepted, items.Where((item, i) => item == ItemOf(i)).Count());
-        counts.Compare("Work: deliveries repeated, at most one a stop", key, 0, all.Length - items.Length, slack: RollingUpgrade.SiloCount);
+        counts.Compare("Work: deliveries repeated, at most one a stop", key, 0, all.Length - items.Length, slack: disruptions.Stops);
     }
 
     private (string Id, string Text) ItemOf(int number) => ($"{key}-{number}", $"\"letter {number}\"");

@@ -11,6 +11,9 @@ internal sealed class QuotaLoad(Clients clients, string rule, bool isStored) : I
     // A prime, so that every key meets every route.
     private const int Keys = 23;
 
+    // A write reserves the permits of 10 s, at a million a day.
+    private const long BatchPermits = 115;
+
     private readonly long[] _granted = new long[Keys];
     private readonly long[] _sent = new long[Keys];
 
@@ -34,19 +37,20 @@ internal sealed class QuotaLoad(Clients clients, string rule, bool isStored) : I
         }
     }
 
-    public async Task CheckAsync(Counts counts)
+    public async Task CheckAsync(Counts counts, Disruptions disruptions)
     {
+        var mostWasted = disruptions.Crashes * BatchPermits;
         long excess = 0;
         for (var key = 0; key < Keys; key++)
         {
             var bucket = await clients.InspectAsync(key, rule, $"{key}");
             var used = bucket.Limit - bucket.Remaining;
             counts.Compare($"Quota ({rule}): grants that are counted", $"key {key}", _granted[key], Math.Min(used, _granted[key]));
-            excess += Math.Max(0, used - _sent[key]);
+            excess += Math.Max(0, used - _sent[key] - mostWasted);
             var beyond = await clients.AcquireAsync(key, new([(rule, $"{key}")], bucket.Limit - _granted[key] + 1));
             counts.Require($"Quota ({rule}): one permit too many is refused", $"key {key}", !beyond.IsAllowed);
         }
 
-        counts.Compare($"Quota ({rule}): counted twice, at most one a stop", "all keys", 0, excess, slack: RollingUpgrade.SiloCount);
+        counts.Compare($"Quota ({rule}): counted twice, at most one a stop", "all keys", 0, excess, slack: disruptions.Stops);
     }
 }

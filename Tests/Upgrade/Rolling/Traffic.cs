@@ -1,24 +1,28 @@
+using System.Collections.Concurrent;
+
 namespace Throttle.Tests.Upgrade.Rolling;
 
 /// <summary>Runs the loads side by side until it is stopped.</summary>
 internal sealed class Traffic : IDisposable
 {
     private readonly ILoad[] _loads;
-    private readonly int[] _steps;
+    private readonly ConcurrentDictionary<ILoad, int> _steps;
     private readonly Task[] _running;
     private volatile bool _isStopping;
 
-    public Traffic(ILoad[] loads, Counts counts)
+    /// <summary>Starts the loads. Each continues after its number of <paramref name="steps"/>, and raises it.</summary>
+    public Traffic(ILoad[] loads, ConcurrentDictionary<ILoad, int> steps, Counts counts)
     {
-        (_loads, _steps) = (loads, new int[loads.Length]);
-        _running = [.. loads.Select((load, i) => RunAsync(load, i, counts))];
+        _loads = loads;
+        _steps = steps;
+        _running = [.. loads.Select(load => RunAsync(load, counts))];
     }
 
     /// <summary>Waits until every load has used every route in the cluster as it is now.</summary>
     public async Task CompleteStageAsync()
     {
-        int[] goals = [.. _loads.Select((load, i) => Volatile.Read(ref _steps[i]) + load.StepsPerStage + 1)];
-        while (goals.Where((goal, i) => Volatile.Read(ref _steps[i]) < goal).Any())
+        var goals = _loads.ToDictionary(load => load, load => _steps[load] + load.StepsPerStage + 1);
+        while (_loads.Any(load => _steps[load] < goals[load]))
         {
             // A load that is stuck ends with a time-out, which is thrown here.
             await await Task.WhenAny([.. _running, Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System)]);
@@ -34,12 +38,12 @@ internal sealed class Traffic : IDisposable
 
     public void Dispose() => _isStopping = true;
 
-    private async Task RunAsync(ILoad load, int place, Counts counts)
+    private async Task RunAsync(ILoad load, Counts counts)
     {
         while (!_isStopping)
         {
-            await load.StepAsync(_steps[place], counts);
-            Interlocked.Increment(ref _steps[place]);
+            await load.StepAsync(_steps.GetOrAdd(load, 0), counts);
+            _steps[load]++;
             await Task.Delay(load.Pause, TimeProvider.System);
         }
     }

@@ -6,7 +6,7 @@ internal static class Wait
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     /// <summary>Repeats an attempt until it gives null instead of a reason for its failure.</summary>
-    public static async Task ForAsync(string goal, Func<Task<string?>> attempt)
+    public static async Task ForAsync(string goal, Func<Task<string?>> attempt, int pauseMs = 100)
     {
         var began = TimeProvider.System.GetTimestamp();
         while (await attempt() is { } reason)
@@ -16,7 +16,7 @@ internal static class Wait
                 throw new TimeoutException($"Waited {Patience} for {goal}: {reason}");
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System);
+            await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), TimeProvider.System);
         }
     }
 }
