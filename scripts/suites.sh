@@ -45,6 +45,18 @@ run() {
   say "$suite is done: $(count Passed "$suite") tests passed."
 }
 
+# run_all FILTER [OPTION...]: runs the matching tests of every suite in the background.
+run_all() {
+  local suite
+
+  # Two lanes: one computes while the other waits. Each takes the next suite, and those that never wait come last.
+  for _ in 1 2; do
+    for suite in Cluster Browser Cli Server AspNetCore Simulation Fuzz Core; do
+      if mkdir "$results/$suite.taken" 2>/dev/null; then run "$suite" "$@"; fi
+    done &
+  done
+}
+
 # count OUTCOME [SUITE]: prints the number of finished results with this outcome.
 count() { cat "$results/${2:-}"*.trx 2>/dev/null | grep -c "<UnitTestResult .* outcome=\"$1\""; }
 

@@ -12,6 +12,7 @@ public sealed class ActionTests(Chromium chromium) : BrowserTest(chromium)
     [BrowserTheory]
     [InlineData(0)]
     [InlineData(2)]
+    [Trait("Category", "Exhaustive")]
     public async Task RefusedCustomer_IsFoundExplainedAndLimitedLessUntilTonight(int silos)
     {
         await using var server = await ConsoleServer.StartAsync(silos);
@@ -61,6 +62,7 @@ public sealed class ActionTests(Chromium chromium) : BrowserTest(chromium)
     [BrowserTheory]
     [InlineData(0)]
     [InlineData(2)]
+    [Trait("Category", "Exhaustive")]
     public async Task Rule_IsEditedWithADifferenceAndRolledBack(int silos)
     {
         await using var server = await ConsoleServer.StartAsync(silos);
@@ -95,6 +97,7 @@ public sealed class ActionTests(Chromium chromium) : BrowserTest(chromium)
     }
 
     [BrowserFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Dialogs_OfARuleWithBalances_WarnBeforehand()
     {
         await using var server = await ConsoleServer.StartAsync(silos: 0);
@@ -120,6 +123,7 @@ public sealed class ActionTests(Chromium chromium) : BrowserTest(chromium)
     }
 
     [BrowserFact]
+    [Trait("Category", "Exhaustive")]
     public async Task AccessLog_ShowsWhoWouldWinAndLose()
     {
         await using var server = await ConsoleServer.StartAsync(silos: 0);

@@ -12,6 +12,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Throttle.Tests.Browser;
 
 /// <summary>The console in an application, behind its cookie login.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ApplicationTests(Chromium chromium) : BrowserTest(chromium)
 {
     [BrowserFact]

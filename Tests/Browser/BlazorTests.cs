@@ -3,6 +3,7 @@ using Microsoft.Playwright;
 namespace Throttle.Tests.Browser;
 
 /// <summary>The Blazor page of the sample Portal, which has the hub filter and allows each address 30 requests a minute.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class BlazorTests(Chromium chromium) : BrowserTest(chromium)
 {
     [BrowserTheory]

@@ -10,6 +10,7 @@ using static Throttle.Tests.Browser.ActionTests;
 namespace Throttle.Tests.Browser;
 
 /// <summary>The person on call finds a customer, and no action does more than its dialog says.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class OnCallTests(Chromium chromium) : BrowserTest(chromium)
 {
     private const string Rules = """

@@ -4,6 +4,7 @@ using Microsoft.Playwright;
 namespace Throttle.Tests.Browser;
 
 /// <summary>Every screen, as different operators see it. The pictures are in <c>artifacts/console</c>, for people to look at.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ScreenTests(Chromium chromium) : BrowserTest(chromium)
 {
     /// <summary>The address of each screen, and a text that it has once it has loaded.</summary>

@@ -22,6 +22,7 @@ using Throttle.Silo;
 namespace Throttle.Tests.Cli;
 
 /// <summary>Clusters whose connections are encrypted, with the certificates of <c>throttle certificates</c>.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed partial class EncryptedClusterTests : IAsyncLifetime
 {
     private const string Key = "a-customer-whom-nobody-may-know";

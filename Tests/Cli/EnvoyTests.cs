@@ -28,6 +28,7 @@ public sealed partial class EnvoyTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_WithTheSample_SaysHowToAsk()
     {
         await using var node = ThrottleProcess.Start("serve", "--urls", "http://127.0.0.1:0", "--envoy-config", Sample, "--virtual-clock");

@@ -14,6 +14,7 @@ public sealed class OperatingTests
     [InlineData("", @"^\d{4}-\d\d-\d\dT[\d:.]{12}Z info: ")]
     [InlineData("systemd", "^<6>")]
     [InlineData("JSON", @"^\{""Timestamp"":""\d{4}-\d\d-\d\dT[\d:.]{12}Z""")]
+    [Trait("Category", "Exhaustive")]
     public async Task Log_KeyWithControlCharacters_IsOnePrintableLine(string format, string start)
     {
         await using var node = TestProcess.Start(
@@ -71,6 +72,7 @@ public sealed class OperatingTests
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task ReadOnly_OnTwoSilos_AppliesAChangeFromOneAndARevertFromBoth()
     {
         using MountedFile one = new(TextOf("a")), two = new(TextOf("a"));

@@ -84,6 +84,7 @@ public sealed class PipeTests
     [InlineData(true, false, 143)]
     [InlineData(false, true, 130)]
     [InlineData(false, false, 143)]
+    [Trait("Category", "Exhaustive")]
     public async Task Pipe_Stopped_EndsAtOnceAndSaysWhatWentOut(bool isBusy, bool isInterrupted, int exitCode)
     {
         await using var pipe = ThrottleProcess.StartWithInput("pipe", "--rate", "1B/d", "--burst", "5B");

@@ -15,6 +15,7 @@ using Throttle.Server.Webhooks;
 namespace Throttle.Tests.Cli;
 
 /// <summary>Every command and setting that reads a user's text file, against every encoding.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SavedTextTests : IDisposable
 {
     private const string Name = "Müller";

@@ -47,6 +47,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_VirtualClock_StandsStillUntilMoved()
     {
         await using var node = ThrottleProcess.Start(
@@ -70,6 +71,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_RequestInFlight_IsFinishedBeforeTheEnd()
     {
         await using var node = ThrottleProcess.Start(
@@ -91,6 +93,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_EveryAddress_MakesUpATokenAndSaysIt()
     {
         await using var node = ThrottleProcess.Start(
@@ -109,6 +112,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_SigHup_ReadsTheFilesAgainAndGoesOn()
     {
         var token = _folder.Write("token", "first\n");
@@ -135,6 +139,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_LogLevels_AreHeeded()
     {
         await using var node = ThrottleProcess.Start("serve", "--urls", "http://127.0.0.1:0", "--log", "Throttle=Error", "Microsoft.AspNetCore.Hosting=Information");
@@ -150,6 +155,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_RulesThatFillSlowly_AreWarnedOf()
     {
         var rules = Rules.Replace("refill: 1/s", "refill: 2/30d", StringComparison.Ordinal);
@@ -175,6 +181,7 @@ public sealed class ServeTests : IDisposable
         "two tokens", (await CommandRun.RunAsync("serve", "--admin-token", "a", "--admin-token-file", "b")).Error);
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_BadEdit_IsPrintedAndChangesNothing()
     {
         var path = _folder.Write("rules.yaml", Rules);
@@ -203,6 +210,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_ManyRules_ShowsSomeAndSaysHowManyMore()
     {
         var rules = string.Concat(Enumerable.Range(0, 1_032).Select(i =>
@@ -222,6 +230,7 @@ public sealed class ServeTests : IDisposable
     [InlineData("none", "127.0.0.1", 1)]
     [InlineData("192.0.2.0/24,127.0.0.1", "203.0.113.7", 1)]
     [InlineData("192.0.2.0/24,127.0.0.1", "127.0.0.1", 2)]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_TrustedProxies_SayWhoTheClientIs(string proxies, string asked, int left)
     {
         await using var node = ThrottleProcess.Start(
@@ -237,6 +246,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_PortInUse_IsOneClearLine()
     {
         using var taken = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
@@ -249,6 +259,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_RedisPortInUse_IsOneClearLine()
     {
         using var taken = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
@@ -261,6 +272,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_RedisPort_SpeaksThereAndSaysHowToTryIt()
     {
         var port = FreePorts.Take();
@@ -283,6 +295,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Serve_AddressOfAnotherMachine_IsOneClearLine()
     {
         // 192.0.2.0/24 is kept for documents: no machine has such an address.
@@ -294,6 +307,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Replay_InTwoProcesses_WritesTheSameBytes()
     {
         const int Seed = 9;
@@ -324,6 +338,7 @@ public sealed class ServeTests : IDisposable
     }
 
     [UnixFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Replay_Interrupted_StopsAndSaysSo()
     {
         var input = _folder.Write("input.jsonl", """

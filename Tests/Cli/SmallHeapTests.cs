@@ -7,6 +7,7 @@ using System.Text.RegularExpressions;
 namespace Throttle.Tests.Cli;
 
 /// <summary>The default bounds follow the heap limit, which only a process of its own can have.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SmallHeapTests : IDisposable
 {
     // The budget is then 16 MiB, and a table gets 2 MiB.

@@ -6,6 +6,7 @@ using Throttle.Server.RuleFiles;
 namespace Throttle.Tests.Cli;
 
 /// <summary>Whole numbers as spreadsheets and programs with floating point write them.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class WholeNumberTests : IDisposable
 {
     private const string Rules = "version: 1\nrules: [{ id: r, cost: n, limit: { algorithm: token-bucket, capacity: 5000, refill: 1/d } }]";

@@ -1,6 +1,7 @@
 namespace Throttle.Tests.Fuzz;
 
 /// <summary>The fuzzer, as a process.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class FuzzerTests
 {
     private static readonly string Fuzzer = typeof(FuzzerTests).Assembly.Location;

@@ -2,12 +2,16 @@ using Throttle.Tests.Simulation.Runtime;
 
 namespace Throttle.Tests.Simulation;
 
-/// <summary>A few seeds of each mode, for <c>./test</c>. <c>./check</c> runs the long ranges, whose category is <c>Exhaustive</c>.</summary>
+/// <summary>A few seeds of each mode. <c>./test</c> runs one mode, and <c>./check</c> the others and the long ranges.</summary>
 public sealed class FirstSeedsTests
 {
+    [Fact]
+    public Task SleepingCluster_WithFaultsOfTheFirstSeeds_KeepsEveryPromise() =>
+        Cluster_WithFaultsOfTheFirstSeeds_KeepsEveryPromise(nameof(SiloMode.Sleeping), isBook: false);
+
     [Theory]
+    [Trait("Category", "Exhaustive")]
     [InlineData(nameof(SiloMode.Awake), true)]
-    [InlineData(nameof(SiloMode.Sleeping), false)]
     [InlineData(nameof(SiloMode.LongTail), false)]
     public async Task Cluster_WithFaultsOfTheFirstSeeds_KeepsEveryPromise(string mode, bool isBook)
     {

@@ -20,6 +20,7 @@ public sealed class LawTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Timer_WhileOwnershipIsInDoubt_KeepsTheQuotaOfAnEndedOverride()
     {
         var output = await SimulatedSeeds.RunAsync("--laws", "--seeds", "1600398", "--no-shrink");
@@ -28,6 +29,7 @@ public sealed class LawTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Silos_InEachMode_KeepAllLaws()
     {
         var output = await SimulatedSeeds.RunAsync("--laws", "--seeds", "1-6", "--no-shrink");

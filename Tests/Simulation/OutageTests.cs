@@ -11,6 +11,7 @@ public sealed class OutageTests
     internal static readonly string[] Kinds = [nameof(EditDelivery), nameof(FixAnswer), nameof(PutBack), nameof(RetryAll)];
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public Task Queues_InTheFirstStories_KeepEveryPromise() => CheckAsync("1470001-1470003");
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Throttle.Tests.Simulation;
 
 /// <summary>A seed determines every event.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed partial class ReplayTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Throttle.Tests.Simulation.Stories;
 namespace Throttle.Tests.Simulation;
 
 /// <summary>The written scenes, which no change of the random stories can lose.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SceneTests
 {
     public static TheoryData<string> Scenes => [.. Enum.GetNames<Scene>()];

@@ -2,6 +2,7 @@ using System.Globalization;
 
 namespace Throttle.Tests.Simulation;
 
+[Trait("Category", "Exhaustive")]
 public sealed class ShardCensusTests
 {
     [Fact]

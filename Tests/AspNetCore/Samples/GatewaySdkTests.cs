@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 namespace Throttle.Tests.AspNetCore.Samples;
 
 /// <summary>The gateway between the SDKs of OpenAI and Anthropic, and a mock that plays the script in a call's API key.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class GatewaySdkTests(GatewayFixture gateway) : IClassFixture<GatewayFixture>
 {
     private int _waiting;

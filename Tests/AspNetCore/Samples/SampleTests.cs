@@ -64,6 +64,7 @@ public sealed partial class SampleTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task RateLimiter_LetsOneReportRunOneWaitAndRefusesTheThird()
     {
         await using var sample = await SampleProcess.StartAsync("RateLimiter");
@@ -85,6 +86,7 @@ public sealed partial class SampleTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task OutgoingCalls_AfterARefusal_AreHeldBack()
     {
         await using var sample = await SampleProcess.StartAsync("OutgoingCalls");
@@ -106,6 +108,7 @@ public sealed partial class SampleTests
     [Theory]
     [InlineData("false", "application/json")]
     [InlineData("true", "text/event-stream")]
+    [Trait("Category", "Exhaustive")]
     public async Task LlmGateway_TenCallsThatMightHaveCostTooMuch_AreChargedWhatTheyUsed(string isStreamed, string type)
     {
         await using var sample = await SampleProcess.StartAsync("LlmGateway");

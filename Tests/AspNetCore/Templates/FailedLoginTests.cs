@@ -37,6 +37,7 @@ public sealed class FailedLoginTests
 
     [Theory]
     [MemberData(nameof(Pipelines))]
+    [Trait("Category", "Exhaustive")]
     public async Task WrongKeys_WhereverTheyAreDenied_LockOutWithOneAnswerForAllKeys(string order, string path, string header, bool isNamed)
     {
         await using var app = await StartAsync(order, isNamed);
@@ -53,6 +54,7 @@ public sealed class FailedLoginTests
 
     [Theory]
     [MemberData(nameof(Pipelines))]
+    [Trait("Category", "Exhaustive")]
     public async Task Lockout_BesideOtherRules_ShowsNothingOfTheKey(string order, string path, string header, bool isNamed)
     {
         await using var app = await StartAsync(order, isNamed, services => services.AddThrottle(LimitBy.TokenBucket("users", 1, "1/d", "user")));

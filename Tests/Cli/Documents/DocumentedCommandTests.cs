@@ -12,11 +12,19 @@ namespace Throttle.Tests.Cli.Documents;
 /// </summary>
 public sealed partial class DocumentedCommandTests
 {
-    /// <summary>The documents with commands. Those that use buf or Python are left out if that program is not installed.</summary>
-    public static TheoryData<string> Documents() => [.. Document.OfToday().Where(path => CanRun(Document.Read(path)))];
+    private const string Readme = "README.md";
+
+    /// <summary>The other documents with commands. Those that use buf or Python are left out if that program is not installed.</summary>
+    public static TheoryData<string> Documents() =>
+        [.. Document.OfToday().Where(path => path != Readme && CanRun(Document.Read(path)))];
+
+    [DocumentTheory]
+    [InlineData(Readme)]
+    public Task Commands_OfTheReadme_PrintWhatItShows(string path) => Commands_OfADocument_PrintWhatItShows(path);
 
     [DocumentTheory]
     [MemberData(nameof(Documents))]
+    [Trait("Category", "Exhaustive")]
     public async Task Commands_OfADocument_PrintWhatItShows(string path)
     {
         var text = Document.Read(path);

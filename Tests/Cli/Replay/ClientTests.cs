@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace Throttle.Tests.Cli.Replay;
 
 /// <summary>The client of a recorded request, and fields that a guessed format has misread.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ClientTests
 {
     private const string Rest = """ - - [07/Mar/2026:11:05:07 +0000] "GET /a HTTP/1.1" 200 5""";

@@ -7,6 +7,7 @@ using Throttle.Tests.Server.Applications;
 namespace Throttle.Tests.Cluster.Applications;
 
 /// <summary>The console and webhooks of an application, over each engine.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ConsoleEngineTests
 {
     [Theory]

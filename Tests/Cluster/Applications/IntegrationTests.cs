@@ -34,6 +34,7 @@ public sealed class IntegrationTests
     [InlineData(EngineKind.Remote)]
     [InlineData(EngineKind.OrleansClient)]
     [InlineData(EngineKind.SiloWithoutGrains)]
+    [Trait("Category", "Exhaustive")]
     public async Task Application_WhoseServerComesLateAndIsLost_AnswersByOnError(EngineKind engine)
     {
         await using var deployment = new Deployment(engine);

@@ -52,6 +52,7 @@ public sealed class RegistrationTests
     [InlineData("client silo-file", nameof(ClusterThrottle), "AddThrottleSiloRuleFile limits nothing; call AddThrottleGrains")]
     [InlineData("client silo-section", nameof(ClusterThrottle), "AddThrottleSiloRules limits nothing; call AddThrottleGrains")]
     [InlineData("client silo-section silo-file", nameof(ClusterThrottle), "AddThrottleSiloRules limits nothing, because a later call")]
+    [Trait("Category", "Exhaustive")]
     public async Task Engines_InAnyOrder_NeverStayLocalSilently(string order, string expected, string? warning)
     {
         var (builder, log) = (Host.CreateEmptyApplicationBuilder(null), new LoggedWarnings());

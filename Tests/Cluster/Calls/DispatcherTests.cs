@@ -62,6 +62,7 @@ public sealed class DispatcherTests(SharedCluster shared) : IClassFixture<Shared
     [InlineData(2, Durability.Memory)]
     [InlineData(3, Durability.Persisted)]
     [InlineData(4, Durability.Persisted)]
+    [Trait("Category", "Exhaustive")]
     public async Task ReserveEach_RequestsThatShareBuckets_AnswersAsOneProcessDoesInTurn(int seed, Durability durability)
     {
         Rule[] rules = [Burst, LimitBy.SlidingLog("team", 14, "1m", "team") with { Durability = durability }, LimitBy.FixedWindow("all", 37, "1m") with { Durability = durability }];
@@ -121,6 +122,7 @@ public sealed class DispatcherTests(SharedCluster shared) : IClassFixture<Shared
     [Theory]
     [InlineData(null)]
     [InlineData("id")]
+    [Trait("Category", "Exhaustive")]
     public async Task Acquire_ShadowBucketHangs_IsAnsweredWithoutItAndCountedThereLater(string? id)
     {
         var gate = new Gate { Opened = new(TaskCreationOptions.RunContinuationsAsynchronously), Only = "minute/1" };
@@ -149,6 +151,7 @@ public sealed class DispatcherTests(SharedCluster shared) : IClassFixture<Shared
     [InlineData(null, "fixed-window, limit: 2, calendar: month, billing-day-by: day }")]
     [InlineData("id", "fixed-window, limit: 2, calendar: month, billing-day-by: day }")]
     [InlineData(null, "token-bucket, capacity: 2, refill: 1/h }, across-regions: true")]
+    [Trait("Category", "Exhaustive")]
     public async Task Acquire_Overloaded_ShedsNewKeysAndRefusesSpentOnes(string? id, string limit)
     {
         var rules = RuleFileReader.Read($"{{ version: 1, rules: [{{ id: log, key: [user], limit: {{ algorithm: {limit} }}] }}");

@@ -10,6 +10,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Calls;
 
 /// <summary>A balance whose owner charges a request, but whose answer is lost or late.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class LostAnswerTests
 {
     private static readonly Rule Paid = LimitBy.Credits("paid", 1_000, 1_000, "user") with { OnError = OnError.Deny };

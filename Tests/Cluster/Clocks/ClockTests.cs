@@ -14,6 +14,7 @@ using Throttle.Tests.Cluster.Lifetime;
 namespace Throttle.Tests.Cluster.Clocks;
 
 /// <summary>Silos whose machines' clocks differ.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ClockTests
 {
     private const int Hour = 3600;

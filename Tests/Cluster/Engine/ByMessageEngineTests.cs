@@ -4,6 +4,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Engine;
 
 /// <summary>What every engine must do, asked inside a silo that answers by messages only.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ByMessageEngineTests(ByMessageEngineTests.SiloByMessage shared)
     : EngineContract, IClassFixture<ByMessageEngineTests.SiloByMessage>
 {

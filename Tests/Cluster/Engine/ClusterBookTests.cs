@@ -4,6 +4,7 @@ using Throttle.Tests.Cluster.Lifetime;
 
 namespace Throttle.Tests.Cluster.Engine;
 
+[Trait("Category", "Exhaustive")]
 public sealed class ClusterBookTests
 {
     [Theory]

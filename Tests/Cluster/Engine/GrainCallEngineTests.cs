@@ -16,6 +16,7 @@ namespace Throttle.Tests.Cluster.Engine;
 /// Runs the engine contract, and decides each request for one bucket by a plain grain call. The call tells neither the version of the rules
 /// nor the key's limit, so the grain must find overrides, plans, blocks and lockouts by itself.
 /// </summary>
+[Trait("Category", "Exhaustive")]
 public sealed class GrainCallEngineTests(GrainCallEngineTests.Grains shared) : EngineContract, IClassFixture<GrainCallEngineTests.Grains>
 {
     protected override async Task<EngineHarness> StartAsync(params Rule[] rules)

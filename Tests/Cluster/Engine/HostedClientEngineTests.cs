@@ -4,6 +4,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Engine;
 
 /// <summary>What every engine must do, asked inside a silo.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class HostedClientEngineTests(SharedCluster shared) : EngineContract, IClassFixture<SharedCluster>
 {
     protected override async Task<EngineHarness> StartAsync(params Rule[] rules)

@@ -7,10 +7,12 @@ using Throttle.Tests.Cluster.Lifetime;
 namespace Throttle.Tests.Cluster.Engine;
 
 /// <summary>The contracts, asked inside a silo whose buckets leave their activations after each call.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SleepingEngineTests(SleepingEngineTests.SleepySilo shared) : EngineContract, IClassFixture<SleepingEngineTests.SleepySilo>
 {
     protected override Task<EngineHarness> StartAsync(params Rule[] rules) => shared.UseAsync(rules);
 
+    [Trait("Category", "Exhaustive")]
     public sealed class OfInlineLimits(SleepySilo shared) : InlineContract, IClassFixture<SleepySilo>
     {
         protected override Task<InlineHarness> StartAsync() => shared.UseInlineAsync();

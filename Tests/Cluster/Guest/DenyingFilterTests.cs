@@ -8,6 +8,7 @@ using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
 namespace Throttle.Tests.Cluster.Guest;
 
 /// <summary>An application whose call filter rejects every call without a tenant.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class DenyingFilterTests
 {
     private static readonly Rule Api = LimitBy.TokenBucket("api", 3, "3/h", "user");

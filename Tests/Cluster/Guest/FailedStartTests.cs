@@ -10,6 +10,7 @@ namespace Throttle.Tests.Cluster.Guest;
 public sealed class FailedStartTests : ShopHosts
 {
     [RedisServerTheory]
+    [Trait("Category", "Exhaustive")]
     [InlineData(ServiceLifecycleStage.AfterRuntimeGrainServices + 1, false)]
     [InlineData(ServiceLifecycleStage.AfterRuntimeGrainServices + 1, true)]
     [InlineData(ServiceLifecycleStage.ValidateInitialConnectivity, true)]
@@ -44,6 +45,7 @@ public sealed class FailedStartTests : ShopHosts
     }
 
     [RedisServerTheory]
+    [Trait("Category", "Exhaustive")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Start_WithATakenHttpPort_LosesNothing(bool hasPeer)

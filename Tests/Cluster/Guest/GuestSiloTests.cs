@@ -17,6 +17,7 @@ using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
 namespace Throttle.Tests.Cluster.Guest;
 
 /// <summary>Throttle within the silo of an application that has settings of its own.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class GuestSiloTests
 {
     private static readonly Rule Api = LimitBy.TokenBucket("api", 10, "10/m", "user");

@@ -28,6 +28,7 @@ public sealed class HandlerAttributeTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Reminder_BeyondTheLimit_SkipsItsTicks()
     {
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -28,6 +28,7 @@ public sealed class HeldUpStopTests : ShopHosts
     }
 
     [RedisFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Stop_WhileItWaitsForAStream_HandsOverAndKeepsAnswering()
     {
         await using var peer = await StartAsync();

@@ -15,6 +15,7 @@ using Throttle.Tests.Cluster.Silo;
 namespace Throttle.Tests.Cluster.Guest;
 
 /// <summary>An own silo in one cluster with servers.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class JoiningServersTests : IDisposable
 {
     private const string Rules = "{ version: 1, rules: [{ id: prepaid, key: user, on-error: deny, limit: { algorithm: credits, max: 100, initial: 100 } }] }";

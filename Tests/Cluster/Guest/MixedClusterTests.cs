@@ -12,6 +12,7 @@ using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
 namespace Throttle.Tests.Cluster.Guest;
 
 /// <summary>Clusters in which some silos lack Throttle, or configure it differently.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class MixedClusterTests : IAsyncLifetime
 {
     private const int Capacity = 100;

@@ -40,6 +40,7 @@ public sealed class OtherOrleansTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Queues_WhileSilosWithoutThrottleComeAndGo_KeepOneOwner()
     {
         var first = await _app.StartAsync(AddWithFallback);

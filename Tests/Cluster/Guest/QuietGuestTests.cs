@@ -1,11 +1,8 @@
-using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
-using Throttle.Client;
 using Throttle.Client.Buckets;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Interfaces;
-using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
 using Throttle.Tests.Cluster.Lifetime;
 using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
@@ -13,6 +10,7 @@ using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
 namespace Throttle.Tests.Cluster.Guest;
 
 /// <summary>Orleans logs each placement, traces each call, and places grains by the number of activations.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class QuietGuestTests : IAsyncLifetime
 {
     private readonly ApplicationCluster _app = new(

@@ -15,6 +15,7 @@ namespace Throttle.Tests.Cluster.Guest;
 
 /// <summary>An application that calls <c>AddThrottleRedisStorage</c>.</summary>
 [NeedsRedis]
+[Trait("Category", "Exhaustive")]
 public sealed class RedisStorageTests : RedisApplication
 {
     [Theory]

@@ -9,6 +9,7 @@ using static Throttle.Tests.Cluster.Guest.ApplicationCluster;
 namespace Throttle.Tests.Cluster.Guest;
 
 /// <summary>The silos of a cluster may be one release apart.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ReleaseGapTests : IAsyncLifetime
 {
     private static readonly string[] Releases = ["0.1.0", "0.2.0", "0.3.0", "0.9.0", "0.10.0"];

@@ -10,6 +10,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Inline;
 
 /// <summary>What becomes of buckets whose limits come with the calls when silos go, storage fails, and grains are collected.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class InlineBucketTests
 {
     private static readonly InlineCall Fast = new("redis", "fast", new TokenBucketSpec(10, new Rate(10, TimeSpan.TicksPerMinute)));

@@ -6,6 +6,7 @@ using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;
 
+[Trait("Category", "Exhaustive")]
 public class ClusterMemoryTests : MemoryContract
 {
     protected override IThrottle Limiter => Running.ThrottleOf(Running.Silos[0]);

@@ -6,6 +6,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Lifetime;
 
 /// <summary>Grains are collected when their bucket equals a new one, and not before.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class CollectionTests : IAsyncLifetime
 {
     private static readonly Rule[] Rules =

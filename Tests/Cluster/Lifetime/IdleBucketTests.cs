@@ -71,6 +71,7 @@ public sealed class IdleBucketTests
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
+    [Trait("Category", "Exhaustive")]
     public async Task Sweep_StoreWithoutExpiry_EndsTheActivationAndStillDeletesTheRecord(bool isSiloStopped, bool isRuleRemoved)
     {
         await using var cluster = await CrowdedCluster.StartAsync(2, [Daily], options => options.IsStoreSwept = false);
@@ -138,6 +139,7 @@ public sealed class IdleBucketTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Sweep_BucketsThatWereHandedOver_EndWithoutACall()
     {
         await using var cluster = await CrowdedCluster.StartAsync(2, [Burst, Daily]);

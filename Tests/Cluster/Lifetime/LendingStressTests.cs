@@ -10,6 +10,7 @@ namespace Throttle.Tests.Cluster.Lifetime;
 /// Buckets that move and silos that die while callers in every silo ask them directly. Time stands still, so that a bucket may grant its
 /// limit and not one permit more, wherever it has been.
 /// </summary>
+[Trait("Category", "Exhaustive")]
 public sealed class LendingStressTests(ITestOutputHelper output)
 {
     private const int Users = 4;

@@ -11,6 +11,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Lifetime;
 
 /// <summary>All that holds for sleeping buckets also holds if they answer.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class LongTailTests : SleepingBucketTests
 {
     private static readonly Rule Hourly = LimitBy.TokenBucket("hourly", 10_000, "10000/h", "user") with { OnError = OnError.Deny };

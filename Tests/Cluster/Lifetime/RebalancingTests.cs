@@ -8,6 +8,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Lifetime;
 
 /// <summary>Buckets that leave a silo, for another one or to make room.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RebalancingTests
 {
     private const int Keys = 900;

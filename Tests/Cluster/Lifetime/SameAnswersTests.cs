@@ -8,6 +8,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Lifetime;
 
 /// <summary>The same random steps on a silo whose buckets stay activated, on one where they sleep, and on one where they also answer asleep.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixture<SameAnswersTests.Silos>
 {
     private static readonly Dictionary<string, Func<int, Rule>> Algorithms = new(StringComparer.Ordinal)
@@ -39,7 +40,6 @@ public sealed class SameAnswersTests(SameAnswersTests.Silos silos) : IClassFixtu
 
     [Theory]
     [MemberData(nameof(Cases))]
-    [Trait("Category", "Exhaustive")]
     public Task Steps_OfMoreSeeds_GetTheSameAnswers(string algorithm, Durability durability) =>
         CompareAsync(algorithm, durability, seeds: [2, 3, 4, 5, 6, 7]);
 

@@ -14,6 +14,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Lifetime;
 
 /// <summary>Buckets that sleep as rows.</summary>
+[Trait("Category", "Exhaustive")]
 public class SleepingBucketTests
 {
     protected static readonly Rule Slow = LimitBy.TokenBucket("slow", 10, "1/h", "user") with { Durability = Durability.Memory, OnError = OnError.Deny };

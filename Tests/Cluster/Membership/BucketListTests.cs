@@ -24,6 +24,7 @@ public sealed class BucketListTests
     [InlineData("memory", 1000)]
     [InlineData("kept", 50)]
     [InlineData("queue", 50)]
+    [Trait("Category", "Exhaustive")]
     public async Task List_InPages_HasEachLiveBucketOnceInOrder(string rule, int limit)
     {
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 3, Rules = Rules });

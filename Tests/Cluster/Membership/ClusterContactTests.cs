@@ -15,6 +15,7 @@ using Throttle.Tests.Cluster.Queues;
 namespace Throttle.Tests.Cluster.Membership;
 
 /// <summary>A silo that no longer knows whether it still is a member.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ClusterContactTests
 {
     [Theory]

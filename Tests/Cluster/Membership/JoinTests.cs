@@ -6,6 +6,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Membership;
 
 /// <summary>Silos that join, and clusters that start.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class JoinTests
 {
     private static readonly Rule[] Rules =

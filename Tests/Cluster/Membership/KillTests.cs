@@ -41,6 +41,7 @@ public sealed class KillTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Kill_OfAnotherSilo_BucketsElsewhereKeepWhatTheyHold()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 3, Rules = [Memory, Persisted] });
@@ -74,6 +75,7 @@ public sealed class KillTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Kill_JoinedSinceThen_NewSiloKnowsOfTheLoss()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 3, Rules = [Memory] });
@@ -88,6 +90,7 @@ public sealed class KillTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Kill_WithNoTimeToHandOver_IsALossBeforeTheSiloIsDead()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 3, Rules = [Memory] });
@@ -119,6 +122,7 @@ public sealed class KillTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Kill_UnderLoad_AdmitsNoMoreThanTheLimit()
     {
         await using var cluster = await ThrottleCluster.StartAsync(new()

@@ -9,6 +9,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Membership;
 
 /// <summary>Who pays for a crash: only keys of the lost shards, and only under limits that fail closed.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class PresumptionTests
 {
     private const string Lost = "lost";

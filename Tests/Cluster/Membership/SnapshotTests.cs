@@ -22,6 +22,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Membership;
 
 /// <summary>A stop of all silos, and the next start on the same storage.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SnapshotTests
 {
     private const int Users = 50;

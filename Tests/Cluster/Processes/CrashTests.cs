@@ -8,6 +8,7 @@ namespace Throttle.Tests.Cluster.Processes;
 /// with nothing on top, and of what is persisted never less than that without one batch. Only the machine's clock moves killed
 /// processes, so the bounds are computed from the time that has passed, and hold at any speed.
 /// </summary>
+[Trait("Category", "Exhaustive")]
 public sealed class CrashTests
 {
     private const int Capacity = 600;

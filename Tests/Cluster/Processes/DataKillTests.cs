@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Throttle.Tests.Cluster.Processes;
 
 /// <summary>A short form of the kills in docs/measurements.md.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class DataKillTests
 {
     [UnixFact]

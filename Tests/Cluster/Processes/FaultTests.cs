@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Throttle.Tests.Cluster.Processes;
 
 /// <summary>A short form of the measurements in docs/measurements.md.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class FaultTests
 {
     /// <summary>The program of Tests/Harness. Its folder is like that of the tests, …/bin/Release/net10.0/, because both are built in the same way.</summary>

@@ -5,6 +5,7 @@ using System.Reflection;
 namespace Throttle.Tests.Cluster.Processes;
 
 /// <summary>Counts bytes in a process of its own, where no other test allocates.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class KeyCostTests
 {
     /// <summary>A plain <c>dotnet test</c> builds Debug, in which each call of an async method allocates.</summary>

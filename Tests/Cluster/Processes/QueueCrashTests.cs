@@ -4,6 +4,7 @@ using System.Text;
 namespace Throttle.Tests.Cluster.Processes;
 
 /// <summary>Work handed over to real silos with Redis: at least once and in order, whatever is killed.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class QueueCrashTests
 {
     private const int Keys = 8;

@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Throttle.Tests.Cluster.Processes;
 
 /// <summary>A short form of the restarts in docs/measurements.md.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RestartTests
 {
     private const int Burst = 5;
@@ -11,7 +12,6 @@ public sealed class RestartTests
     public Task ServerWithData_RestartedAndKilled_RefusesNoInnocentClient() => CheckAsync("SQLite");
 
     [RedisFact]
-    [Trait("Category", "Exhaustive")]
     public Task Cluster_RestartedAndKilled_RefusesNoInnocentClient() => CheckAsync("Redis");
 
     [UnixFact]

@@ -3,6 +3,7 @@ using System.Net;
 namespace Throttle.Tests.Cluster.Processes;
 
 /// <summary>A silo as <c>./run</c> starts it, stopped as a user stops it.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class StopTests
 {
     [UnixFact]

@@ -15,6 +15,7 @@ public sealed class DeadLetterListTests
     [Theory]
     [InlineData(Durability.Persisted)]
     [InlineData(Durability.Memory)]
+    [Trait("Category", "Exhaustive")]
     public async Task List_OfMoreKeysThanAPage_HasEachDeadLetterOnce_AlsoAfterACrashIfTheyAreStored(Durability durability)
     {
         Rule[] rules = [LimitBy.Queue("mail", 20, "1/s", "user") with { Durability = durability }, LimitBy.Queue("mail2", 20, "1/s", "user")];

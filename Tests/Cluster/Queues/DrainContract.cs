@@ -385,7 +385,9 @@ public abstract class DrainContract(Durability? durability) : IAsyncLifetime
 
     public sealed class InProcess() : DrainContract(null);
 
+    [Trait("Category", "Exhaustive")]
     public sealed class InMemory() : DrainContract(Durability.Memory);
 
+    [Trait("Category", "Exhaustive")]
     public sealed class Persisted() : DrainContract(Durability.Persisted);
 }

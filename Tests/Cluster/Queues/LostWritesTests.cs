@@ -7,6 +7,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Queues;
 
 /// <summary>A store that comes back older costs no work that a silo still has.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class LostWritesTests
 {
     private static readonly Rule Mail = LimitBy.Queue("mail", 20, "1/s", "user") with { Deliver = new() { Attempts = 100 } };

@@ -8,6 +8,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Queues;
 
 /// <summary>The queues of a silo stay within its memory, however much work there is.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class QueueMemoryTests
 {
     private const int MaxBytes = 1_000_000;

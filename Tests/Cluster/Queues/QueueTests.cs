@@ -191,6 +191,7 @@ public sealed class QueueTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Kill_OfTheOwner_WorkInMemoryIsLostAndTheQueueGoesOn()
     {
         var victim = _cluster.Silos[^1];

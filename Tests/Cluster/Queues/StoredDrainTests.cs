@@ -1,16 +1,15 @@
 using Microsoft.Extensions.DependencyInjection;
-using Throttle.Client;
 using Throttle.Core.Failures;
 using Throttle.Core.Queues;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
-using Throttle.Grains.Membership;
 using Throttle.Grains.Queues;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Queues;
 
 /// <summary>Concurrent deliveries and dead letters, as far as they depend on storage.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class StoredDrainTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

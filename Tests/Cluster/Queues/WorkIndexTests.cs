@@ -8,6 +8,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Queues;
 
 /// <summary>The index of queues: who is in it, and who is woken by it.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class WorkIndexTests
 {
     private static readonly Rule Mail = LimitBy.Queue("mail", 20, "1/s", "user");

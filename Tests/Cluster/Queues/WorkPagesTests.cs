@@ -11,6 +11,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Queues;
 
 /// <summary>A long queue is stored on pages, so that an item costs the same at any depth.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class WorkPagesTests
 {
     private static readonly Rule Mail = LimitBy.Queue("mail", 10_000, "3/s", "user");

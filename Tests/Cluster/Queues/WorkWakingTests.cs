@@ -10,6 +10,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Queues;
 
 /// <summary>Stored work resumes without a caller, even if the first attempt to wake its queue achieves nothing.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class WorkWakingTests
 {
     private static readonly Rule Mail = LimitBy.Queue("mail", 20, "1/s", "user");

@@ -11,6 +11,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Regions;
 
 /// <summary>Clusters that share buckets with other clusters, and with nodes by themselves.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RegionTests
 {
     private static readonly Rule Shared = LimitBy.TokenBucket("shared", 4, "4/s", "user") with { AcrossRegions = true, OnError = OnError.Deny };

@@ -19,12 +19,14 @@ public sealed class StoredDataTests
     [InlineData(Store.DataFolder)]
     [InlineData(Store.Json)]
     [InlineData(Store.RuleFile)]
+    [Trait("Category", "Exhaustive")]
     public Task Server_OnTheFilesOfARelease_AnswersAsTheReleaseDid(Store store) => CompareAsync(Fixtures.Releases, store);
 
     [RedisFact]
     public Task Server_OnTheRedisRecordsOfARelease_AnswersAsTheReleaseDid() => CompareAsync(Fixtures.Releases, Store.Redis);
 
     [PostgresFact]
+    [Trait("Category", "Exhaustive")]
     public Task Server_OnThePostgresSchemaOfARelease_AnswersAsTheReleaseDid() => CompareAsync(Fixtures.ReleasesAfterTheFirst, Store.Postgres);
 
     private static async Task CompareAsync(IEnumerable<string> releases, Store store)

@@ -5,6 +5,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Rules;
 
 /// <summary>A key leaves a stored quota for a limit in memory while it is not in memory itself.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class LeftRecordTests
 {
     private static readonly Rule Daily = LimitBy.SlidingLog("api", 1000, "1d", "user") with { OnError = OnError.Deny };

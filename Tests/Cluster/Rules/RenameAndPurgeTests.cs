@@ -9,6 +9,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Rules;
 
 /// <summary>Renames, purges and billing days with crashes, failing storage and old silos.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RenameAndPurgeTests : IAsyncLifetime
 {
     private static readonly Rule Paid = LimitBy.Credits("paid", 10_000, 10, "user");

@@ -4,6 +4,7 @@ using Throttle.Client;
 namespace Throttle.Tests.Cluster.Samples;
 
 /// <summary>The sample of an application that is a silo of its own, as a newcomer runs it.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class OwnSiloTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace Throttle.Tests.Cluster.Samples;
 
 /// <summary>The sample with two silos and a client on Redis, as a newcomer runs it.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RedisSilosTests
 {
     [RedisFact]

@@ -1,6 +1,7 @@
 namespace Throttle.Tests.Cluster.Samples;
 
 /// <summary>The application of docs/orleans.md prints what the page shows.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ThreeGrainsSampleTests
 {
     [RedisFact]

@@ -14,6 +14,7 @@ using Throttle.Tests.Cluster.Lifetime;
 namespace Throttle.Tests.Cluster.Shards;
 
 /// <summary>Shards on real silos. Time stands still, so each count must be exact.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class HandoverTests
 {
     private const int Keys = 200;

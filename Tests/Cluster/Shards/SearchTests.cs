@@ -8,6 +8,7 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Shards;
 
 /// <summary>Lists and erasures ask each silo at another instant, and a bucket can move in between.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SearchTests
 {
     private static readonly Rule Memory = LimitBy.TokenBucket("memory", 10, "10/m", "user") with { Durability = Durability.Memory, Prefetch = Prefetch.Off };

@@ -12,6 +12,7 @@ using Throttle.Tests.Cluster.Lifetime;
 namespace Throttle.Tests.Cluster.Shards;
 
 /// <summary>A shard holds <c>memory</c> buckets beside stored ones. They must not suffer from a store that does not answer.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SilentStoreTests
 {
     private const int Limit = 100_000;

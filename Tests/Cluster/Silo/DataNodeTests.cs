@@ -74,6 +74,7 @@ public sealed class DataNodeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task RuleFile_EditedWhileStopped_IsInForceAfterTheStart()
     {
         var rules = _folder.Write("rules.yaml", Rules);
@@ -97,6 +98,7 @@ public sealed class DataNodeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Banner_SaysWhereTheDataIs()
     {
         await using var server = await StartAsync();

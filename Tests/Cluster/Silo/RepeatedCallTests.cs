@@ -6,6 +6,7 @@ using Throttle.Silo;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>Calls with an idempotency key whose repeat reaches another process.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RepeatedCallTests
 {
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -7,6 +7,7 @@ using Throttle.Silo;
 namespace Throttle.Tests.Cluster.Silo;
 
 /// <summary>What the command line says, and what it says when nothing can be started.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SiloCommandTests
 {
     [Fact]

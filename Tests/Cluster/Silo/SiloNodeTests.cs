@@ -80,6 +80,7 @@ public sealed class SiloNodeTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Dashboard_WithToken_IsGuardedOnEveryRoute()
     {
         await using var node = await StartAsync(("Cluster:Dashboard", "true"), ("AdminToken", Token));
@@ -106,6 +107,7 @@ public sealed class SiloNodeTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Dashboard_WithoutToken_IsForThisMachineOnly()
     {
         await using var node = await StartAsync(("Cluster:Dashboard", "true"));
@@ -138,6 +140,7 @@ public sealed class SiloNodeTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Node_OfARegion_SharesBucketsWithANodeByItself()
     {
         var rules = Path.GetTempFileName();
@@ -283,6 +286,7 @@ public sealed class SiloNodeTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task RemoteThrottle_OfTwoSilos_TakesPermitsAhead()
     {
         int[] ports = [FreePorts.Take(), FreePorts.Take(), FreePorts.Take()];

@@ -4,6 +4,7 @@ using static Throttle.Tests.Cluster.Stores.RecordsContract;
 
 namespace Throttle.Tests.Cluster.Storage;
 
+[Trait("Category", "Exhaustive")]
 public sealed class RecordFileTests : IDisposable
 {
     private readonly TempFolder _folder = new();

@@ -187,6 +187,7 @@ public sealed class StoredBalanceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Ids_InTheirThousands_CostNoLargerWritesAndLeaveNoPages()
     {
         await Throttle.RunAsync("paid", "1", new CreditOp(15_000, "second"));

@@ -7,6 +7,7 @@ using Throttle.Silo.Stores;
 namespace Throttle.Tests.Cluster.Stores;
 
 /// <summary>The primary of a store changes, while the old one lives on.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class FailoverTests
 {
     [RedisFact]

@@ -9,6 +9,7 @@ using Throttle.Silo.Stores;
 namespace Throttle.Tests.Cluster.Stores;
 
 /// <summary>The server shares its membership table with Orleans' providers, which own silos and earlier servers use.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class MemberRowsTests
 {
     private static readonly DateTime Noon = new(2026, 1, 1, 12, 0, 0, 123, DateTimeKind.Utc);

@@ -4,6 +4,7 @@ using Throttle.Tests.Cluster.Upkeep;
 
 namespace Throttle.Tests.Cluster.Stores;
 
+[Trait("Category", "Exhaustive")]
 public sealed class PoolerTests
 {
     [PgBouncerFact]

@@ -9,6 +9,7 @@ using static Throttle.Tests.Cluster.Stores.RecordsContract;
 namespace Throttle.Tests.Cluster.Stores;
 
 /// <summary>Concurrent calls share a script, and each still gets the outcome that it would get alone.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RedisGroupTests : IAsyncLifetime
 {
     private const int Calls = 100;

@@ -7,6 +7,7 @@ using Throttle.Tests.Cluster.Silo;
 namespace Throttle.Tests.Cluster.Stores;
 
 /// <summary>A server whose start fails after it has entered the membership table.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RefusedStartTests
 {
     [RedisFact]

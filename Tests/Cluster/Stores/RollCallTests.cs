@@ -13,6 +13,7 @@ using Throttle.Tests.Cluster.Upkeep;
 namespace Throttle.Tests.Cluster.Stores;
 
 /// <summary>Whether the silos of a membership table use this store.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RollCallTests
 {
     private const string Server = RollCall.ServerName + "1";

@@ -16,6 +16,7 @@ using Throttle.Tests.Cluster.Silo;
 namespace Throttle.Tests.Cluster.Stores;
 
 /// <summary>Servers whose store goes away, and comes back empty.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class StoreLossTests : IDisposable
 {
     private const string Rules = """

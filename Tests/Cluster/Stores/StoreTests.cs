@@ -32,6 +32,7 @@ public sealed class StoreTests
     }
 
     [RedisFact]
+    [Trait("Category", "Exhaustive")]
     public async Task RedisCluster_KeepsTheContract()
     {
         await using var cluster = await RedisCluster.StartAsync();
@@ -42,6 +43,7 @@ public sealed class StoreTests
     }
 
     [RedisFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Sentinel_KeepsTheContractAndFollowsAFailover()
     {
         await using var primary = await RedisServer.StartAsync("--repl-diskless-sync-delay", "0");
@@ -121,6 +123,7 @@ public sealed class StoreTests
     }
 
     [PostgresFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Postgres_KeepsTheContractAndGuardsItsSchema()
     {
         await using var postgres = await PostgresServer.StartAsync();
@@ -142,6 +145,7 @@ public sealed class StoreTests
     }
 
     [PostgresFact]
+    [Trait("Category", "Exhaustive")]
     public async Task Postgres_ReadOrWithAnApplicationsTables_GetsNoTables()
     {
         await using var postgres = await PostgresServer.StartAsync();

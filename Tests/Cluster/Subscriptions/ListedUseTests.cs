@@ -2,6 +2,7 @@ using Throttle.Tests.Cluster.Upkeep;
 
 namespace Throttle.Tests.Cluster.Subscriptions;
 
+[Trait("Category", "Exhaustive")]
 public sealed class ListedUseTests
 {
     [Theory]

@@ -1,5 +1,6 @@
 namespace Throttle.Tests.Cluster.Subscriptions;
 
+[Trait("Category", "Exhaustive")]
 public sealed class OverrideLimitTests
 {
     [Theory]

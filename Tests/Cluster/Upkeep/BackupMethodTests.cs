@@ -4,6 +4,7 @@ using Throttle.Silo.Backups;
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>Each method of docs/storage.md, while the server writes. The original still runs when a server starts on the copy.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class BackupMethodTests
 {
     [Fact]

@@ -40,6 +40,7 @@ public sealed class BackupTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Import_OfTheExportOfARelease_HasEveryValueAndAnswer()
     {
         Assert.NotEmpty(Fixtures.ReleasesAfterTheFirst);
@@ -120,6 +121,7 @@ public sealed class BackupTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Export_OfARunningServer_KeepsTheIdsOfItsCredits()
     {
         await using var server = new DataServer();

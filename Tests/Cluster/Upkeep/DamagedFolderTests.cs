@@ -7,6 +7,7 @@ using Throttle.Silo.Data;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
+[Trait("Category", "Exhaustive")]
 public sealed class DamagedFolderTests : IDisposable
 {
     private const int Page = 4096;

@@ -14,6 +14,7 @@ public sealed class ErasureTests
     private const string Override = "PUT /v1/overrides/daily/Quentin {'limit':{'limit':1,'calendar':'day'}}";
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Erase_LeavesNoTraceInAnswersOrFiles_AndKeepsOthers()
     {
         await using var server = new DataServer();
@@ -100,6 +101,7 @@ public sealed class ErasureTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Exhaustive")]
     public async Task Erase_UnderRemovedOrChangedRules_TakesTheKeysThatTheRulesMade(bool isStored)
     {
         await using var server = new DataServer();
@@ -122,6 +124,7 @@ public sealed class ErasureTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Erase_WhileAnotherProgramReadsTheDatabase_SucceedsAndSaysWhatRemains()
     {
         await using var server = new DataServer();

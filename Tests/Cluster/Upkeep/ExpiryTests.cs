@@ -12,6 +12,7 @@ using Throttle.Tests.Cluster.Releases;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
+[Trait("Category", "Exhaustive")]
 public sealed class ExpiryTests
 {
     private static readonly TimeSpan Tick = TimeSpan.FromTicks(1);

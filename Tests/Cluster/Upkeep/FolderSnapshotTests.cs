@@ -6,6 +6,7 @@ using static Throttle.Tests.Cluster.Stores.RecordsContract;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
+[Trait("Category", "Exhaustive")]
 public sealed class FolderSnapshotTests : IDisposable
 {
     private readonly TempFolder _folder = new();

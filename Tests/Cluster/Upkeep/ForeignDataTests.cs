@@ -11,6 +11,7 @@ using Throttle.Tests.Cluster.Stores;
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>Everything that deletes or overwrites runs beside the data of others, which must stay the same byte for byte.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ForeignDataTests
 {
     private static readonly RecordName[] Names =

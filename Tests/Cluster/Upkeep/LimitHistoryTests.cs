@@ -3,6 +3,7 @@ using System.Text;
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>The history of limits in a store.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class LimitHistoryTests
 {
     private const string Monthly = "{'limit':{'algorithm':'fixed-window','limit':1000,'calendar':'month'}}";

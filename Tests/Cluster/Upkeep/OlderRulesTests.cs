@@ -5,6 +5,7 @@ using Throttle.Silo.Backups;
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>A store whose rules are older than its buckets.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class OlderRulesTests
 {
     [Theory]

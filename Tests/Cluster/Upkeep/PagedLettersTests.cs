@@ -5,6 +5,7 @@ using Throttle.Grains.Upkeep;
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>The pages of dead letters in the sweep, in an export, in an erasure and after damage.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class PagedLettersTests : IAsyncLifetime
 {
     private const string Rule = "{'key':['box'],'limit':{'algorithm':'queue','capacity':100,'drain':'1/s','max-age':'1m'},"

@@ -3,6 +3,7 @@ using Throttle.Grains.Upkeep;
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>The pages of a long queue in the sweep, in an erasure and after damage.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class PagedWorkTests : IAsyncLifetime
 {
     private readonly DataServer _server = new();

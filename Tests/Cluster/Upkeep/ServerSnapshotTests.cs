@@ -12,6 +12,7 @@ using Throttle.Tests.Cluster.Silo;
 namespace Throttle.Tests.Cluster.Upkeep;
 
 /// <summary>The snapshot of a server with a data folder, as its operator meets it.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ServerSnapshotTests
 {
     private const string Take = "POST /v1/acquire {'attributes':{'user':'ann'}}";

@@ -6,6 +6,7 @@ using Throttle.Silo.Data;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
+[Trait("Category", "Exhaustive")]
 public sealed class StoredListTests
 {
     [Fact]

@@ -1,5 +1,6 @@
 namespace Throttle.Tests.Cluster.Upkeep;
 
+[Trait("Category", "Exhaustive")]
 public sealed class StoredSearchTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Throttle.Silo.Backups;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
+[Trait("Category", "Exhaustive")]
 public sealed class SweepClockTests
 {
     private const long Minute = TimeSpan.TicksPerMinute;

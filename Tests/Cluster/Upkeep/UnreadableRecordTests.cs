@@ -5,6 +5,7 @@ using Throttle.Silo.Backups;
 
 namespace Throttle.Tests.Cluster.Upkeep;
 
+[Trait("Category", "Exhaustive")]
 public sealed class UnreadableRecordTests
 {
     [Fact]

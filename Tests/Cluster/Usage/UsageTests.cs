@@ -114,6 +114,7 @@ public sealed class UsageTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Usage_ClusterStartsAgain_CountsOnFromItsStorage()
     {
         var setup = new ClusterSetup { Silos = 1, Rules = [Small] };

@@ -102,6 +102,7 @@ public sealed class WaitingTests(SharedCluster shared) : IClassFixture<SharedClu
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Acquire_ManyGetInLineWhileTheLimitIsRaised_AllHearOfIt()
     {
         const int Rounds = 20;

@@ -4,6 +4,7 @@ using Throttle.Core.Rules;
 namespace Throttle.Tests.Core.Engine;
 
 /// <summary>The engine contract, in process, under rules whose callers can have different limits. No caller of these tests has one.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class OwnLimitEngineTests : EngineContract
 {
     protected override Task<EngineHarness> StartAsync(params Rule[] rules) =>

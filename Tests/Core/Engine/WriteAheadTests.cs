@@ -72,6 +72,7 @@ public sealed class WriteAheadTests
     /// <summary>With waits the promise is looked at itself, at the instants at which callers go.</summary>
     [Theory]
     [MemberData(nameof(Algorithms))]
+    [Trait("Category", "Exhaustive")]
     public void Losses_WithWaits_KeepThePromise(string algorithm)
     {
         var specs = SpecsByAlgorithm[algorithm];

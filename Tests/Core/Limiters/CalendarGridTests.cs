@@ -116,6 +116,7 @@ public sealed class CalendarGridTests
 
     [Theory]
     [MemberData(nameof(ClockGrids))]
+    [Trait("Category", "Exhaustive")]
     public void Windows_AroundEveryChange_TileTimeAndAreNeverLongerThanTheirName(string zoneId, CalendarUnit unit)
     {
         var zone = TimeZoneInfo.FindSystemTimeZoneById(zoneId);

@@ -5,6 +5,7 @@ using Throttle.Tests.Core.Limiters.Models;
 namespace Throttle.Tests.Core.Limiters;
 
 /// <summary>Each limiter against a naive model of it, over random costs, waits, times and number changes.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ModelTests
 {
     private const long Start = ModelRun<TokenBucketState>.Start;

@@ -37,6 +37,7 @@ public sealed class PromiseTests
         });
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public void MultiTokenBucket_AnySteps_KeepsThePromiseOfEachBandwidth() =>
         Step.Check(2_002, 2_000, Step.Sequences(Bandwidths.Length), (number, steps) =>
         {
@@ -52,6 +53,7 @@ public sealed class PromiseTests
     [InlineData(10, 3, 10_000_019)]
     [InlineData(2, 7, 10)]
     [InlineData(2, 3, 10_000_000)]
+    [Trait("Category", "Exhaustive")]
     public void TokenBucket_ThreeMillionSteps_DoesNotDrift(long capacity, long permits, long periodTicks)
     {
         var limiter = new TokenBucket(capacity, new Rate(permits, periodTicks));

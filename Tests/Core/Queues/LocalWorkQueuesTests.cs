@@ -248,6 +248,7 @@ public sealed class LocalWorkQueuesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Queues_AHundredThousandIdle_HaveNoTimersAndAreForgotten()
     {
         for (var key = 0; key < 100_000; key++)

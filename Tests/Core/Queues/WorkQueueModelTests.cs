@@ -11,6 +11,7 @@ namespace Throttle.Tests.Core.Queues;
 /// A queue of work through anything that may happen to it: late timers, slow and failing deliveries, cancelling, callers that
 /// wait in the same line, restarts. What it must keep is written down plainly.
 /// </summary>
+[Trait("Category", "Exhaustive")]
 public sealed class WorkQueueModelTests
 {
     private const long Start = 638_712_345_678_901_237;

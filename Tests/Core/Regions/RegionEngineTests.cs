@@ -5,6 +5,7 @@ using Throttle.Tests.Core.Engine;
 namespace Throttle.Tests.Core.Regions;
 
 /// <summary>The engine contract, in a process that is a region: what is counted for others changes no answer.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RegionEngineTests : EngineContract
 {
     protected override Task<EngineHarness> StartAsync(params Rule[] rules) =>

@@ -7,6 +7,7 @@ using Throttle.Core.Time;
 namespace Throttle.Tests.Core.Streams;
 
 /// <summary>For any rate, burst and split: the same bytes in order, never more than the envelope, never later than it must be, one chunk held at most.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class StreamPropertyTests
 {
     private const ulong Gamma = 0x9E37_79B9_7F4A_7C15;

@@ -5,6 +5,7 @@ using Throttle.Tests.Server.Grpc;
 
 namespace Throttle.Tests.Server.Envoy;
 
+[Trait("Category", "Exhaustive")]
 public sealed class EnvoyCallTests
 {
     private const string Table = "envoy-calls.tsv";

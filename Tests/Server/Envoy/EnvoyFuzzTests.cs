@@ -2,6 +2,7 @@ using System.Text;
 
 namespace Throttle.Tests.Server.Envoy;
 
+[Trait("Category", "Exhaustive")]
 public sealed class EnvoyFuzzTests
 {
     private const int Seed = 20260505;

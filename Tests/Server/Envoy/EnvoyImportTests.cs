@@ -108,6 +108,7 @@ public sealed class EnvoyImportTests
     public async Task Convert_PublishedConfigurations_DecideAsTheFront(string name) => await CompareAsync(EnvoyConfigs.FilesOf(name), 1, 600);
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Convert_RandomConfigurations_DecideAsTheFront()
     {
         var (asked, converted) = (0, 0);

@@ -10,6 +10,7 @@ using Throttle.Server;
 namespace Throttle.Tests.Server.ForwardAuth;
 
 /// <summary>The attributes that forward auth makes of a proxy's headers.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class ForwardedFormTests
 {
     public static TheoryData<string, string, string> Rows => RequestTable.Rows(seesApplication: false);

@@ -4,6 +4,7 @@ using Throttle.Tests.Server.Http;
 namespace Throttle.Tests.Server.ForwardAuth;
 
 /// <summary>One table of ordinary requests through each real proxy, with and without its sample.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class SiteTests
 {
     private const string Origin = $"Origin: {SiteApplication.Origin}";

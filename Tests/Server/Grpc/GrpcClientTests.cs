@@ -8,6 +8,7 @@ using ServingStatus = Throttle.Server.Grpc.Protocol.HealthCheckResponse.Types.Se
 namespace Throttle.Tests.Server.Grpc;
 
 /// <summary>gRPC clients that others wrote, as processes of their own, and a proxy in between.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class GrpcClientTests
 {
     [ClientFact("grpc-js.js", "@grpc/grpc-js")]

@@ -6,6 +6,7 @@ using Throttle.Tests.Server.Envoy;
 namespace Throttle.Tests.Server.Grpc;
 
 /// <summary>Messages and frames that are almost right. The benchmark <c>changed-calls</c> sends a million of each.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class GrpcFuzzTests
 {
     private const int Seed = 20261224;

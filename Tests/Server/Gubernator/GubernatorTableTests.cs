@@ -8,6 +8,7 @@ using Throttle.Tests.Server.Http;
 namespace Throttle.Tests.Server.Gubernator;
 
 /// <summary>gubernator's published answers, over HTTP and over gRPC; each row after those of its case before it.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class GubernatorTableTests(GubernatorTableTests.SharedServer server) : IClassFixture<GubernatorTableTests.SharedServer>
 {
     private const string Table = "gubernator.tsv";

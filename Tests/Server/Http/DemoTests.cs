@@ -5,6 +5,7 @@ using Throttle.Core.Local;
 namespace Throttle.Tests.Server.Http;
 
 /// <summary><c>/demo/stream</c>: what it sends, when, by whose bucket, and what it refuses.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class DemoTests
 {
     // 64 digits, two quotes, a comma or a bracket; and the first bracket.

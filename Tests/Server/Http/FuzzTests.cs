@@ -2,6 +2,7 @@ using System.Text;
 
 namespace Throttle.Tests.Server.Http;
 
+[Trait("Category", "Exhaustive")]
 public sealed class FuzzTests
 {
     private const int Seed = 20260101;

@@ -6,6 +6,7 @@ using Throttle.Core.Limiters;
 
 namespace Throttle.Tests.Server.Http;
 
+[Trait("Category", "Exhaustive")]
 public sealed partial class OpenApiTests
 {
     /// <summary>Requests that get every kind of answer, in an order in which each finds what it needs.</summary>

@@ -6,6 +6,7 @@ using Throttle.Server.Hosting;
 namespace Throttle.Tests.Server.Http;
 
 /// <summary>The standard variables of OpenTelemetry.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class OtlpTests
 {
     private const string Ask = """{"attributes":{"user":"a","path":"/api/x"}}""";

@@ -47,6 +47,7 @@ public sealed class QuotaTests(ITestOutputHelper output) : IAsyncLifetime
     [InlineData("credits, max: 5000, initial: 777", "", 100)]
     [InlineData(Daily, "", 100)]
     [InlineData(Daily, "cost: 7,", 100)]
+    [Trait("Category", "Exhaustive")]
     public async Task HeavyUser_GetsWhatTheRuleAllows(string limit, string fields, int leastPercent)
     {
         await StartAsync(RuleOf(limit, fields));
@@ -59,6 +60,7 @@ public sealed class QuotaTests(ITestOutputHelper output) : IAsyncLifetime
     [Theory]
     [InlineData("")]
     [InlineData("cost: 7,")]
+    [Trait("Category", "Exhaustive")]
     public async Task HeavyUser_WithAnOverflow_GetsTheQuotaAndTheBalance(string fields)
     {
         const string Wallet = "{ id: wallet, key: [user], cost: 2, limit: { algorithm: credits, max: 600, initial: 600 } }";
@@ -83,6 +85,7 @@ public sealed class QuotaTests(ITestOutputHelper output) : IAsyncLifetime
     [InlineData("token-bucket, capacity: 6, refill: 1/s")]
     [InlineData("fixed-window, limit: 18, window: 1m")]
     [InlineData(Daily)]
+    [Trait("Category", "Exhaustive")]
     public async Task LightUser_GetsEveryBurst(string limit)
     {
         await StartAsync(RuleOf(limit));
@@ -119,6 +122,7 @@ public sealed class QuotaTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task TwentyThousandUsers_AreEachLimited_AndThenAbandoned()
     {
         await StartAsync(RuleOf("fixed-window, limit: 5, window: 30s"));

@@ -1,6 +1,7 @@
 namespace Throttle.Tests.Server.Redis;
 
 /// <summary>The answers that redis-cell, throttlecrab and Redis' GCRA are documented to give, asked over a socket.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class PublishedTests
 {
     private const string Cell = "redis-cell.tsv";

@@ -4,6 +4,7 @@ using StackExchange.Redis;
 namespace Throttle.Tests.Server.Redis;
 
 /// <summary>Clients that others wrote, as their users use them: what they print is compared with <c>Tests/Clients/*.txt</c>.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RedisClientTests
 {
     [ClientFact("redis-py.py", "redis")]

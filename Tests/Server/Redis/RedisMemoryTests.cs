@@ -4,6 +4,7 @@ namespace Throttle.Tests.Server.Redis;
 
 /// <summary>What one connection does wrong costs nobody's memory.</summary>
 [Collection(MemoryCollection.Name)]
+[Trait("Category", "Exhaustive")]
 public sealed class RedisMemoryTests
 {
     [Fact]

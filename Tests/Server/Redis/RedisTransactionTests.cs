@@ -10,6 +10,7 @@ using Throttle.Server.Redis;
 namespace Throttle.Tests.Server.Redis;
 
 /// <summary>MULTI and what belongs to it.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RedisTransactionTests
 {
     private static readonly string[] Take = ["CL.THROTTLE", "k", "9", "1", "60"];

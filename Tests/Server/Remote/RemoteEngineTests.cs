@@ -3,6 +3,7 @@ using Throttle.Core.Rules;
 namespace Throttle.Tests.Server.Remote;
 
 /// <summary>What every engine must do, asked over gRPC.</summary>
+[Trait("Category", "Exhaustive")]
 public sealed class RemoteEngineTests : EngineContract
 {
     /// <inheritdoc/>

@@ -92,6 +92,7 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public async Task Server_ThatFreezes_IsLeftUntilNoneRemains()
     {
         await using FaultyLink first = new(Server), second = new(Server);

@@ -30,6 +30,7 @@ public sealed class RuleFileWriterTests
     public void Write_NoRules_ReadsBack() => Assert.Empty(RuleFileReader.Read(RuleFileWriter.Write([])));
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
     public void Write_RandomRules_ReadBackEqualAsYamlAndAsJson()
     {
         for (var seed = 0; seed < 1_500; seed++)

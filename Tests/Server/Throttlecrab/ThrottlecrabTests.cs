@@ -28,6 +28,7 @@ public sealed class ThrottlecrabTests
 
     [Theory]
     [MemberData(nameof(Cases))]
+    [Trait("Category", "Exhaustive")]
     public async Task Throttle_RowsOfACase_AreAnsweredAsOverRedis(string name, bool isGrpc)
     {
         await using var node = await TestNode.StartAsync(configure: GrpcCaller.Listen);
