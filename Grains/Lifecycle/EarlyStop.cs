@@ -8,13 +8,15 @@ namespace Throttle.Grains.Lifecycle;
 
 /// <summary>Keeps an application's requests and services from using up the time of its silo's stop.</summary>
 /// <remarks>The host stops them first, and waits for an open response until the one time-out of all services ends.</remarks>
-internal sealed partial class EarlyStop(IServiceProvider services, StopGuard guard, ILogger<EarlyStop> log) : IHostedService
+internal sealed partial class EarlyStop(IServiceProvider services, StopGuard guard, SiloLife life, ILogger<EarlyStop> log)
+    : IHostedService
 {
     // In an ordinary stop, the silo's turn comes sooner.
     private static readonly TimeSpan BeforeHandover = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ForSilo = TimeSpan.FromSeconds(10);
 
     private volatile Task _stopping = Task.CompletedTask;
+    private bool _isWatching;
 
     /// <summary>Returns the part of the host's time-out that the silo leaves to the others: at least half of it.</summary>
     public static TimeSpan ShareOfOthers(TimeSpan timeout, TimeSpan forBuckets)
@@ -28,9 +30,21 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
         return TimeSpan.FromTicks(Math.Max(rest.Ticks, timeout.Ticks / 2));
     }
 
-    /// <summary>Accompanies a stop of the host, from its beginning.</summary>
-    /// <param name="cancellationToken">Cancelled when the host has stopped, or must end at once.</param>
-    public async Task WatchAsync(CancellationToken cancellationToken)
+    /// <summary>Starts to count the time of the host's stop. Only the first call has an effect.</summary>
+    public void BeginWatch()
+    {
+        if (!Interlocked.Exchange(ref _isWatching, true))
+        {
+            WatchAsync(life.Draining).Ignore();
+        }
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Lets an early stop finish. Orleans' own service comes next, and would throw once the host's time is over.</summary>
+    public Task StopAsync(CancellationToken cancellationToken) => _stopping;
+
+    private async Task WatchAsync(CancellationToken cancellationToken)
     {
         // A server ends its own requests in time.
         if (!guard.IsSiloActive || services.GetService<IServerSteps>() is not null)
@@ -48,11 +62,6 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
             _stopping = guard.StopSiloAsync();
         }
     }
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <summary>Lets an early stop finish. Orleans' own service comes next, and would throw once the host's time is over.</summary>
-    public Task StopAsync(CancellationToken cancellationToken) => _stopping;
 
     /// <summary>The requests that still run reach the buckets on their new silos.</summary>
     private async Task HandOverAsync(CancellationToken cancellationToken)

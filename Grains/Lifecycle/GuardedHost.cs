@@ -29,6 +29,8 @@ internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) 
 
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
+        // After a signal, nobody stops the host before its start has returned, however long a service holds that up.
+        Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(early.BeginWatch);
         try
         {
             await host.StartAsync(cancellationToken).ConfigureAwait(false);
@@ -40,24 +42,17 @@ internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) 
         }
     }
 
-    public async Task StopAsync(CancellationToken cancellationToken = default)
+    public Task StopAsync(CancellationToken cancellationToken = default)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        early.WatchAsync(ended.Token).Ignore();
-        try
-        {
-            await host.StopAsync(cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            await ended.CancelAsync().ConfigureAwait(false);
-        }
+        early.BeginWatch();
+        return host.StopAsync(cancellationToken);
     }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     public async ValueTask DisposeAsync()
     {
+        await early.StopAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (guard.IsSiloActive)
         {
             await guard.StopSiloAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

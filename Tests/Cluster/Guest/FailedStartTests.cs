@@ -62,6 +62,21 @@ public sealed class FailedStartTests : ShopHosts
     }
 
     [RedisFact]
+    [Trait("Category", "Exhaustive")]
+    public async Task Start_WhoseServiceIgnoresTheSignal_StopsTheSiloAllTheSame()
+    {
+        await UseAndStopAsync();
+
+        var cancelled = Build(silo => silo
+            .Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(1))
+            .Services.AddHostedService<Migration>());
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled.RunAsync());
+
+        await using var next = await StartAsync();
+        await AssertNothingLostAsync(next);
+    }
+
+    [RedisFact]
     public async Task Dispose_WithoutAStop_LosesNothing()
     {
         await using (var first = await StartAsync())
@@ -85,5 +100,18 @@ public sealed class FailedStartTests : ShopHosts
         await using var first = await StartAsync();
         await UseAsync(first);
         await first.StopAsync();
+    }
+
+    /// <summary>Gets a signal during its start, and goes on for as long as the silo runs.</summary>
+    private sealed class Migration(IHostApplicationLifetime lifetime, Orleans.Runtime.Silo silo) : IHostedService
+    {
+        public async Task StartAsync(CancellationToken cancellationToken)
+        {
+            lifetime.StopApplication();
+            await silo.SiloTerminated.WaitAsync(Patience.OfTest, CancellationToken.None);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

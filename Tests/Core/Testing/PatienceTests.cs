@@ -40,6 +40,9 @@ public sealed partial class PatienceTests
         ("SiloCommandTests.cs", "--join-timeout"),
         ("SiloCommandTests.cs", "connectRetry=0"),
 
+        // This one must run out. The silo's stop then has a time-out of its own.
+        ("FailedStartTests.cs", "ShutdownTimeout"),
+
         // No machine stops in no time.
         ("RestartTests.cs", "\"--drain-timeout\", \"0s\""),
     ];
