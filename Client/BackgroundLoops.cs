@@ -87,7 +87,7 @@ internal sealed partial class BackgroundLoops(TimeProvider time, ILogger log, Ca
                 await loop().ConfigureAwait(false);
                 return;
             }
-            catch (Exception) when (Stopping.IsCancellationRequested)
+            catch (Exception) when (Stopping.IsCancellationRequested || stopping.IsCancellationRequested)
             {
                 return;
             }
