@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Budgets;
 
@@ -13,19 +14,19 @@ internal sealed partial class BucketWarnings(ILogger log, TimeProvider time)
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
+    private readonly ConcurrentDictionary<string, long> _loggedAt = new(StringComparer.Ordinal);
     private long _lackedRoomAt = Never;
-    private long _loggedAt = Never;
 
     /// <summary>The reason why the host is degraded; null if every call of the last minute found room.</summary>
     public string? Health => IsRecent(Volatile.Read(ref _lackedRoomAt)) ? NoRoom : null;
 
-    /// <summary>Notes that a rule has no room, and logs that at most once a minute. It does not throw.</summary>
+    /// <summary>Notes that a rule has no room, and logs that once a minute for each rule. It does not throw.</summary>
     public void ReportNoRoom(string rule, long maxBuckets)
     {
         var now = time.GetTimestamp();
         Volatile.Write(ref _lackedRoomAt, now);
-        var loggedAt = Volatile.Read(ref _loggedAt);
-        if (IsRecent(loggedAt) || Interlocked.CompareExchange(ref _loggedAt, now, loggedAt) != loggedAt)
+        var loggedAt = _loggedAt.GetOrAdd(rule, Never);
+        if (IsRecent(loggedAt) || !_loggedAt.TryUpdate(rule, now, loggedAt))
         {
             return;
         }

@@ -122,6 +122,22 @@ public sealed class EngineWiringTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task FullTable_UnderTwoRules_IsLoggedForEach()
+    {
+        await StartAsync("file", _ => { });
+        var rules = _services.GetRequiredService<IRules>();
+        await rules.ReplaceAsync([.. rules.Current.Rules, LimitBy.TokenBucket("teams", 5, "5/d", "team")]);
+
+        await FloodAsync();
+        for (var team = 0; team < 2 * MaxBuckets; team++)
+        {
+            await Throttle.AcquireAsync([("team", $"{team}")]);
+        }
+
+        Assert.Equal((1, 1), (CountLogged(NoRoom), CountLogged("lease of teams")));
+    }
+
+    [Fact]
     public async Task OwnOnNoRoom_WithAFullTable_IsCalledEachTime()
     {
         var calls = 0;
