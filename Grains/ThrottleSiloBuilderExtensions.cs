@@ -184,6 +184,7 @@ public static class ThrottleSiloBuilderExtensions
     {
         services.TryAddSingleton<SiloMemory>();
         services.TryAddSingleton<SnapshotStore>();
+        services.TryAddSingleton<LastKnownTime>();
         services.TryAddSingleton<LeftQueues>();
         services.TryAddSingleton<SiloRestore>();
         services.TryAddSingleton<SiloStop>();

@@ -88,7 +88,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         }
 
         // Losses arrive as ages, which become instants of the cluster's time.
-        steps.Start<ClockWatch>(Time, (clock, token) => clock.JoinAsync(Get<SnapshotStore>().FindLastStopAsync, token));
+        steps.Start<ClockWatch>(Time, (clock, token) => clock.JoinAsync(Get<LastKnownTime>(), token));
         steps.Start<LossWatch>(Losses, (watch, token) => watch.JoinAsync(token));
         if (Silo.Options.IsAlone)
         {
@@ -98,6 +98,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
 
         // From the next stage on, the silo gets buckets, and the others can declare it dead.
         steps.Start<ClusterContact>(Activations, contact => contact.Start());
+        steps.Start<LastKnownTime>(Activations, time => time.Start());
     }
 
     private void ListServing(StepList steps)

@@ -74,10 +74,8 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
         ? $"The clock of this machine is {Describe(Difference)} the clocks of the other silos; correct it, for example with NTP."
         : null;
 
-    /// <summary>Takes the time of the other silos. If none answers, it goes on from the time of their stop.</summary>
-    /// <param name="findLastStop">Returns that instant in ticks; 0 if it is not known.</param>
-    /// <param name="cancellationToken">Ends the start.</param>
-    public async Task JoinAsync(Func<CancellationToken, Task<long>> findLastStop, CancellationToken cancellationToken)
+    /// <summary>Takes the time of the other silos. If none answers, it goes on from their stop or crash.</summary>
+    public async Task JoinAsync(LastKnownTime past, CancellationToken cancellationToken)
     {
         await JoinAsync(MostTriesWithoutAnswer, cancellationToken).ConfigureAwait(false);
         if (_hasClusterTime || _options.IsAlone)
@@ -85,12 +83,13 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
             return;
         }
 
-        // Otherwise the buckets would move back to this clock, and refill when it catches up with another starting silo.
-        var stoppedAt = await findLastStop(cancellationToken).ConfigureAwait(false);
-        var behindTicks = stoppedAt - _clock.Now;
-        if (behindTicks > 0 && behindTicks <= _options.MaxClockDifference.Ticks)
+        // A time that went back would grant a window again, and refill the buckets when it catches up with another silo.
+        var reached = await past.FindAsync(cancellationToken).ConfigureAwait(false);
+        var now = _clock.Now;
+        reached.RemoveAll(instant => instant <= now || instant - now > _options.MaxClockDifference.Ticks);
+        if (reached.Count > 0)
         {
-            _clock.Set(stoppedAt);
+            _clock.Set(reached.Max());
             _clock.Follow(leadTicks: 0);
         }
     }

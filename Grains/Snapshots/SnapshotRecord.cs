@@ -29,6 +29,20 @@ internal sealed record SnapshotRecord
     [Id(4)]
     public long QueuesStoredUntil { get; init; }
 
+    /// <summary>How far the cluster's time is ahead of each silo's machine, in ticks; null if it has never differed.</summary>
+    [Id(5)]
+    public Dictionary<string, long>? Leads { get; init; }
+
+    public long LeadOf(string silo) => Leads?.GetValueOrDefault(silo) ?? 0;
+
+    /// <summary>Sets the lead of one silo, and forgets those of the silos that have ended.</summary>
+    public SnapshotRecord WithLead(SiloAddress silo, long leadTicks)
+    {
+        var leads = (Leads ?? []).Where(lead => !Ended.Contains(lead.Key)).ToDictionary();
+        leads[silo.ToParsableString()] = leadTicks;
+        return this with { Leads = leads };
+    }
+
     public SnapshotEntry[] FindValid() => Array.FindAll(Entries, entry => entry.IsValid);
 
     public SnapshotRecord WithValidity(bool isValid, Func<SnapshotEntry, bool> isMeant) =>

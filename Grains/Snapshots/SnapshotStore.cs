@@ -83,25 +83,23 @@ internal sealed partial class SnapshotStore(SiloContext silo, ILocalSiloDetails 
             : sayGoodbye(stored).WithValidity(true, entry.IsSameAs);
     }
 
-    /// <summary>Returns the instant of the latest snapshot in ticks; 0 if there is none, or the store fails.</summary>
-    public async Task<long> FindLastStopAsync(CancellationToken cancellationToken)
+    /// <summary>Reads the record in one attempt; null if the store fails, or does not outlast the cluster.</summary>
+    public async Task<SnapshotRecord?> TryReadRecordAsync(CancellationToken cancellationToken)
     {
         if (!IsLasting)
         {
-            return 0;
+            return null;
         }
 
         try
         {
-            var store = new RecordStore<SnapshotRecord>(silo.Storage, Name.State, Name.GrainId, static (_, _) => false);
             using var deadline = silo.StorageDeadlines.Next(cancellationToken);
-            var record = await store.ReadIfIntactAsync().WaitAsync(deadline.Token).ConfigureAwait(false);
-            return record?.Entries.Max(entry => (long?)entry.StoredAt) ?? 0;
+            return await _storage.ReadOnceAsync<SnapshotRecord>(Name, deadline.Token).ConfigureAwait(false) ?? new();
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
             // The restore repeats the read, and reports its failure.
-            return 0;
+            return null;
         }
     }
 

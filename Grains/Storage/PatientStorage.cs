@@ -16,7 +16,11 @@ internal sealed class PatientStorage(SiloContext silo)
 
     /// <summary>Reads a record; null if it is missing or damaged.</summary>
     public Task<T?> ReadAsync<T>(RecordName name, CancellationToken cancellationToken)
-        where T : class, new() => RepeatAsync(attempt => StoreOf<T>(name).ReadIfIntactAsync().WaitAsync(attempt), cancellationToken);
+        where T : class, new() => RepeatAsync(attempt => ReadOnceAsync<T>(name, attempt), cancellationToken);
+
+    /// <summary>Makes one attempt of <see cref="ReadAsync"/>.</summary>
+    public Task<T?> ReadOnceAsync<T>(RecordName name, CancellationToken cancellationToken)
+        where T : class, new() => StoreOf<T>(name).ReadIfIntactAsync().WaitAsync(cancellationToken);
 
     /// <summary>Replaces a record by a function of itself, and returns the result. A damaged record counts as missing.</summary>
     /// <param name="name">The record.</param>

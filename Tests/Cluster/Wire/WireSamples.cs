@@ -118,6 +118,7 @@ internal static class WireSamples
         .Append(("ShardSeal", new ShardSeal(5, 639_000_000_000_000_001)))
         .Append(("SnapshotEntry", Snapshot))
         .Append(("SnapshotRecord", new SnapshotRecord { Entries = [Snapshot], Ended = ["a"], LatestLoss = 5, TakenBy = "b", QueuesStoredUntil = 6 }))
+        .Append(("SnapshotRecord with leads", new SnapshotRecord { Leads = new() { ["a"] = -7 } }))
         .Append(("SnapshotPageRecord", new SnapshotPageRecord { Hash = "ab", Bytes = [1, 2, 255] }))
         .Concat(Enum.GetValues<MemoryPhase>().Select(phase => (Name: NameOf(phase), Value: (object)phase)))
         .Append(("ShardList", new ShardList([0], [0, 4095])))

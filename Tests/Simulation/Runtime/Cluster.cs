@@ -11,6 +11,7 @@ namespace Throttle.Tests.Simulation.Runtime;
 internal sealed class Cluster
 {
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
+    private const long HeartbeatTicks = 2 * TimeSpan.TicksPerSecond;
 
     // The times that follow from the default DetectionTime.
     private static readonly (long Least, long Most) FoundByConnections = (2000 * Millisecond, 4000 * Millisecond);
@@ -180,6 +181,7 @@ internal sealed class Cluster
     /// <summary>Ends the process of a silo. The others find out after a while.</summary>
     public void Crash(Silo silo)
     {
+        NoteLastHeartbeat(silo);
         silo.Crash();
         LoseMemoryOf(silo);
         DeclareDeadLater(silo, FoundByConnections);
@@ -247,7 +249,11 @@ internal sealed class Cluster
         }
 
         row.Status = status;
-        row.IAmAliveTime = silo.Clock.GetUtcNow().UtcDateTime;
+        if (silo.IsAlive)
+        {
+            row.IAmAliveTime = silo.Clock.GetUtcNow().UtcDateTime;
+        }
+
         Members = new(Members.Members.SetItem(silo.Address, new(silo.Address, status, silo.Name)), new(Members.Version.Value + 1));
         if (status == SiloStatus.Dead)
         {
@@ -274,6 +280,15 @@ internal sealed class Cluster
             .Where(silo => silo.IsAlive && Network.AreConnected(call.Caller, silo))
             .Distinct().OrderBy(silo => silo.Address).ToArray();
         return gateways.Length == 0 ? null : gateways[(int)(call.Target.GetUniformHashCode() % gateways.Length)];
+    }
+
+    /// <summary>A server writes a heartbeat into its row every two seconds.</summary>
+    private void NoteLastHeartbeat(Silo silo)
+    {
+        var row = Rows.First(row => row.SiloAddress.Equals(silo.Address));
+        var running = silo.Clock.GetUtcNow().UtcDateTime - row.IAmAliveTime;
+        var heartbeats = Math.Max(0, running.Ticks / HeartbeatTicks);
+        row.IAmAliveTime = row.IAmAliveTime.AddTicks(heartbeats * HeartbeatTicks);
     }
 
     private void NoteLoss(Silo silo)

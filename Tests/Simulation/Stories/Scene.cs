@@ -11,4 +11,10 @@ internal enum Scene
 
     /// <summary>A paused silo is declared dead. It then finds batches whose callers have long given up.</summary>
     PausedGateway,
+
+    /// <summary>The last silo crashes. Its machine and that of the next silo are both behind the cluster's time.</summary>
+    SlowClockCrashes,
+
+    /// <summary>The last silo crashes on a machine that is ahead of the cluster's time. The next clock is right.</summary>
+    FastClockCrashes,
 }

@@ -9,6 +9,8 @@ internal static class SceneWriter
     private const long Second = TimeSpan.TicksPerSecond;
     private const int Burst = 12;
     private static readonly Rule Leak = LimitBy.LeakyBucket("scene-leak", Burst, "2/s", "user");
+    private static readonly Rule Window = LimitBy.FixedWindow("scene-window", Burst, "10s", "user") with { OnError = OnError.Deny };
+    private static readonly Rule StoredWindow = Window with { Id = "scene-stored", Durability = Durability.Persisted };
     private static readonly Rule Spacing = InnocentClients.Rules.Single(rule => rule.Id == "plain-spacing");
     private static readonly Rule Tokens = InnocentClients.Rules.Single(rule => rule.Id == "plain-tokens");
 
@@ -18,13 +20,15 @@ internal static class SceneWriter
         {
             Scene.SlowClockRestores => SlowClockRestores(),
             Scene.FrozenOwner => FrozenOwner(),
+            Scene.SlowClockCrashes => LastSiloCrashes(lastOffset: -8 * Second, nextOffset: -8 * Second),
+            Scene.FastClockCrashes => LastSiloCrashes(lastOffset: 8 * Second, nextOffset: 0),
             _ => PausedGateway(),
         };
         return story.WithSteps([.. steps.OrderBy(step => step.At)]) with
         {
-            Rules = new([.. story.Rules.Rules, Leak]),
+            Rules = new([.. story.Rules.Rules, Leak, Window, StoredWindow]),
             MostClockOffset = 0,
-            FirstSilos = scene == Scene.SlowClockRestores ? Story.Silos[..1] : Story.Silos,
+            FirstSilos = scene is Scene.FrozenOwner or Scene.PausedGateway ? Story.Silos : Story.Silos[..1],
         };
     }
 
@@ -54,6 +58,24 @@ internal static class SceneWriter
         new PauseProcess(6 * Second, "silo-2", For: 19 * Second),
         .. AskAll(14 * Second, Spacing),
         .. AskAll(26 * Second, Spacing),
+    ];
+
+    private static Step[] LastSiloCrashes(long lastOffset, long nextOffset) =>
+    [
+        new StartSilo(2 * Second, "silo-2") { ClockOffset = lastOffset },
+        new StopSilo(5 * Second, "silo-1", For: 30 * Second),
+        .. UseWindows(9_800 * Millisecond),
+        .. UseWindows(10_200 * Millisecond),
+        .. UseWindows(20_200 * Millisecond),
+        new CrashSilo(21 * Second, "silo-2", For: 14 * Second),
+        new StartSilo(22 * Second, "silo-3") { ClockOffset = nextOffset },
+        .. UseWindows(28_500 * Millisecond),
+    ];
+
+    private static Step[] UseWindows(long at) =>
+    [
+        new Ask(at, "client-1", Window.Id, "greedy", Burst, MaxWait: 0),
+        new Ask(at, "client-1", StoredWindow.Id, "greedy", Burst, MaxWait: 0),
     ];
 
     /// <summary>Asks for so many keys at once that each silo has some, and that they travel in batches.</summary>
