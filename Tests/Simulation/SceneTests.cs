@@ -6,13 +6,15 @@ namespace Throttle.Tests.Simulation;
 [Trait("Category", "Exhaustive")]
 public sealed class SceneTests
 {
+    internal const string Seeds = "1-2";
+
     public static TheoryData<string> Scenes => [.. Enum.GetNames<Scene>()];
 
     [Theory]
     [MemberData(nameof(Scenes))]
     public async Task Cluster_InAScene_KeepsEveryPromise(string scene)
     {
-        var output = await SimulatedSeeds.RunAsync("--scene", scene, "--seeds", "1-2", "--no-progress", "--no-shrink");
+        var output = await SimulatedSeeds.RunAsync("--scene", scene, "--seeds", Seeds, "--no-progress", "--no-shrink");
 
         Assert.True(output.Contains(", 0 violations", StringComparison.Ordinal), output);
         Assert.Matches(@"\bAsk\w* [1-9]", output);

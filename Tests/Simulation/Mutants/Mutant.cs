@@ -17,6 +17,9 @@ internal sealed record Mutant(string Name, string File, string Text, string Repl
     /// <summary>Whether the stories of outages must find the fault.</summary>
     public bool IsForOutages => Name.StartsWith("outages: ", StringComparison.Ordinal);
 
+    /// <summary>The scene that must find the fault, for a name such as "scene FrozenOwner: no time signal".</summary>
+    public string? SceneName => Name.Split(' ', ':') is ["scene", var scene, ..] ? scene : null;
+
     /// <summary>The mode in which the faulty code runs.</summary>
     public SiloMode Mode => Name.StartsWith("rows: ", StringComparison.Ordinal) ? SiloMode.LongTail : SiloMode.Awake;
 
@@ -24,6 +27,7 @@ internal sealed record Mutant(string Name, string File, string Text, string Repl
     public string TestedSeeds => this switch
     {
         { Mode: not SiloMode.Awake } => SleepTests.Seeds,
+        { SceneName: not null } => SceneTests.Seeds,
         { IsForBook: true } => BookTests.Seeds,
         { IsForOutages: true } => OutageTests.Seeds,
         _ => string.Join(',', SimulatedSeeds.All),

@@ -89,11 +89,12 @@ internal sealed partial class MutantRunner(TextWriter output)
         var (binaries, assembly) = (Path.Combine(copy, Project, "bin", Configuration, "net10.0"), $"Throttle.{folder}.dll");
         var original = File.ReadAllBytes(Path.Combine(binaries, assembly));
         File.Copy(Path.Combine(copy, folder, "bin", Configuration, "net10.0", assembly), Path.Combine(binaries, assembly), overwrite: true);
+        string[] scene = mutant.SceneName is { } name ? ["--scene", name] : [];
         var (_, report) = Run(SimulationCommand.Start(
             Path.Combine(binaries, "Throttle.Tests.Simulation.dll"),
             [
                 "--seeds", seeds.ToString(), "--steps", "1e9", "--no-shrink", "--no-progress", "--enough", $"{Enough}",
-                $"--book={mutant.IsForBook}", $"--outages={mutant.IsForOutages}", $"--mode={mutant.Mode}",
+                $"--book={mutant.IsForBook}", $"--outages={mutant.IsForOutages}", $"--mode={mutant.Mode}", .. scene,
             ]));
         File.WriteAllBytes(Path.Combine(binaries, assembly), original);
         return [.. BrokenSeed().Matches(report).Select(match => match.Groups[1].Value)];
