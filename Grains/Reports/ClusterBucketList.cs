@@ -104,14 +104,7 @@ internal sealed class ClusterBucketList(HostSearch search, SiloContext context, 
                 return new(new(rule, key, failure));
             }
 
-            if (ListedBucket.Of(rule, key, standing.Value) is { } row)
-            {
-                return row;
-            }
-
-            // A silo of version 0.3.0 tells no level with the standing.
-            var answer = await grain.RunAsync(new PeekOp(0), cancellationToken: cancellationToken).ConfigureAwait(false);
-            return new(answer.Error is { } error ? new(rule, key, error) : new(rule, key, answer.Value), standing.Value);
+            return ListedBucket.Of(rule, key, standing.Value)!.Value;
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
