@@ -35,7 +35,7 @@ internal sealed partial class ClusterAnswers(IGrainFactory grains, ILogger<Clust
         }
     }
 
-    private IAnswerGrain GrainFor(bool isEdit) => grains.GetGrain<IAnswerGrain>(isEdit ? IAnswerGrain.Edits : IAnswerGrain.Others);
+    private IAnswerGrain GrainFor(bool isEdit) => grains.GetThrottleGrain<IAnswerGrain>(isEdit ? IAnswerGrain.Edits : IAnswerGrain.Others);
 
     private FailureException FailureOf(Exception e) =>
         new(Failure.TryParse(e.Message) ?? _failures.Tell(CallFailures.ReasonOf(CallFailures.Of(e)), "answers", e));

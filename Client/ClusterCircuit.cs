@@ -132,7 +132,7 @@ internal sealed partial class ClusterCircuit(
         try
         {
             // The factory is no constructor parameter, because the client creates its observers while it is itself being created.
-            await services.GetRequiredService<IGrainFactory>().GetGrain<IBatchGrain>(grain).IsSilentAsync(0, CancellationToken.None).ConfigureAwait(false);
+            await services.GetRequiredService<IGrainFactory>().GetBatchGrain(grain).IsSilentAsync(0, CancellationToken.None).ConfigureAwait(false);
             answered.TrySetResult();
         }
         catch (Exception e)

@@ -12,7 +12,7 @@ internal sealed partial class ClusterHistory(IGrainFactory grains, ILogger<Clust
 {
     private readonly FailureLog _failures = new((failure, whose, thrown) => LogFailed(log, thrown, whose, failure.Id), TimeProvider.System);
 
-    private IAuditGrain Audit => grains.GetGrain<IAuditGrain>(IAuditGrain.Key);
+    private IAuditGrain Audit => grains.GetThrottleGrain<IAuditGrain>(IAuditGrain.Key);
 
     async ValueTask<IReadOnlyList<RuleVersion>> IRuleHistory.ListAsync(long? before, int limit, CancellationToken cancellationToken)
     {
@@ -30,7 +30,7 @@ internal sealed partial class ClusterHistory(IGrainFactory grains, ILogger<Clust
         Audit.AddAsync(AuditEntryWire.From(entry), cancellationToken);
 
     public ValueTask<bool> AddOnceAsync(AuditEntry entry, bool isRepeat) =>
-        grains.GetGrain<IIdempotentAuditGrain>(IAuditGrain.Key).AddOnceAsync(AuditEntryWire.From(entry), isRepeat);
+        grains.GetThrottleGrain<IIdempotentAuditGrain>(IAuditGrain.Key).AddOnceAsync(AuditEntryWire.From(entry), isRepeat);
 
     async ValueTask<AuditPage> IAuditLog.ListAsync(long? before, int limit, CancellationToken cancellationToken)
     {

@@ -106,7 +106,7 @@ internal sealed class ClusterWorkQueues(
     public ValueTask<WorkEdit> RemoveFailedAsync(string ruleId, string key, string id, CancellationToken cancellationToken = default) =>
         EditAsync(ruleId, key, id, (grain, version, token) => grain.RemoveFailedAsync(id, version, token), cancellationToken);
 
-    private IBulkWorkGrain BulkOf(ILeakyBucketGrain grain) => grains.GetGrain<IBulkWorkGrain>(grain.GetPrimaryKeyString());
+    private IBulkWorkGrain BulkOf(ILeakyBucketGrain grain) => grains.GetThrottleGrain<IBulkWorkGrain>(grain.GetPrimaryKeyString());
 
     private ValueTask<QueueReply> ReadFailedAsync(string ruleId, string key, long after, CancellationToken cancellationToken) =>
         LookAsync(ruleId, key, (grain, version, token) => BulkOf(grain).ReadFailedAsync(after, version, token), cancellationToken);
@@ -174,7 +174,8 @@ internal sealed class ClusterWorkQueues(
         var rule = WorkQueueException.CheckRule(rules.Current, ruleId);
         try
         {
-            return await grains.GetGrain<IDeadLetterGrain>(rule.BucketsId).ListKeysAsync(after).WaitAsync(cancellationToken).ConfigureAwait(false);
+            var index = grains.GetThrottleGrain<IDeadLetterGrain>(rule.BucketsId);
+            return await index.ListKeysAsync(after).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {

@@ -68,7 +68,7 @@ public static class ThrottleGrains
 
         var key = KeyOf(values);
         var given = BucketGrainKey.Of(rule, key);
-        var grain = factory.GetGrain<TGrain>(given);
+        var grain = factory.GetThrottleGrain<TGrain>(given);
         if (CallersRules.Of(grain)?.Current is not { } set || set.IndexOf(rule) is not (>= 0 and var index))
         {
             return grain;
@@ -76,6 +76,6 @@ public static class ThrottleGrains
 
         KeyValues.Check(set.Rules[index], values);
         var normal = BucketGrainKey.Of(set.Rules[index].BucketsId, set.Rules[index].NormalizeKey(key));
-        return normal == given ? grain : factory.GetGrain<TGrain>(normal);
+        return normal == given ? grain : factory.GetThrottleGrain<TGrain>(normal);
     }
 }

@@ -35,6 +35,6 @@ internal sealed class BatchCalls(IGrainFactory grains, GrainCalls calls, ILocalS
     {
         var next = Interlocked.Increment(ref _next) % _grains.Length;
         return silo?.AskEachAsync(batch, calls.Shares.Batch)
-            ?? (_grains[next] ??= grains.GetGrain<IBatchGrain>(next)).AskEachAsync(batch, calls.Shares.Batch, CancellationToken.None);
+            ?? (_grains[next] ??= grains.GetBatchGrain(next)).AskEachAsync(batch, calls.Shares.Batch, CancellationToken.None);
     }
 }

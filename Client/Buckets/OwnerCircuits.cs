@@ -75,7 +75,7 @@ internal sealed partial class OwnerCircuits(
     {
         try
         {
-            return await grains.GetGrain<IBatchGrain>(Volatile.Read(ref _road)).IsSilentAsync(owner, CancellationToken.None)
+            return await grains.GetBatchGrain(Volatile.Read(ref _road)).IsSilentAsync(owner, CancellationToken.None)
                 .AsTask().WaitAsync(Timeouts.OfStep(Patience, time), time).ConfigureAwait(false);
         }
         catch (Exception)

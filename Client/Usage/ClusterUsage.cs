@@ -17,7 +17,7 @@ internal sealed partial class ClusterUsage(IGrainFactory grains, UsageReporter r
         try
         {
             await reporter.ReportAsync(isEvenIfNothing: true, cancellationToken).ConfigureAwait(false);
-            var usage = await grains.GetGrain<IUsageGrain>(IUsageGrain.Key).GetAsync(cancellationToken).ConfigureAwait(false);
+            var usage = await grains.GetThrottleGrain<IUsageGrain>(IUsageGrain.Key).GetAsync(cancellationToken).ConfigureAwait(false);
             return usage.ToReport();
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)

@@ -130,7 +130,7 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
         }
 
         _meter!.Follow(_services.GetRequiredService<IRules>().Current);
-        var grain = _services.GetRequiredService<IGrainFactory>().GetGrain<IUsageGrain>(IUsageGrain.Key);
+        var grain = _services.GetRequiredService<IGrainFactory>().GetThrottleGrain<IUsageGrain>(IUsageGrain.Key);
 
         // Changes during the loop are left for the next report. Under load, the loop would never end.
         var isLast = false;
