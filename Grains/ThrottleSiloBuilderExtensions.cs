@@ -125,6 +125,7 @@ public static class ThrottleSiloBuilderExtensions
         services.AddOwnership();
         services.TryAddSingleton(CreateOverHosts<SiloContext>);
         services.TryAddSingleton<IOverrideFollowers, OverrideFollowers>();
+        services.TryAddSingleton<RuleFileGate>();
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<RuleRollout>(provider, provider.GetService<ContactClock>()?.Time ?? TimeProvider.System));
         services.TryAddSingleton<IStorageProbe, StorageProbe>();
         services.TryAddSingleton<QueueMemory>();

@@ -9,6 +9,7 @@ public sealed partial class RuleFile
     private bool _isWritten = true;
     private long? _versionOfFile;
     private bool _hasRulesNotInForce;
+    private volatile Task _writingBack = Task.CompletedTask;
 
     /// <summary>Whether the rules in force are the same as in the file.</summary>
     internal bool IsInStep => _rulesOfFile.SequenceEqual(Current.Rules);
@@ -96,7 +97,7 @@ public sealed partial class RuleFile
     {
         if (!set.Rules.SequenceEqual(_rulesOfFile))
         {
-            _ = Task.Run(WriteBackAsync, CancellationToken.None);
+            _writingBack = Task.Run(WriteBackAsync, CancellationToken.None);
         }
     }
 

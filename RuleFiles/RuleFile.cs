@@ -197,6 +197,8 @@ public sealed partial class RuleFile : IRules, IAsyncDisposable
     /// <summary>Stops watching. The last rules stay in <see cref="Current"/>.</summary>
     public async ValueTask DisposeAsync()
     {
+        // Otherwise the file would undo the last edit at the next start.
+        await _writingBack.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
         {
             return;

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Throttle.Client;
 using Throttle.Client.Rules;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Membership;
+using Throttle.Grains.Rules;
 using Throttle.Grains.Storage;
 
 namespace Throttle.Grains.Queues;
@@ -25,7 +25,7 @@ internal sealed partial class WorkWaker(
     HostMembership membership,
     ILocalSiloDetails self,
     ILogger<WorkWaker> log,
-    IHostApplicationLifetime? host = null) : IDisposable
+    RuleFileGate file) : IDisposable
 {
     // The pause is in real time, because it is about machines, not about rules.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
@@ -88,7 +88,9 @@ internal sealed partial class WorkWaker(
     {
         // Until then, a stopping silo may add to the records of the index, which its grains read only once.
         await siloMemory.Restored.WaitAsync(_loops.Stopping).ConfigureAwait(false);
-        await WaitForRuleFileAsync().ConfigureAwait(false);
+
+        // The stored rules may name an old receiver.
+        await file.WaitAsync(_loops.Stopping).ConfigureAwait(false);
         for (var areAwake = true; ;)
         {
             var hasNews = await PauseAsync(areAwake ? context.Options.WakeInterval : Pause).ConfigureAwait(false);
@@ -100,17 +102,6 @@ internal sealed partial class WorkWaker(
             areAwake = !isOurs
                 || !rules.Current.Rules.Any(rule => rule.Limit is QueueSpec)
                 || (await Task.WhenAll(WorkIndex.Keys.Select(WakeAsync)).ConfigureAwait(false)).All(isAwake => isAwake);
-        }
-    }
-
-    /// <summary>A server that runs alone applies its rule file late in its start. The stored rules may name an old receiver.</summary>
-    private async Task WaitForRuleFileAsync()
-    {
-        if (context.Options.IsAlone && host is not null)
-        {
-            var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            using var registration = host.ApplicationStarted.Register(started.SetResult);
-            await started.Task.WaitAsync(_loops.Stopping).ConfigureAwait(false);
         }
     }
 

@@ -25,6 +25,7 @@ internal sealed partial class RuleGrain(
     [PersistentState(RuleGrain.StateName, GrainStorage.StoreKey)] IPersistentState<RulesRecord> stored,
     SiloContext context,
     RuleRollout rollout,
+    RuleFileGate file,
     ILogger<RuleGrain> log,
     ContactClock? contact = null) : IGrainBase, IRuleGrain, IPurgeGrain, IErasableGrain, IIncomingGrainCallFilter, IDisposable
 {
@@ -49,7 +50,7 @@ internal sealed partial class RuleGrain(
     /// <summary>Refuses calls under any other key, because no silo would follow those rules.</summary>
     Task IIncomingGrainCallFilter.Invoke(IIncomingGrainCallContext call) => grainContext.GrainId.Key.ToString() is not IRuleGrain.Key and var key
         ? throw new ArgumentException($"The only rule grain has the key '{IRuleGrain.Key}', not '{ShownText.Of(key!)}'; get it with GetRules(), and call SetAsync(rule).")
-        : call.Invoke();
+        : file.InvokeAsync(call);
 
     public Task OnActivateAsync(CancellationToken cancellationToken)
     {

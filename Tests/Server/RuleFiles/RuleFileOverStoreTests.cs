@@ -116,6 +116,18 @@ public sealed class RuleFileOverStoreTests : IDisposable
         Assert.Null(file.LastError);
     }
 
+    [Fact]
+    public async Task Dispose_RightAfterAnEditElsewhere_WritesItToTheFile()
+    {
+        var store = new LocalRules([Named("filed")]);
+        var file = await OpenAsync(store, isFollowed: true);
+
+        await store.ReplaceAsync([Named("edited")]);
+        await file.DisposeAsync();
+
+        Assert.Contains("id: edited", await File.ReadAllTextAsync(FilePath), StringComparison.Ordinal);
+    }
+
     private async Task<RuleFile> OpenAsync(IRules store, bool isFollowed, List<string>? reports = null, bool isSource = false)
     {
         await File.WriteAllTextAsync(FilePath, TextOf("filed"));

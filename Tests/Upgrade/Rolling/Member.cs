@@ -28,7 +28,7 @@ internal sealed class Member : IAsyncDisposable
             "--grpc-port", $"{grpcPort}", "--redis-port", "0", "--rules", rules, .. store,
             "--advertised-address", "127.0.0.1", "--silo-port", $"{FreePorts.Take()}", "--gateway-port", $"{Gateway.Port}",
 
-            // As in a cluster. A watched file would undo an edit that an Orleans client makes while the only server stops.
+            // As in a cluster. In 0.4.0, a watched file undoes an Orleans client's edit during the only server's stop.
             "--watch", "false",
 
             // A busy machine must not look like a crash, after which counts may differ.
