@@ -150,7 +150,8 @@ public sealed class ClockTests
 
             await first.AdvanceAsync(CrowdedCluster.IdleTime);
             await first.SweepUntilAsync();
-            await first.AdvanceUntilAsync(() => first.Silos[0].Owned().Count == (isSwept ? 0 : 1), "only a row for the deletion stays");
+            await Eventually.IsTrueAsync(
+                () => first.Silos[0].Owned().Count == (isSwept ? 0 : 1), "only a row for the deletion stays");
         }
 
         await using var second = await ThrottleCluster.StartAsync(setup with { Stop = new() });
@@ -164,6 +165,7 @@ public sealed class ClockTests
     public async Task Compare_MachineWasPaused_SiloCatchesUp()
     {
         await using var cluster = await StartAsync(secondsAhead: 0);
+        await StopWatchesAsync(cluster);
         foreach (var paused in cluster.Silos)
         {
             var watch = paused.ServiceProvider.GetRequiredService<ClockWatch>();
@@ -186,6 +188,7 @@ public sealed class ClockTests
             await (held.Value ?? Task.CompletedTask);
         });
         await using var cluster = await ThrottleCluster.StartAsync(new() { Services = filter.AddTo });
+        await StopWatchesAsync(cluster);
         var watch = cluster.Silos[0].ServiceProvider.GetRequiredService<ClockWatch>();
         var clock = cluster.Silos[0].ServiceProvider.GetRequiredService<MonotonicClock>();
         var now = clock.Now;
@@ -206,7 +209,7 @@ public sealed class ClockTests
     public async Task Batch_ToAMachineThatWasPaused_BringsTheTime()
     {
         await using var cluster = await StartAsync(secondsAhead: 0);
-        await Task.WhenAll(cluster.Silos.Select(silo => silo.ServiceProvider.GetRequiredService<ClockWatch>().StopAsync()));
+        await StopWatchesAsync(cluster);
         var paused = cluster.Silos[1];
         var now = NowOf(paused);
         paused.ServiceProvider.GetRequiredService<MonotonicClock>().Set(now - (5 * Ticks.PerSecond));
@@ -370,6 +373,10 @@ public sealed class ClockTests
         await Eventually.IsTrueAsync(() => cluster.Silos.Select(NowOf).Distinct().Count() == 1, "all silos have the same time");
         return cluster;
     }
+
+    /// <summary>A comparison that is under way while a test sets the clock back would catch up by half of that.</summary>
+    private static Task StopWatchesAsync(ThrottleCluster cluster) =>
+        Task.WhenAll(cluster.Silos.Select(silo => silo.ServiceProvider.GetRequiredService<ClockWatch>().StopAsync()));
 
     private static long NowOf(InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<MonotonicClock>().Now;
 
