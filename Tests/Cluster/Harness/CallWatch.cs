@@ -12,6 +12,7 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, int> _sentByMethod = [];
     private readonly ConcurrentDictionary<string, int> _arrivedByMethod = [];
+    private readonly ChangeSignal _arrived = new();
     private int _sent;
     private int _held;
     private int _toGrains;
@@ -69,10 +70,18 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
     /// <returns>The task of the call.</returns>
     public async Task<Task<T>> ArriveAsync<T>(string method, Func<ValueTask<T>> start)
     {
-        var before = _arrivedByMethod.GetValueOrDefault(method);
+        var arrival = NextArrivalAsync(method);
         var call = start().AsTask();
-        await Eventually.IsTrueAsync(() => _arrivedByMethod.GetValueOrDefault(method) > before, $"{method} has reached its grain");
+        await arrival;
         return call;
+    }
+
+    /// <summary>Returns once a further call of a method has reached its grain, such as that of a sweep.</summary>
+    public Task NextArrivalAsync(string method)
+    {
+        var before = _arrivedByMethod.GetValueOrDefault(method);
+        return _arrived.UntilAsync(
+            () => _arrivedByMethod.GetValueOrDefault(method) > before, $"{method} has reached its grain");
     }
 
     public async Task Invoke(IOutgoingGrainCallContext context)
@@ -112,6 +121,7 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
         if (IsOurs(context))
         {
             _arrivedByMethod.AddOrUpdate(context.MethodName, 1, (_, count) => count + 1);
+            _arrived.Raise();
         }
 
         if (call.IsCompleted || !IsOurs(context) || !(IsWatch(context) || IsWait(context)))

@@ -5,6 +5,9 @@ public sealed class ChangeSignal
 {
     private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Completes with the next change. Read it before the state, so that no change is missed.</summary>
+    public Task Next => Volatile.Read(ref _next).Task;
+
     public void Raise()
     {
         var raised = Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -18,7 +21,7 @@ public sealed class ChangeSignal
         while (true)
         {
             // Before the look, so that no change can fall between the look and the wait.
-            var changed = Volatile.Read(ref _next).Task;
+            var changed = Next;
             if (isTrue())
             {
                 return;

@@ -30,6 +30,9 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
     public bool IsArmedFor(long instant) =>
         _dueAt.Any(timer => timer.Value == instant && timer.Key is { IsChanging: false, IsOfOrleans: false });
 
+    /// <summary>The instants for which buckets have set their timers, and at which delays end, in ticks.</summary>
+    public IEnumerable<long> WakeTimes => _dueAt.Where(timer => timer.Key.WakesWork).Select(timer => timer.Value);
+
     /// <summary>Counts the timers that wait, and that were created on a scheduler, such as that of a grain.</summary>
     public int CountArmed(TaskScheduler creator) => _dueAt.Keys.Count(timer => timer.Creator == creator);
 
@@ -69,6 +72,9 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
         /// <summary>Orleans has a timer for each second, which is often due together with that of a bucket.</summary>
         public bool IsOfOrleans => state is IGrainTimer && Owner?.GrainId.IsSystemTarget() != false;
 
+        /// <summary>False for time-outs. A delivery that waits for another rule uses <c>Task.Delay</c>.</summary>
+        public bool WakesWork => !_isDisposed && !_isChanging && (state is Task || Owner?.GrainInstance is IBucketGrain);
+
         public TaskScheduler Creator { get; } = TaskScheduler.Current;
 
         private IGrainContext? Owner => state is IGrainTimer timer ? clock._owners.Find(timer) : null;
@@ -86,12 +92,16 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
             _isChanging = true;
             _isPeriodic = period > TimeSpan.Zero;
             Count(dueTime >= TimeSpan.Zero);
+            var dueAt = clock.GetTimestamp() + dueTime.Ticks;
             if (dueTime >= TimeSpan.Zero)
             {
-                clock._dueAt[this] = clock.GetTimestamp() + dueTime.Ticks;
+                clock._dueAt[this] = dueAt;
             }
 
             var isChanged = _inner!.Change(dueTime, period);
+
+            // If the clock has moved meanwhile, the delay may have begun only now.
+            clock._dueAt.TryUpdate(this, clock.GetTimestamp() + dueTime.Ticks, dueAt);
             _isChanging = false;
             clock._ticking.TryRemove(new(this, endedTick));
             clock.Changed.Raise();

@@ -21,6 +21,9 @@ public sealed class TestStorage : IGrainStorage
     private int _waiting;
     private long _bytesWritten;
 
+    /// <summary>Is raised when an operation on the records of this storage has ended.</summary>
+    public ChangeSignal Changed { get; } = new();
+
     /// <summary>The size of all records that were written.</summary>
     public long BytesWritten => Interlocked.Read(ref _bytesWritten);
 
@@ -167,6 +170,7 @@ public sealed class TestStorage : IGrainStorage
         finally
         {
             Interlocked.Decrement(ref _underWay);
+            Changed.Raise();
         }
     }
 

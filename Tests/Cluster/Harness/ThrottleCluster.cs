@@ -177,6 +177,41 @@ public sealed class ThrottleCluster : IAsyncDisposable
         Time.Advance(duration);
     }
 
+    /// <summary>
+    /// Moves the clock from one timer of a bucket to the next, until a condition holds. The clock stands still during a
+    /// tick, and while no timer is near, as when a queue has not found its new silo yet.
+    /// </summary>
+    /// <param name="within">The longest step. A later timer, such as an expiry, does not move the clock.</param>
+    /// <param name="changed">Is raised when the condition may have changed.</param>
+    /// <param name="isTrue">The condition.</param>
+    /// <param name="expected">The condition in words, for the failure.</param>
+    public async Task FollowTimersAsync(TimeSpan within, ChangeSignal changed, Func<bool> isTrue, string expected)
+    {
+        using var patience = new CancellationTokenSource(Patience.OfTest);
+        while (!patience.IsCancellationRequested)
+        {
+            Task next = Task.WhenAny(changed.Next, Timers.Next);
+
+            // Before the condition, so that a timer that is set after the awaited change cannot move the clock.
+            var step = FindStepToNextTimer();
+            if (isTrue())
+            {
+                return;
+            }
+
+            if (step > TimeSpan.Zero && step <= within)
+            {
+                Time.Advance(step);
+            }
+            else
+            {
+                await next.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        Assert.Fail($"Waited {Patience.OfTest} for this: {expected}. The clock shows {Time.GetUtcNow():O}.");
+    }
+
     /// <summary>Moves the clock in small steps until a condition holds.</summary>
     public Task AdvanceUntilAsync(Func<bool> isTrue, string expected) => Eventually.IsTrueAsync(
         async () =>
@@ -211,6 +246,19 @@ public sealed class ThrottleCluster : IAsyncDisposable
     {
         var scheduler = await CatchUpAsync(grain);
         return Silos.Sum(silo => ClockOf(silo).CountArmed(scheduler));
+    }
+
+    /// <returns>Zero or less if a tick is due or runs.</returns>
+    private TimeSpan FindStepToNextTimer()
+    {
+        var clocks = Silos.Where(silo => silo.IsActive).Select(ClockOf).ToArray();
+        if (clocks.Any(clock => clock.IsTicking))
+        {
+            return TimeSpan.Zero;
+        }
+
+        var dueAt = clocks.SelectMany(clock => clock.WakeTimes).DefaultIfEmpty(Ticks.Never).Min();
+        return TimeSpan.FromTicks(dueAt - Time.GetTimestamp());
     }
 
     private Task TicksEndedAsync() => Timers.UntilAsync(

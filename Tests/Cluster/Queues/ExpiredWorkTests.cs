@@ -29,7 +29,7 @@ public sealed class ExpiredWorkTests
         await restarted.EveryoneHasAsync((await restarted.Rules.ReplaceAsync([Mail(TimeSpan.FromHours(1))])).Version);
         storage.Break(null);
 
-        await restarted.AdvanceUntilAsync(() => next.Of("1").Contains("b"), "the second item is delivered again");
+        await restarted.DeliverAsync(next, "1", id: "b");
         Assert.Equal(["b", "b"], [.. first.Of("1"), .. next.Of("1")]);
         Assert.Equal(["a"], await restarted.Queues.ListDeadLettersAsync("mail").Select(letter => letter.Item.Id).ToArrayAsync());
     }

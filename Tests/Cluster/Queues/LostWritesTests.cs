@@ -42,7 +42,7 @@ public sealed class LostWritesTests
 
         var next = new Worker();
         await using var restarted = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [Mail], Processor = next, Storage = cluster.Storage.Copy() });
-        await restarted.AdvanceUntilAsync(() => next.Of("1").Contains("10"), "everything is delivered without anybody asking");
+        await restarted.DeliverAsync(next, "1", id: "10");
         Assert.Equal(ids, next.Of("1"));
         Assert.True(log.Contains("Storage has lost writes: its work"));
         Assert.False(log.Contains("Another activation has changed the stored work"));

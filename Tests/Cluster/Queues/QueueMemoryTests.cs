@@ -54,7 +54,9 @@ public sealed class QueueMemoryTests
             Assert.InRange((await cluster.Queues.InspectAsync("mail", $"{key}")).Length, 2, 3);
         }
 
-        await cluster.AdvanceUntilAsync(
+        await cluster.FollowTimersAsync(
+            Deliveries.LongestPause,
+            worker.Begun,
             () =>
             {
                 most = Math.Max(most, MemoryOf(cluster).Bytes);
@@ -89,7 +91,10 @@ public sealed class QueueMemoryTests
         var worker = new Worker { Answer = (_, _) => new(WorkResult.Retry("later", TimeSpan.FromDays(100))) };
         await using var cluster = await ThrottleCluster.StartAsync(Small(worker) with { Storage = await StoreBacklogAsync(keys: 10) });
 
-        await cluster.AdvanceUntilAsync(() => Enumerable.Range(0, 10).All(key => worker.Of($"{key}").Count > 0), "every queue has had a turn");
+        for (var key = 0; key < 10; key++)
+        {
+            await cluster.DeliverAsync(worker, $"{key}", id: "0");
+        }
 
         Assert.All(Enumerable.Range(0, 10), key => Assert.Equal(["0"], worker.Of($"{key}")));
         Assert.Equal(WorkAnswerStatus.Full, (await EnqueueAsync(cluster, 99, "a")).Status);

@@ -124,7 +124,7 @@ public sealed class QueueTests : IAsyncLifetime
         await GotAsync("1", 1);
         Assert.Equal(WorkEdit.Done, await _cluster.Queues.CancelAsync("mail", "1", "unwanted"));
         Assert.Equal(WorkEdit.Unknown, await _cluster.Queues.CancelAsync("mail", "1", "unwanted"));
-        await DrainAsync("mail", "1");
+        await DrainAsync("mail", "1", deliveries: 3);
         Assert.Equal(["bad", "worse", "good"], _worker.Of("1"));
 
         var failed = await QueuesOf(_cluster.Silos[1]).ListFailedAsync("mail", "1");
@@ -138,7 +138,7 @@ public sealed class QueueTests : IAsyncLifetime
         Assert.Equal(WorkEdit.Done, await _cluster.Queues.PutBackAsync("mail", "1", "bad"));
         Assert.Equal(WorkEdit.Done, await _cluster.Queues.RemoveFailedAsync("mail", "1", "worse"));
         Assert.Equal(WorkEdit.Unknown, await _cluster.Queues.PutBackAsync("mail", "1", "worse"));
-        await DrainAsync("mail", "1");
+        await DrainAsync("mail", "1", deliveries: 4);
         Assert.Equal(["bad", "worse", "good", "bad"], _worker.Of("1"));
         Assert.Empty(await _cluster.Queues.ListFailedAsync("mail", "1"));
     }
@@ -149,7 +149,7 @@ public sealed class QueueTests : IAsyncLifetime
         _worker.Answer = (delivery, _) => new(delivery.Work.Id == "0" ? WorkResult.Retry("busy") : WorkResult.Done);
         await FillAsync("mail", "1", 3);
 
-        await DrainAsync("mail", "1");
+        await DrainAsync("mail", "1", deliveries: 4);
 
         Assert.Equal(["0", "0", "1", "2"], _worker.Of("1"));
         Assert.Equal("busy", Assert.Single(await _cluster.Queues.ListFailedAsync("mail", "1")).LastError);
@@ -183,7 +183,7 @@ public sealed class QueueTests : IAsyncLifetime
         await _cluster.CrashAsync(victim);
         _worker.Answer = (_, _) => new(WorkResult.Done);
         held.SetResult();
-        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Contains("4"), "the last is delivered");
+        await _cluster.DeliverAsync(_worker, "1", id: "4");
 
         Assert.Equal(["0", "1", "2", "3", "4"], _worker.Of("1").Distinct());
         Assert.Equal(_worker.Of("1").Order(StringComparer.Ordinal), _worker.Of("1"));
@@ -204,7 +204,7 @@ public sealed class QueueTests : IAsyncLifetime
 
         Assert.Equal(0, (await _cluster.Queues.InspectAsync("fleeting", "1")).Length);
         Assert.True((await _cluster.Queues.EnqueueAsync("fleeting", "1", Work("more"))).IsAccepted);
-        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Contains("more"), "new work is delivered");
+        await _cluster.DeliverAsync(_worker, "1", id: "more");
         Assert.Equal(["0", "more"], _worker.Of("1"));
     }
 
@@ -220,7 +220,7 @@ public sealed class QueueTests : IAsyncLifetime
         await LengthAsync(rule, "1", 4);
 
         await _cluster.Host.StopSiloAsync(leaving);
-        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 5, "everything is delivered without anybody asking");
+        await _cluster.DeliverAsync(_worker, "1", count: 5);
 
         Assert.Equal(["0", "1", "2", "3", "4"], _worker.Of("1"));
         await EmptyAsync(rule, "1");
@@ -244,7 +244,10 @@ public sealed class QueueTests : IAsyncLifetime
 
         await _cluster.DisposeAsync();
         _cluster = await StartAsync(storage, now);
-        await _cluster.AdvanceUntilAsync(() => Enumerable.Range(0, 20).All(key => _worker.Of($"{key}").Count >= 3), "everything is delivered");
+        for (var key = 0; key < 20; key++)
+        {
+            await _cluster.DeliverAsync(_worker, $"{key}", count: 3);
+        }
 
         Assert.All(Enumerable.Range(0, 20), key => Assert.Equal(["0", "1", "2"], _worker.Of($"{key}")));
     }
@@ -263,7 +266,7 @@ public sealed class QueueTests : IAsyncLifetime
         Assert.Contains("The storage failed", answer.Reason, StringComparison.Ordinal);
         _cluster.Storage.Break(null);
         Assert.Equal(WorkAnswerStatus.Queued, (await _cluster.Queues.EnqueueAsync("mail", "1", Work("b"))).Status);
-        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Contains("b"), "it is delivered");
+        await _cluster.DeliverAsync(_worker, "1", id: "b");
         Assert.Equal(["a", "b"], _worker.Of("1"));
     }
 
@@ -289,7 +292,7 @@ public sealed class QueueTests : IAsyncLifetime
         _cluster.Storage.Release();
 
         Assert.Equal((WorkAnswerStatus.Failed, WorkAnswerStatus.Duplicate), ((await first).Status, (await second).Status));
-        await DrainAsync("mail", "1");
+        await DrainAsync("mail", "1", deliveries: 3);
         Assert.Equal(["0", "1", "a"], _worker.Of("1"));
     }
 
@@ -312,7 +315,7 @@ public sealed class QueueTests : IAsyncLifetime
 
         Assert.Equal(["a", "b"], _worker.Of("1"));
         _cluster.Storage.Break(null);
-        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 3, "the rest is delivered");
+        await _cluster.DeliverAsync(_worker, "1", count: 3);
         Assert.Equal(["a", "b", "c"], _worker.Of("1"));
     }
 
@@ -329,7 +332,7 @@ public sealed class QueueTests : IAsyncLifetime
         _cluster.Storage.Break((operation, _) =>
             operation == StorageOperation.Write && Interlocked.Increment(ref broken) == which ? StorageFault.Conflict : StorageFault.None);
 
-        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Contains("2"), "everything is delivered without anybody asking");
+        await _cluster.DeliverAsync(_worker, "1", id: "2");
 
         Assert.Equal(["0", "1", "2"], _worker.Of("1").Distinct());
         Assert.InRange(Volatile.Read(ref broken), which, int.MaxValue);
@@ -377,7 +380,8 @@ public sealed class QueueTests : IAsyncLifetime
         Assert.Equal((1, 1), (_worker.Of("1").Count, _worker.Of("2").Count));
 
         await ReplaceAsync(Mail, Fleeting);
-        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 3 && _worker.Of("2").Count >= 3, "both go on");
+        await _cluster.DeliverAsync(_worker, "1", count: 3);
+        await _cluster.DeliverAsync(_worker, "2", count: 3);
         Assert.Equal(["0", "1", "2"], _worker.Of("1"));
         Assert.Equal(["0", "1", "2"], _worker.Of("2"));
     }
@@ -395,7 +399,7 @@ public sealed class QueueTests : IAsyncLifetime
         await _cluster.Client.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
         await ReplaceAsync(Mail, Fleeting);
 
-        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 3, "the rest is delivered without anybody asking");
+        await _cluster.DeliverAsync(_worker, "1", count: 3);
         Assert.Equal(["0", "1", "2"], _worker.Of("1"));
     }
 
@@ -434,7 +438,7 @@ public sealed class QueueTests : IAsyncLifetime
 
         await ReplaceAsync(Mail with { Durability = Durability.Memory });
         await _cluster.Queues.EnqueueAsync("mail", "2", Work("new"));
-        await _cluster.AdvanceUntilAsync(() => _worker.Of("1").Count >= 3, "the rest is delivered without anybody asking");
+        await _cluster.DeliverAsync(_worker, "1", count: 3);
         await (isPersistedAgain ? ReplaceAsync(Mail) : Task.CompletedTask);
 
         Assert.Equal(["0", "1", "2"], _worker.Of("1"));
@@ -515,7 +519,10 @@ public sealed class QueueTests : IAsyncLifetime
             }
         }
 
-        await _cluster.AdvanceUntilAsync(() => Enumerable.Range(0, Keys).All(key => _worker.Of($"{key}").Contains("7")), "the last of each key");
+        for (var key = 0; key < Keys; key++)
+        {
+            await _cluster.DeliverAsync(_worker, $"{key}", id: "7");
+        }
 
         Assert.All(Enumerable.Range(0, Keys), key =>
         {
@@ -544,7 +551,7 @@ public sealed class QueueTests : IAsyncLifetime
 
         Assert.Equal(3, (await looking).Length);
         Assert.Equal(WorkAnswerStatus.Queued, (await _cluster.Queues.EnqueueAsync("mail", "1", Work("4"))).Status);
-        await DrainAsync("mail", "1");
+        await DrainAsync("mail", "1", deliveries: 5);
         Assert.Equal(["0", "1", "2", "3", "4"], _worker.Of("1"));
     }
 
@@ -585,17 +592,9 @@ public sealed class QueueTests : IAsyncLifetime
 
     private Task EmptyAsync(string rule, string key) => LengthAsync(rule, key, 0);
 
-    /// <summary>Moves the clock until everything is delivered, but not during a delivery, which would time out.</summary>
-    private async Task DrainAsync(string rule, string key) => await Eventually.IsTrueAsync(
-        async () =>
-        {
-            var status = await _cluster.Queues.InspectAsync(rule, key);
-            if (!status.IsDelivering)
-            {
-                await _cluster.AdvanceAsync(Second);
-            }
-
-            return status.Length == 0;
-        },
-        "everything is delivered");
+    private async Task DrainAsync(string rule, string key, int deliveries)
+    {
+        await _cluster.DeliverAsync(_worker, key, deliveries);
+        await EmptyAsync(rule, key);
+    }
 }

@@ -23,7 +23,7 @@ public sealed class StoredDrainTests
         var rule = Mail with { Deliver = new() { Concurrency = 3 } };
         await using var cluster = await ThrottleCluster.StartAsync(new() { Silos = 1, Rules = [rule], Processor = worker });
         await FillAsync(cluster, 0, 50, bytes: 0);
-        await cluster.AdvanceUntilAsync(() => worker.Of("1").Count == 3, "three deliveries run");
+        await cluster.DeliverAsync(worker, "1", count: 3);
 
         cluster.Storage.Hold(StorageOperation.Write);
         release.SetResult(WorkResult.Done);
@@ -33,7 +33,7 @@ public sealed class StoredDrainTests
 
         Assert.True(await cluster.Queues.InspectAsync("mail", "1") is { Length: 47, Delivering: 0 });
         cluster.Storage.Release();
-        await cluster.AdvanceUntilAsync(() => worker.Of("1").Count == 50, "the others follow");
+        await cluster.DeliverAsync(worker, "1", count: 50);
     }
 
     [Fact]
@@ -51,11 +51,15 @@ public sealed class StoredDrainTests
         });
 
         await FillAsync(cluster, 0, 5, bytes: 0);
-        await cluster.AdvanceUntilAsync(() => Volatile.Read(ref failures) >= 4, "the other rule has failed several times");
+        await cluster.FollowTimersAsync(
+            Deliveries.LongestPause,
+            cluster.Storage.Changed,
+            () => Volatile.Read(ref failures) >= 4,
+            "the other rule has failed several times");
 
         Assert.Empty(worker.Of("1"));
         cluster.Storage.Break(null);
-        await cluster.AdvanceUntilAsync(() => worker.Of("1").Count == 5, "the work is delivered");
+        await cluster.DeliverAsync(worker, "1", count: 5);
     }
 
     [Fact]
@@ -79,7 +83,7 @@ public sealed class StoredDrainTests
         await using var second = await ThrottleCluster.StartAsync(setup);
         await second.Rules.ReplaceAsync([Mail]);
 
-        await second.AdvanceUntilAsync(() => worker.Of("1").Count == 160, "all are delivered without another call");
+        await second.DeliverAsync(worker, "1", count: 160);
         Assert.Equal(Enumerable.Range(0, 160).Select(i => $"{i}"), worker.Of("1"));
     }
 
@@ -121,7 +125,7 @@ public sealed class StoredDrainTests
         for (var made = 0; made < count; made += 16)
         {
             await FillAsync(cluster, made, 16, bytes: 60_000);
-            await cluster.AdvanceUntilAsync(() => worker.Of("1").Count == made + 16, "the items are tried");
+            await cluster.DeliverAsync(worker, "1", count: made + 16);
         }
 
         await Eventually.IsTrueAsync(async () => (await cluster.Queues.InspectAsync("mail", "1")).Failed == count, "all have failed");

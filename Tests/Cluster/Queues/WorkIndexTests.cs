@@ -55,7 +55,7 @@ public sealed class WorkIndexTests
         var owner = await cluster.SiloOfAsync("mail", "1");
         await cluster.CrashAsync(cluster.Silos.Single(silo => silo.SiloAddress.Equals(owner)));
 
-        await cluster.AdvanceUntilAsync(() => worker.Of("1").Contains("c"), "everything is delivered without anybody asking");
+        await cluster.DeliverAsync(worker, "1", id: "c");
         Assert.Equal(["a", "b", "c"], worker.Of("1").Distinct());
     }
 
@@ -117,7 +117,7 @@ public sealed class WorkIndexTests
         }
 
         await cluster.EndBucketsAsync();
-        await cluster.AdvanceUntilAsync(() => worker.Of("1").Contains("b"), "everything is delivered without anybody asking");
+        await cluster.DeliverAsync(worker, "1", id: "b");
 
         Assert.Equal(["a", "b"], worker.Of("1").Distinct());
     }
@@ -128,7 +128,7 @@ public sealed class WorkIndexTests
 
     private static async Task DeliveredAsync(ThrottleCluster cluster, Worker worker, string id)
     {
-        await cluster.AdvanceUntilAsync(() => worker.Of("1").Contains(id), $"{id} is delivered");
+        await cluster.DeliverAsync(worker, "1", id);
         await Eventually.IsTrueAsync(
             async () => await cluster.Queues.InspectAsync("mail", "1") is { Length: 0, IsDelivering: false }, "nothing is in line");
     }

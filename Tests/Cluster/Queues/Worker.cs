@@ -8,9 +8,11 @@ namespace Throttle.Tests.Cluster.Queues;
 internal sealed class Worker : IWorkProcessor
 {
     private readonly Lock _gate = new();
-    private readonly ChangeSignal _begun = new();
     private readonly List<(string Key, string Id, int Attempt)> _got = [];
     private readonly Dictionary<string, int> _underWay = [];
+
+    /// <summary>Is raised when a delivery has begun.</summary>
+    public ChangeSignal Begun { get; } = new();
 
     /// <summary>The answer to each; done unless set.</summary>
     public Func<WorkDelivery, CancellationToken, ValueTask<WorkResult>> Answer { get; set; } = (_, _) => new(WorkResult.Done);
@@ -31,14 +33,14 @@ internal sealed class Worker : IWorkProcessor
     }
 
     /// <summary>Returns once this many deliveries of a key have begun.</summary>
-    public Task GotAsync(string key, int count) => _begun.UntilAsync(() => Of(key).Count >= count, $"{count} deliveries of {key}");
+    public Task GotAsync(string key, int count) => Begun.UntilAsync(() => Of(key).Count >= count, $"{count} deliveries of {key}");
 
     public bool CanProcess(Rule rule) => IsWilling;
 
     public async ValueTask<WorkResult> ProcessAsync(WorkDelivery delivery, CancellationToken cancellationToken)
     {
         Note(delivery.Key, delivery.Work.Id, delivery.Attempt, by: 1);
-        _begun.Raise();
+        Begun.Raise();
         try
         {
             return await Answer(delivery, cancellationToken);
