@@ -212,16 +212,6 @@ public sealed class ThrottleCluster : IAsyncDisposable
         Assert.Fail($"Waited {Patience.OfTest} for this: {expected}. The clock shows {Time.GetUtcNow():O}.");
     }
 
-    /// <summary>Moves the clock in small steps until a condition holds.</summary>
-    public Task AdvanceUntilAsync(Func<bool> isTrue, string expected) => Eventually.IsTrueAsync(
-        async () =>
-        {
-            await TicksEndedAsync();
-            Time.Advance(TimeSpan.FromMilliseconds(250));
-            return isTrue();
-        },
-        expected);
-
     /// <summary>Returns once a silo has set a timer for an instant, so that the clock may be moved there.</summary>
     public Task ArmedAsync(long instant) => Timers.UntilAsync(
         () => Silos.Any(s => ClockOf(s).IsArmedFor(instant)), $"a timer is set for {new DateTime(instant, DateTimeKind.Utc):O}");

@@ -5,6 +5,7 @@ using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains;
 using Throttle.Grains.Buckets;
+using Throttle.Grains.Interfaces;
 using Throttle.Grains.Ownership;
 using Throttle.Tests.Cluster.Harness;
 
@@ -14,6 +15,9 @@ namespace Throttle.Tests.Cluster.Lifetime;
 internal static class CrowdedCluster
 {
     public static readonly TimeSpan IdleTime = new BucketGrainOptions().IdleTime;
+
+    /// <summary>The time after which the sweep checks a bucket again that had to stay.</summary>
+    public static readonly TimeSpan RecheckTime = TimeSpan.FromMinutes(1) + IdleTime;
 
     public static async Task<ThrottleCluster> StartAsync(short silos, Rule[] rules, Action<BucketGrainOptions>? configure = null)
     {
@@ -69,6 +73,26 @@ internal static class CrowdedCluster
             return (await cluster.ActiveAsync()).SequenceEqual(active, StringComparer.Ordinal);
         },
         $"the activated buckets are [{string.Join(", ", active)}]");
+
+    /// <summary>Moves the clock, and returns once the silo's own sweep has called the grain of a stored row.</summary>
+    public static async Task WakeRowAsync(this ThrottleCluster cluster, TimeSpan after)
+    {
+        var woken = cluster.Calls.NextArrivalAsync(nameof(IBucketGrain.RunAsync));
+        await cluster.AdvanceAsync(after);
+        await woken;
+    }
+
+    /// <summary>Ends the faults of storage, and moves the clock until a bucket has repeated its failed write.</summary>
+    public static Task RepairStorageAsync(this ThrottleCluster cluster, string ruleId, string key)
+    {
+        var grain = cluster.Bucket(ruleId, key).GetGrainId();
+        var storage = cluster.Storage;
+        var before = storage.WritesOf(grain);
+        var flushInterval = new BucketGrainOptions().FlushInterval;
+        storage.Break(null);
+        return cluster.FollowTimersAsync(
+            flushInterval, storage.Changed, () => storage.WritesOf(grain) > before, $"{grain} is written");
+    }
 
     public static void Sweep(this ThrottleCluster cluster) =>
         cluster.Silos.ToList().ForEach(silo => silo.ServiceProvider.GetRequiredService<IdleBuckets>().Sweep());

@@ -3,6 +3,7 @@ using Throttle.Core.Audit;
 using Throttle.Core.Rules;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Ownership;
+using Throttle.Grains.Storage;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Lifetime;
@@ -61,8 +62,9 @@ public sealed class IdleBucketTests
         await Eventually.IsTrueAsync(() => failed > 0, "the exact state is to be written");
         await cluster.SweepUntilAsync("daily/1");
 
-        cluster.Storage.Break(null);
-        await cluster.AdvanceUntilAsync(() => cluster.Silos.All(silo => silo.Owned().Count == 0), "the bucket leaves");
+        await cluster.RepairStorageAsync("daily", "1");
+        await cluster.AdvanceAsync(CrowdedCluster.RecheckTime);
+        await Eventually.IsTrueAsync(() => cluster.Silos.All(silo => silo.Owned().Count == 0), "the bucket leaves");
 
         Assert.Equal(979, await cluster.TakeAsync("1"));
     }
@@ -84,9 +86,12 @@ public sealed class IdleBucketTests
         await (isSiloStopped ? cluster.Host.StopSiloAsync(cluster.Silos[1]) : Task.CompletedTask);
         await cluster.Rules.ReplaceAsync([isRuleRemoved ? Burst : Daily]);
         Assert.True(cluster.Storage.Holds(grain));
-        await cluster.AdvanceAsync(TimeSpan.FromDays(1));
+        await cluster.WakeRowAsync(after: TimeSpan.FromDays(1) + TimeSpan.FromTicks(BucketStorage.ExpiryMarginTicks));
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
 
-        await cluster.AdvanceUntilAsync(() => !cluster.Storage.Holds(grain) && cluster.Silos.All(silo => silo.Owned().Count == 0), "record and row are gone");
+        await Eventually.IsTrueAsync(
+            () => !cluster.Storage.Holds(grain) && cluster.Silos.All(silo => silo.Owned().Count == 0),
+            "record and row are gone");
     }
 
     [Fact]
@@ -149,7 +154,9 @@ public sealed class IdleBucketTests
 
         await cluster.Host.StopSiloAsync(cluster.Silos[1]);
 
-        await cluster.AdvanceUntilAsync(() => cluster.Silos[0].Owned().Count == 0, "both buckets leave");
+        // The row of the quota ends after one such age, and the sweep keeps it for another.
+        await cluster.AdvanceAsync(TimeSpan.FromTicks(2 * OwnedBucket.CollectionAge));
+        await Eventually.IsTrueAsync(() => cluster.Silos[0].Owned().Count == 0, "both buckets leave");
         Assert.Equal(999, (await cluster.Throttle.InspectAsync("daily", "1"))!.Value.Limiter.Remaining);
     }
 }

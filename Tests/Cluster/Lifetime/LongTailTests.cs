@@ -151,8 +151,9 @@ public sealed class LongTailTests : SleepingBucketTests
 
         var failed = await cluster.ThrottleOf(cluster.Silos[0]).AcquireAsync([("user", "1")], 500);
         await cluster.SweepUntilAsync("hourly/1");
-        cluster.Storage.Break(null);
-        await cluster.AdvanceUntilAsync(() => cluster.Silos[0].Owned().Count == 0, "the bucket leaves");
+        await cluster.RepairStorageAsync("hourly", "1");
+        await cluster.AdvanceAsync(CrowdedCluster.RecheckTime);
+        await Eventually.IsTrueAsync(() => cluster.Silos[0].Owned().Count == 0, "the bucket leaves");
 
         Assert.Equal((FailureReason.Storage, 9_989), (failed.Error?.Reason, await cluster.TakeAsync("1")));
     }

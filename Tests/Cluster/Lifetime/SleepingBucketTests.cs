@@ -203,8 +203,10 @@ public class SleepingBucketTests
 
         Assert.Equal(["slow/1"], cluster.Silos[0].Owned().GrainKeys);
         cluster.Storage.Break(null);
-        await cluster.AdvanceAsync(TimeSpan.FromHours(1));
-        await cluster.AdvanceUntilAsync(() => !cluster.Storage.Holds(cluster.Bucket("slow", "1").GetGrainId()), "the record is deleted");
+        await cluster.WakeRowAsync(after: TimeSpan.FromHours(1));
+        await cluster.AdvanceAsync(CrowdedCluster.IdleTime);
+        var grain = cluster.Bucket("slow", "1").GetGrainId();
+        await cluster.Storage.Changed.UntilAsync(() => !cluster.Storage.Holds(grain), "the record is deleted");
     }
 
     [Fact]
@@ -220,7 +222,8 @@ public class SleepingBucketTests
         await AssertRemainingAsync(5);
         Assert.Equal(9, await cluster.TakeAsync("new"));
 
-        await cluster.AdvanceUntilAsync(() => joined.Sleeping() == 601, "all buckets sleep again");
+        await cluster.AdvanceAsync(CrowdedCluster.RecheckTime);
+        await Eventually.IsTrueAsync(() => joined.Sleeping() == 601, "all buckets sleep again");
         await AssertRemainingAsync(4);
 
         async Task AssertRemainingAsync(long expected)

@@ -153,7 +153,10 @@ public sealed class PresumptionTests
         await (isAsleep ? cluster.EndBucketsAsync() : Task.CompletedTask);
 
         await RulesOf(cluster).ReplaceAsync([Daily]);
-        await cluster.AdvanceUntilAsync(() => cluster.Storage.Holds(cluster.Bucket(Daily.Id, Lost).GetGrainId()), "the bucket is stored");
+        var grain = cluster.Bucket(Daily.Id, Lost).GetGrainId();
+        var flushInterval = new BucketGrainOptions().FlushInterval;
+        await cluster.FollowTimersAsync(
+            flushInterval, cluster.Storage.Changed, () => cluster.Storage.Holds(grain), "the bucket is stored");
         await cluster.KillAsync(cluster.Silos[1]);
 
         await AssertLeftAsync(cluster, [Daily], Lost, 3);
