@@ -13,8 +13,8 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
     private readonly ConcurrentDictionary<string, int> _sentByMethod = [];
     private readonly ConcurrentDictionary<string, int> _arrivedByMethod = [];
     private readonly ChangeSignal _arrived = new();
+    private readonly HashSet<HeldWait> _held = [];
     private int _sent;
-    private int _held;
     private int _toGrains;
     private int _batches;
     private int _answeredInBatches;
@@ -32,7 +32,7 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
         {
             lock (_gate)
             {
-                return _sent == _held && _watchesSent <= _watchesHeld;
+                return _sent == _held.Count && _watchesSent <= _watchesHeld;
             }
         }
     }
@@ -44,9 +44,28 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
         {
             lock (_gate)
             {
-                return _held;
+                return _held.Count;
             }
         }
+    }
+
+    /// <summary>Counts the callers in the wait queues of buckets.</summary>
+    /// <returns>Null if any call is still on its way, or is being worked on.</returns>
+    public int? CountQueuedIfQuiet()
+    {
+        HeldWait[] held;
+        lock (_gate)
+        {
+            if (!IsQuiet)
+            {
+                return null;
+            }
+
+            held = [.. _held];
+        }
+
+        // Outside the gate, because a bucket can send a call while it holds its own lock.
+        return held.All(wait => wait.IsQueued()) ? held.Length : null;
     }
 
     /// <summary>How many calls of a method were sent so far.</summary>
@@ -130,14 +149,40 @@ public sealed class CallWatch : IOutgoingGrainCallFilter, IIncomingGrainCallFilt
             return;
         }
 
-        Count(ref (IsWatch(context) ? ref _watchesHeld : ref _held), 1);
+        if (IsWait(context))
+        {
+            await HoldAsync(new(context), call);
+            return;
+        }
+
+        Count(ref _watchesHeld, 1);
         try
         {
             await call;
         }
         finally
         {
-            Count(ref (IsWatch(context) ? ref _watchesHeld : ref _held), -1);
+            Count(ref _watchesHeld, -1);
+        }
+    }
+
+    private async Task HoldAsync(HeldWait wait, Task call)
+    {
+        lock (_gate)
+        {
+            _held.Add(wait);
+        }
+
+        try
+        {
+            await call;
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _held.Remove(wait);
+            }
         }
     }
 

@@ -217,9 +217,8 @@ public sealed class ThrottleCluster : IAsyncDisposable
         () => Silos.Any(s => ClockOf(s).IsArmedFor(instant)), $"a timer is set for {new DateTime(instant, DateTimeKind.Utc):O}");
 
     /// <summary>Returns once every call has been answered, or is held by a bucket until its turn.</summary>
-    public Task SettleAsync() => Eventually.IsTrueAsync(
-        () => Calls.IsQuiet && Storage.UnderWay == 0 && Acquiring <= Calls.HeldInBuckets + CallersWithTurns,
-        "every call is answered or waits for its turn");
+    /// <remarks>It polls, because a bucket raises no event when it gives a caller a place in its wait queue.</remarks>
+    public Task SettleAsync() => Eventually.IsTrueAsync(IsSettled, "every call is answered or waits for its turn");
 
     /// <summary>Returns once a live grain has done the work that it has queued for itself, such as the turn that a direct call has asked for.</summary>
     /// <returns>The scheduler of the grain.</returns>
@@ -253,6 +252,16 @@ public sealed class ThrottleCluster : IAsyncDisposable
 
     private Task TicksEndedAsync() => Timers.UntilAsync(
         () => !Silos.Any(silo => silo.IsActive && ClockOf(silo).IsTicking), "each bucket has handled its timer");
+
+    private bool IsSettled()
+    {
+        if (Calls.CountQueuedIfQuiet() is not { } queued)
+        {
+            return false;
+        }
+
+        return Storage.UnderWay == 0 && Acquiring <= queued + CallersWithTurns;
+    }
 
     private int Acquiring => _throttles.Values.Sum(t => t.UnderWay);
 
