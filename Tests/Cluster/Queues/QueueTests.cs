@@ -333,6 +333,7 @@ public sealed class QueueTests : IAsyncLifetime
             operation == StorageOperation.Write && Interlocked.Increment(ref broken) == which ? StorageFault.Conflict : StorageFault.None);
 
         await _cluster.DeliverAsync(_worker, "1", id: "2");
+        await _cluster.Storage.Changed.UntilAsync(() => Volatile.Read(ref broken) >= which, "a write has had the conflict");
 
         Assert.Equal(["0", "1", "2"], _worker.Of("1").Distinct());
         Assert.InRange(Volatile.Read(ref broken), which, int.MaxValue);
