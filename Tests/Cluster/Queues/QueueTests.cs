@@ -199,7 +199,7 @@ public sealed class QueueTests : IAsyncLifetime
         await FillAsync("fleeting", "1", 3);
         await GotAsync("1", 1);
 
-        await _cluster.CrashAsync(victim);
+        await _cluster.KillAsync(victim);
         await _cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
 
         Assert.Equal(0, (await _cluster.Queues.InspectAsync("fleeting", "1")).Length);
@@ -333,7 +333,7 @@ public sealed class QueueTests : IAsyncLifetime
             operation == StorageOperation.Write && Interlocked.Increment(ref broken) == which ? StorageFault.Conflict : StorageFault.None);
 
         await _cluster.DeliverAsync(_worker, "1", id: "2");
-        await _cluster.Storage.Changed.UntilAsync(() => Volatile.Read(ref broken) >= which, "a write has had the conflict");
+        await _cluster.Storage.Changed.UntilAsync(() => Volatile.Read(ref broken) >= which, "a write conflicts");
 
         Assert.Equal(["0", "1", "2"], _worker.Of("1").Distinct());
         Assert.InRange(Volatile.Read(ref broken), which, int.MaxValue);
