@@ -83,6 +83,8 @@ public sealed class StoredDrainTests
         await using var second = await ThrottleCluster.StartAsync(setup);
         await second.Rules.ReplaceAsync([Mail]);
 
+        // The crash can fall between the writes of the bucket and of the work. The slots of the retry are lost then.
+        await second.FollowTimersAsync(161 * Second, worker.Begun, () => worker.Of("1").Count > 0, "the retry goes on");
         await second.DeliverAsync(worker, "1", count: 160);
         Assert.Equal(Enumerable.Range(0, 160).Select(i => $"{i}"), worker.Of("1"));
     }
