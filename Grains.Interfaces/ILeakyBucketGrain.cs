@@ -32,6 +32,7 @@ namespace Throttle.Grains.Interfaces;
 /// </remarks>
 /// <example>
 /// Here, <c>grains</c> is an <see cref="IGrainFactory"/>. The example of <see cref="IRuleGrain"/> sets the rule.
+/// Import <c>Throttle.Client</c> and <c>Throttle.Grains.Interfaces</c>.
 /// <code>
 /// var queue = grains.GetLeakyBucket("mail", "ada");
 /// var mail = await queue.EnqueueAsync("order-17", "Thanks for your order");

@@ -15,7 +15,7 @@ namespace Throttle.Grains.Interfaces;
 /// </list>
 /// </remarks>
 /// <example>
-/// Here, <c>grains</c> is an <see cref="IGrainFactory"/>.
+/// Here, <c>grains</c> is an <see cref="IGrainFactory"/>. Import <c>Throttle.Client</c> and <c>Throttle.Core.Rules</c>.
 /// <code>
 /// var rules = grains.GetRules();
 /// await rules.SetAsync(LimitBy.TokenBucket("orders", capacity: 10, refill: "1/h", key: "user"));

@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Throttle.Core.Local;
 
 /// <summary>Lists the live buckets of a rule: those that do not equal a fresh one. The server also lists stored ones.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IBucketList
 {
     /// <summary>The maximum number of buckets on a page.</summary>

@@ -14,7 +14,7 @@ public sealed class VisibleTypeTests
         CallPermit CertificateFiles ConcurrencySpec Condition ConditionKind Cost CostTerm CreditOp CreditOutcome
         CreditResult CreditsSpec DeadLetter DebitOp Decision DelegatingThrottle Delivery Durability EditNote Factor
         Failure FailureException FailureReason FairShareSpec FakeThrottle FixedWindowSpec GcraSpec Grant Hold
-        HoldExtensions IBucketOp ICallSpacing IInlineLimits IRecentDecisions IRules IThrottle IUsage IWorkProcessor
+        HoldExtensions IBucketList IBucketOp ICallSpacing IInlineLimits IRecentDecisions IRules IThrottle IUsage IWorkProcessor
         IWorkQueues IgnoredSpelling InlineAction InlineCall InvalidRequestsException InvalidRulesException KeyOverride
         KeyOverrides KeyPart LeakyBucketSpec LimitBy LimiterDecision LimiterSpec LocalRule LocalRules LocalThrottle
         LocalThrottleOptions LocalWorkQueues MemberWeight NodeReports OnChange OnError OnExpiry Pacer PastRules
