@@ -166,6 +166,7 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton(CreateOverHosts<SiloAgents>);
         services.TryAddSingleton<IRuleVersions>(provider => provider.GetRequiredService<SiloAgents>());
         services.TryAddSingleton<FailedStart>();
+        GuardedLifecycle.AddTo(services);
         services.TryAddSingleton<SiloLife>();
         services.TryAddSingleton(new SiloFormat(ClusterFormat.Latest));
         services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<SiloFormat>());

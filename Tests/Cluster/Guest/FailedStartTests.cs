@@ -11,6 +11,9 @@ public sealed class FailedStartTests : ShopHosts
 {
     [RedisServerTheory]
     [Trait("Category", "Exhaustive")]
+    [InlineData(ServiceLifecycleStage.RuntimeServices, false)]
+    [InlineData(ServiceLifecycleStage.AfterRuntimeGrainServices - 2, false)]
+    [InlineData(ServiceLifecycleStage.AfterRuntimeGrainServices, false)]
     [InlineData(ServiceLifecycleStage.AfterRuntimeGrainServices + 1, false)]
     [InlineData(ServiceLifecycleStage.AfterRuntimeGrainServices + 1, true)]
     [InlineData(ServiceLifecycleStage.ValidateInitialConnectivity, true)]
@@ -24,10 +27,25 @@ public sealed class FailedStartTests : ShopHosts
         await UseAndStopAsync();
 
         var cancelled = Build(silo => silo.AddStartupTask(SignalAsync, stage));
-        await Assert.ThrowsAnyAsync<Exception>(() => cancelled.RunAsync());
+        await Assert.ThrowsAnyAsync<Exception>(() => cancelled.RunAsync()).WaitAsync(Patience.OfCall);
 
         await using var next = await StartAsync();
         await AssertNothingLostAsync(next);
+    }
+
+    [RedisServerTheory]
+    [Trait("Category", "Exhaustive")]
+    [InlineData(ServiceLifecycleStage.RuntimeGrainServices)]
+    [InlineData(ServiceLifecycleStage.AfterRuntimeGrainServices - 2)]
+    public async Task Start_ThatFailsBeforeItsRow_LeavesNoneForAPeerToSee(int stage)
+    {
+        await using var peer = await StartAsync();
+
+        var failing = Build(silo => silo.AddStartupTask((_, _) => Task.FromException(new IOException()), stage));
+        await Assert.ThrowsAnyAsync<Exception>(() => failing.RunAsync());
+
+        var rows = await peer.Services.GetRequiredService<IMembershipTable>().ReadAllAsync(CancellationToken.None);
+        Assert.Equal(SiloStatus.Active, Assert.Single(rows.Members).Item1.Status);
     }
 
     [RedisFact]
