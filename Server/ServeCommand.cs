@@ -106,13 +106,14 @@ public static class ServeCommand
                 builder.PrepareProcess();
             }
 
-            await using var server = await builder.StartAsync(sentence => Print(builder, error, sentence), cancellationToken).ConfigureAwait(false);
-            using var banner = new StringWriter(CultureInfo.InvariantCulture) { NewLine = output.NewLine };
-            server.Show(banner);
-            Print(builder, output, banner.ToString().TrimEnd());
-            output.Flush();
-            using var stop = cancellationToken.Register(() => _ = server.StopAsync(CancellationToken.None));
-            return await WaitForStopAsync(builder, server, output, error, ownsProcess).ConfigureAwait(false);
+            var exitCode = await ServeAsync(builder, output, error, ownsProcess, cancellationToken).ConfigureAwait(false);
+            if (exitCode == 0)
+            {
+                // Only now, because the server's disposal still writes the rule file and the log.
+                Print(builder, output, "Stopped.");
+            }
+
+            return exitCode;
         }
         catch (ServerStartException e)
         {
@@ -129,8 +130,21 @@ public static class ServeCommand
     }
 
     /// <returns>The exit code.</returns>
+    private static async Task<int> ServeAsync(
+        ServerBuilder builder, TextWriter output, TextWriter error, bool ownsProcess, CancellationToken cancellationToken)
+    {
+        await using var server = await builder.StartAsync(sentence => Print(builder, error, sentence), cancellationToken).ConfigureAwait(false);
+        using var banner = new StringWriter(CultureInfo.InvariantCulture) { NewLine = output.NewLine };
+        server.Show(banner);
+        Print(builder, output, banner.ToString().TrimEnd());
+        output.Flush();
+        using var stop = cancellationToken.Register(() => _ = server.StopAsync(CancellationToken.None));
+        return await WaitForStopAsync(builder, server, error, ownsProcess).ConfigureAwait(false);
+    }
+
+    /// <returns>The exit code.</returns>
     private static async Task<int> WaitForStopAsync(
-        ServerBuilder builder, ThrottleServer server, TextWriter output, TextWriter error, bool ownsProcess)
+        ServerBuilder builder, ThrottleServer server, TextWriter error, bool ownsProcess)
     {
         var stopped = server.WaitForShutdownAsync(CancellationToken.None);
         if (ownsProcess && !await server.StopsInTimeAsync(stopped).ConfigureAwait(false))
@@ -145,7 +159,6 @@ public static class ServeCommand
             return Fail(builder, error, [fault]);
         }
 
-        Print(builder, output, "Stopped.");
         return 0;
     }
 

@@ -17,6 +17,9 @@ internal sealed class SiloProcess(string? redis, string rules) : IAsyncDisposabl
     /// <summary>The lines that the silo has printed so far.</summary>
     public string Output => _process!.Printed;
 
+    /// <summary>The output without the log, whose lines arrive through another pipe, at their own pace.</summary>
+    public string StandardOutput => _process!.Output;
+
     private Uri Url => new(FormattableString.Invariant($"http://127.0.0.1:{_ports[0]}"));
 
     /// <summary>Starts it, and returns once it says that it is ready.</summary>

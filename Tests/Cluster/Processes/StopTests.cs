@@ -18,6 +18,6 @@ public sealed class StopTests
 
         var failures = silo.Output.Split('\n').SkipWhile(line => !line.StartsWith("fail:", StringComparison.Ordinal)).Take(8).ToArray();
         Assert.True(failures.Length == 0, string.Join('\n', failures));
-        Assert.EndsWith("Stopped.", silo.Output.TrimEnd(), StringComparison.Ordinal);
+        Assert.EndsWith("Stopped.", silo.StandardOutput.TrimEnd(), StringComparison.Ordinal);
     }
 }
