@@ -88,7 +88,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         }
 
         // Losses arrive as ages, which become instants of the cluster's time.
-        steps.Start<ClockWatch>(Time, (clock, token) => clock.JoinAsync(Get<LastKnownTime>(), token));
+        steps.Start<ClockWatch>(Time, (clock, token) => clock.JoinAsync(Get<LastKnownTime>().FindAsync, token));
         steps.Start<LossWatch>(Losses, (watch, token) => watch.JoinAsync(token));
         if (Silo.Options.IsAlone)
         {

@@ -75,7 +75,9 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
         : null;
 
     /// <summary>Takes the time of the other silos. If none answers, it goes on from their stop or crash.</summary>
-    public async Task JoinAsync(LastKnownTime past, CancellationToken cancellationToken)
+    /// <param name="findReached">Returns instants that the cluster has reached, in ticks.</param>
+    /// <param name="cancellationToken">Ends the start.</param>
+    public async Task JoinAsync(Func<CancellationToken, Task<List<long>>> findReached, CancellationToken cancellationToken)
     {
         await JoinAsync(MostTriesWithoutAnswer, cancellationToken).ConfigureAwait(false);
         if (_hasClusterTime || _options.IsAlone)
@@ -84,7 +86,7 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
         }
 
         // A time that went back would grant a window again, and refill the buckets when it catches up with another silo.
-        var reached = await past.FindAsync(cancellationToken).ConfigureAwait(false);
+        var reached = await findReached(cancellationToken).ConfigureAwait(false);
         var now = _clock.Now;
         reached.RemoveAll(instant => instant <= now || instant - now > _options.MaxClockDifference.Ticks);
         if (reached.Count > 0)

@@ -1,8 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core.Time;
-using Throttle.Grains.Snapshots;
 
-namespace Throttle.Grains.Membership;
+namespace Throttle.Grains.Snapshots;
 
 /// <summary>Finds out how far the cluster's time had come, for a starting silo that no other one answers.</summary>
 /// <remarks>
