@@ -1,5 +1,6 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
@@ -36,9 +37,20 @@ internal static class LimitHistory
     /// <summary>
     /// Applies the changes that a bucket has missed, in order. Changes without a known instant are left to <see cref="KeyLimit.CatchUp"/>.
     /// </summary>
+    /// <remarks>
+    /// A caller that has chosen the key's limit already passes the <see cref="KeyOverrides.LastChange"/> from before its
+    /// choice as <paramref name="upTo"/>. Later changes of the overrides are then left to the next replay.
+    /// </remarks>
     /// <returns>The bucket to use from now on.</returns>
     public static Bucket Replay(
-        Bucket bucket, ref Followed followed, PlacedRule rule, string key, string? caller, KeyOverrides overrides, long now)
+        Bucket bucket,
+        ref Followed followed,
+        PlacedRule rule,
+        string key,
+        string? caller,
+        KeyOverrides overrides,
+        long now,
+        long upTo = Ticks.Never)
     {
         if (!IsBehind(followed, rule, key, overrides, now))
         {
@@ -47,7 +59,7 @@ internal static class LimitHistory
 
         var id = rule.Rule.BucketsId;
         var history = overrides.HistoryOf(id, key);
-        var changes = new Queue<long>(ChangesOf(history, followed.OverridesAt, now));
+        var changes = new Queue<long>(ChangesOf(history, followed.OverridesAt, now).Where(at => at <= upTo));
         var edits = EditsAfter(followed.Version, rule);
         caller ??= KeyLimit.PlanOf(RuleBefore(edits, rule).Rule, bucket);
         while (changes.Count > 0 || edits.Count > 0)

@@ -48,7 +48,8 @@ internal sealed partial class BucketMap<TState>
             return next;
         }
 
-        var (bucket, followedAt) = _rule.Replay(stripe.BucketOf(key, stripe.Shared, ref state), present.OverridesAt, key, null, now);
+        var behind = stripe.BucketOf(key, stripe.Shared, ref state);
+        var (bucket, followedAt) = _rule.Replay(behind, present.OverridesAt, key, null, now, upTo: changedAt);
         next = next with { OverridesAt = followedAt };
         Replace(stripe, key, ref state, KeyLimit.Follow(bucket, next.Shared?.Spec ?? stripe.Spec, Rule.OnChange, now));
         stripe.SetOwn(key, next);

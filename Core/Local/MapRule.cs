@@ -1,5 +1,6 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Local;
 
@@ -18,10 +19,11 @@ internal sealed class MapRule(PlacedRule placed, KeyOverrides overrides)
 
     /// <summary>Applies the starts and ends of overrides that a bucket has missed.</summary>
     /// <returns>The bucket to use from now on, and its new <see cref="Followed.OverridesAt"/>.</returns>
-    public (Bucket Bucket, long OverridesAt) Replay(Bucket bucket, long overridesAt, string key, string? caller, long now)
+    public (Bucket Bucket, long OverridesAt) Replay(
+        Bucket bucket, long overridesAt, string key, string? caller, long now, long upTo = Ticks.Never)
     {
         var followed = new Followed(placed.Set.Version, overridesAt);
-        bucket = LimitHistory.Replay(bucket, ref followed, placed, key, caller, overrides, now);
+        bucket = LimitHistory.Replay(bucket, ref followed, placed, key, caller, overrides, now, upTo);
         return (bucket, followed.OverridesAt);
     }
 

@@ -161,10 +161,14 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     }
 
     /// <summary>Returns the limit of a bucket. Most calls have chosen it already, but an operation by rule and key does not bring the override along.</summary>
-    private LimiterSpec LimitOf(in BucketCall call, string? caller, long now) =>
-        Context.Overrides.Count == 0 && ReferenceEquals(caller, call.Caller) && ReferenceEquals(call.Set, _rule.Placed.Set)
+    private LimiterSpec LimitOf(in BucketCall call, string? caller, long now)
+    {
+        // The call's override may have been removed since.
+        var isPlain = Context.Overrides.Count == 0 && call.Override is null;
+        return isPlain && ReferenceEquals(caller, call.Caller) && ReferenceEquals(call.Set, _rule.Placed.Set)
             ? call.Rule.Limit
             : _rule.Choose(call.Key, caller, now).Limit;
+    }
 
     /// <summary>Uses a bucket, which is stored only if it is not fresh afterwards.</summary>
     private Answer<TResult> Run<TResult>(in BucketCall call, long now, long maxWaitTicks, Use<TResult> use, object? op = null)
@@ -209,11 +213,12 @@ internal sealed partial class MixedBucketMap : StripedTable<MixedBucketMap.Entry
     {
         var now = Context.Clock.Now;
         var caller = KeyLimit.Recall(Rule, call.Caller, null);
+        var changedAt = _rule.LastChange(call.Key, now);
         var bucket = Bucket.Create(call.Rule.Limit.HasBuckets ? LimitOf(call, caller, now) : call.Rule.Limit, now);
         var own = new OwnBucket(this, stripe, call.Key, KeyLimit.WithCycle(bucket, call.Caller, now))
         {
             Caller = caller,
-            OverridesAt = _rule.LastChange(call.Key, now),
+            OverridesAt = changedAt,
         };
         if (isFull && own.Bucket.NeedsRoom(demand, now))
         {

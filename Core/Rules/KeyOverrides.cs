@@ -143,8 +143,11 @@ public sealed class KeyOverrides
         _count > 0 && _rules.TryGetValue(rule.BucketsId, out var overrides) ? overrides.Find(rule, key, now, isForBucket) : null;
 
     /// <summary>Returns the latest instant at which an override of a key has begun or ended; 0 if none is known.</summary>
+    /// <remarks>
+    /// Read it before choosing the key's limit. Otherwise a bucket could note a change as followed, and keep the limit from before it.
+    /// </remarks>
     internal long LastChange(string bucketsId, string key, long now) =>
-        !IsEmpty && _rules.TryGetValue(bucketsId, out var overrides) ? overrides.Trace(key, now, null) : 0;
+        !IsEmpty && _rules.TryGetValue(bucketsId, out var overrides) ? overrides.LastChange(key, now) : 0;
 
     /// <summary>Returns the present and earlier overrides of a key, without blocks, the most specific first.</summary>
     internal DatedOverride[] HistoryOf(string bucketsId, string key)
@@ -175,7 +178,7 @@ public sealed class KeyOverrides
         {
             var overrides = _rules.GetOrAdd(rule, static _ => new());
             var before = overrides.Get(key);
-            lock (overrides)
+            using (overrides.BeginChange())
             {
                 _pastCount += past.Length - overrides.GetPast(key).Length;
                 overrides.SetPast(key, past);

@@ -118,7 +118,12 @@ public sealed class LocalRules : IRules
         cancellationToken.ThrowIfCancellationRequested();
         var set = Current;
         var id = set.BucketsIdOf(rule);
-        return new(Overrides.RemoveTop(id, key, Now) ?? Overrides.RemoveTop(id, KeyPattern.Normalize(set, rule, key), Now));
+
+        // An edit converts each bucket, and notes its overrides as followed.
+        lock (_gate)
+        {
+            return new(Overrides.RemoveTop(id, key, Now) ?? Overrides.RemoveTop(id, KeyPattern.Normalize(set, rule, key), Now));
+        }
     }
 
     private void Announce()

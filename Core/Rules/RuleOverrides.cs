@@ -6,6 +6,30 @@ internal sealed class RuleOverrides
     private readonly OverrideTable _whole = new(KeyPatternKind.Whole);
     private readonly OverrideTable _starts = new(KeyPatternKind.Start);
     private readonly OverrideTable _ends = new(KeyPatternKind.End);
+    private volatile bool _isChanging;
+
+    /// <summary>Locks this object for a change in several steps.</summary>
+    public Change BeginChange()
+    {
+        Monitor.Enter(this);
+        _isChanging = true;
+        return new(this);
+    }
+
+    /// <summary>Returns the latest change of a key's overrides, once <see cref="Find"/> sees all of it; 0 for none.</summary>
+    public long LastChange(string key, long now)
+    {
+        var changedAt = Trace(key, now, null);
+        if (changedAt == 0 || !_isChanging)
+        {
+            return changedAt;
+        }
+
+        lock (this)
+        {
+            return Trace(key, now, null);
+        }
+    }
 
     /// <summary>Returns the rule with the limit of the most specific override for a key; null if there is none.</summary>
     public Rule? Find(Rule rule, string key, long now, bool isForBucket)
@@ -59,4 +83,14 @@ internal sealed class RuleOverrides
         KeyPatternKind.Start => _starts,
         _ => _ends,
     };
+
+    /// <summary>A change that is under way.</summary>
+    public readonly struct Change(RuleOverrides overrides) : IDisposable
+    {
+        public void Dispose()
+        {
+            overrides._isChanging = false;
+            Monitor.Exit(overrides);
+        }
+    }
 }

@@ -224,6 +224,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     /// <summary>Applies the edits, overrides and purges that the bucket has missed, and moves it into storage or out of it.</summary>
     public void Adapt(long now)
     {
+        var changedAt = Key.LastOverrideChange(now);
         Key.FollowOverrides(now);
         if (Bucket is not { } bucket || Key.Rule is not { } rule)
         {
@@ -240,7 +241,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
 
         // An equal limit is replaced, too, so that all buckets of a rule share one object.
-        Bucket = Key.IsInline ? InlineCalls.ChangeLimit(Key.Name.RuleId, bucket, rule, now) : CatchUp(bucket, now);
+        Bucket = Key.IsInline ? InlineCalls.ChangeLimit(Key.Name.RuleId, bucket, rule, now) : CatchUp(bucket, changedAt, now);
         if (Math.Max(marks.PurgedAt, marks.BucketsSince) > version)
         {
             // The old record would be reset again at its next read, so new use needs a new write.
@@ -446,17 +447,17 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
         }
     }
 
-    private Bucket CatchUp(Bucket bucket, long now)
+    private Bucket CatchUp(Bucket bucket, long changedAt, long now)
     {
         var followed = new Followed(BucketVersion, OverridesAt);
         if (PresumedAt > 0)
         {
             // Presumed use must not reach a quota that the key has had meanwhile.
-            OverridesAt = Key.LastOverrideChange(now);
+            OverridesAt = changedAt;
         }
         else
         {
-            bucket = Key.Replay(bucket, ref followed, now);
+            bucket = Key.Replay(bucket, ref followed, now, upTo: changedAt);
             OverridesAt = followed.OverridesAt;
         }
 

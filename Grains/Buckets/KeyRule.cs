@@ -3,6 +3,7 @@ using Throttle.Client.Rules;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 
 namespace Throttle.Grains.Buckets;
@@ -67,9 +68,10 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
         IsInline || rules.Overrides.IsEmpty ? 0 : rules.Overrides.LastChange(Name.RuleId, Name.Key, now);
 
     /// <inheritdoc cref="LimitHistory.Replay"/>
-    public Bucket Replay(Bucket bucket, ref Followed followed, long now) => !IsInline && PlacedRule.Find(_set!, Name.RuleId) is { } rule
-        ? LimitHistory.Replay(bucket, ref followed, rule, Name.Key, _caller, rules.Overrides, now)
-        : bucket;
+    public Bucket Replay(Bucket bucket, ref Followed followed, long now, long upTo = Ticks.Never) =>
+        !IsInline && PlacedRule.Find(_set!, Name.RuleId) is { } rule
+            ? LimitHistory.Replay(bucket, ref followed, rule, Name.Key, _caller, rules.Overrides, now, upTo)
+            : bucket;
 
     /// <summary>Looks the rule up in the silo's current rules.</summary>
     public void FollowRules(long now)

@@ -45,6 +45,7 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
         }
 
         var (now, caller) = (silo.Clock.Now, KeyLimit.Recall(rule, call.Caller, null));
+        var changedAt = rules.Overrides.LastChange(rule.BucketsId, call.Key, now);
         if (rules.LeftRecords.MayHaveRecord(rule.BucketsId, call.Key, now)
             || !ReferenceEquals(rule, KeyLimit.Choose(new(call.Set, call.Index), call.Key, caller, rules.Overrides, now)))
         {
@@ -62,7 +63,7 @@ internal sealed class LongTail(IServiceProvider services, SiloContext silo, Owne
             Set = call.Set,
             Rule = rule,
             Caller = caller,
-            OverridesAt = rules.Overrides.LastChange(rule.BucketsId, call.Key, now),
+            OverridesAt = changedAt,
         };
         var row = new BucketRow(new(owned.Share(facts), Bucket.Create(rule.Limit, now)), now, needsGrain: false);
         return TryAdd(shard, table, call.Key, row) ? row : table.Entries.Find(call.Key);

@@ -34,6 +34,29 @@ public sealed class BucketOwnerTests
         Assert.Equal((OwnerState.Direct, 97, null), (bench.Owner.State, bench.AskDirectly(0), bench.Timer));
     });
 
+    [Theory]
+    [InlineData(Durability.Memory)]
+    [InlineData(Durability.Persisted)]
+    public Task Override_ThatIsRemovedWhileTheBucketFollowsIt_EndsThen(Durability durability)
+    {
+        var rule = LimitBy.TokenBucket("api", 1_000, "10/d", "user") with { Durability = durability };
+        var faster = LimitBy.TokenBucket("api", 10_000, "100/d", "user").Limit;
+        return OwnerBench.RunAsync(rule, async bench =>
+        {
+            var overrides = bench.Owner.Context.Silo.Rules.Overrides;
+            overrides.Clock = new(bench.Owner.Context.Silo.Clock);
+            await bench.AcquireAsync(1_000);
+            bench.Time.Advance(TimeSpan.FromDays(1));
+            overrides.Set(new("api", "1", faster, EditNote.Program));
+            bench.Time.Advance(TimeSpan.FromDays(3));
+
+            OverrideRace.Run(overrides, "api", () => bench.Owner.Wake(), () => overrides.Remove("api", "1"));
+            bench.Time.Advance(TimeSpan.FromDays(2.05));
+
+            Assert.Equal(10 + 300 + 20 - 1, (await bench.AcquireAsync(1)).Remaining);
+        });
+    }
+
     [Fact]
     public Task Exit_OfABucketInMemory_KeepsItUntilItIsFullAndNoLonger() => OwnerBench.RunAsync(InMemory, async bench =>
     {
