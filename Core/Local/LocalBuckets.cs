@@ -221,8 +221,7 @@ internal sealed partial class LocalBuckets : IBuckets, ISharedBuckets, IDisposab
     {
         ObjectDisposedException.ThrowIf(_isDisposed, typeof(LocalThrottle));
         Apply();
-        var map = _map;
-        return ReferenceEquals(map.Set, call.Set) ? map.Maps[call.Index] : null;
+        return ReferenceEquals(_map.Set, call.Set) ? MapOf(call) : null;
     }
 
     /// <summary>Returns the map of a bucket under the current rules, for callers that hold permits and cannot ask again.</summary>

@@ -73,6 +73,25 @@ public sealed class OverrideRaceTests
         DatedOverride Dated(long date) => new(first with { Until = Ticks.ToInstant(date + Changes) }, date);
     }
 
+    [Fact]
+    public void Block_OfTheFirstCallAfterAnEdit_Holds()
+    {
+        var rules = new LocalRules([TenADay]);
+        LocalThrottle? throttle = null;
+        Decision? decision = null;
+
+        // This handler runs before the buckets have heard of the edit, as a call on another thread can.
+        rules.Changed += _ => decision = Take(throttle!, 1);
+        using (throttle = new(rules, new() { TimeProvider = _time }))
+        {
+            rules.Overrides.Set(OverrideOf("1", new BlockSpec()));
+
+            rules.Replace([TenADay with { Limit = LimitOf(20) }]);
+        }
+
+        Assert.False(decision!.IsAllowed);
+    }
+
     private static LimiterSpec LimitOf(int perDay) => LimitBy.TokenBucket("api", 100 * perDay, $"{perDay}/d", "user").Limit;
 
     private static KeyOverride OverrideOf(string key, LimiterSpec limit) => new("api", key, limit, EditNote.Program);
