@@ -32,7 +32,8 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
     // Orleans has checked the connections, and the silo gets no grains yet.
     private const int Peers = ServiceLifecycleStage.ValidateInitialConnectivity + 1;
     private const int Time = Peers + 1;
-    private const int Losses = Time + 1;
+    private const int LastTime = Time + 1;
+    private const int Losses = LastTime + 1;
     private const int LoneRestore = Losses + 1;
 
     // At a stop, Orleans sets the silo's status, ends its grains, and hands its part of the grain directory over.
@@ -88,7 +89,8 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         }
 
         // Losses arrive as ages, which become instants of the cluster's time.
-        steps.Start<ClockWatch>(Time, (clock, token) => clock.JoinAsync(Get<LastKnownTime>().FindAsync, token));
+        steps.Start<ClockWatch>(Time, (clock, token) => clock.JoinAsync(token));
+        steps.Start<LastKnownTime>(LastTime, (time, token) => time.ContinueAsync(token));
         steps.Start<LossWatch>(Losses, (watch, token) => watch.JoinAsync(token));
         if (Silo.Options.IsAlone)
         {

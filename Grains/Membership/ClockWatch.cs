@@ -50,7 +50,6 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
     private long _jumps;
     private long _differenceTicks;
     private long _comparisons;
-    private bool _hasClusterTime;
 
     public ClockWatch(
         SiloAgents agents,
@@ -74,27 +73,11 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
         ? $"The clock of this machine is {Describe(Difference)} the clocks of the other silos; correct it, for example with NTP."
         : null;
 
-    /// <summary>Takes the time of the other silos. If none answers, it goes on from their stop or crash.</summary>
-    /// <param name="findReached">Returns instants that the cluster has reached, in ticks.</param>
-    /// <param name="cancellationToken">Ends the start.</param>
-    public async Task JoinAsync(Func<CancellationToken, Task<List<long>>> findReached, CancellationToken cancellationToken)
-    {
-        await JoinAsync(MostTriesWithoutAnswer, cancellationToken).ConfigureAwait(false);
-        if (_hasClusterTime || _options.IsAlone)
-        {
-            return;
-        }
+    /// <summary>Whether another silo has told this one the time.</summary>
+    public bool HasClusterTime { get; private set; }
 
-        // A time that went back would grant a window again, and refill the buckets when it catches up with another silo.
-        var reached = await findReached(cancellationToken).ConfigureAwait(false);
-        var now = _clock.Now;
-        reached.RemoveAll(instant => instant <= now || instant - now > _options.MaxClockDifference.Ticks);
-        if (reached.Count > 0)
-        {
-            _clock.Set(reached.Max());
-            _clock.Follow(leadTicks: 0);
-        }
-    }
+    /// <summary>Takes the time of the other silos, if any answers.</summary>
+    public Task JoinAsync(CancellationToken cancellationToken) => JoinAsync(MostTriesWithoutAnswer, cancellationToken);
 
     public void Start()
     {
@@ -132,7 +115,8 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
     /// Takes the time of the others, unless the silo has it already. Call it during the join, when a silo has proved to be alive. With its own time,
     /// this silo could move the whole cluster ahead, which refills every bucket.
     /// </summary>
-    public Task EnsureClusterTimeAsync(CancellationToken cancellationToken) => _hasClusterTime ? Task.CompletedTask : JoinAsync(MostTries, cancellationToken);
+    public Task EnsureClusterTimeAsync(CancellationToken cancellationToken) =>
+        HasClusterTime ? Task.CompletedTask : JoinAsync(MostTries, cancellationToken);
 
     /// <summary>Compares the silo's time with that of the others, and approaches it. Calls must not overlap.</summary>
     public async Task CompareAsync(CancellationToken cancellationToken)
@@ -230,7 +214,7 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
         }
 
         _clock.Set(_clock.Now + others.MinBy(other => other.UncertainTicks)!.AheadTicks);
-        _hasClusterTime = true;
+        HasClusterTime = true;
     }
 
     private TimeSpan NextPause() => _comparisons++ switch

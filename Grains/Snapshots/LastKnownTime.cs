@@ -1,54 +1,72 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Throttle.Core.Time;
+using Throttle.Grains.Membership;
 
 namespace Throttle.Grains.Snapshots;
 
-/// <summary>Finds out how far the cluster's time had come, for a starting silo that no other one answers.</summary>
+/// <summary>Continues the cluster's time on a starting silo that no other one answers.</summary>
 /// <remarks>
+/// A time that went back would grant a window again, and refill the buckets when it catches up with another silo.
 /// A clean stop leaves the time in its snapshot. A crash leaves only a heartbeat in the membership table, by the clock
-/// of the silo's machine. So a silo stores its lead over that clock. If the clocks agree, nothing is written.
+/// of the silo's machine. So a silo stores its lead over that clock.
 /// </remarks>
-internal sealed class LastKnownTime(
+internal sealed partial class LastKnownTime(
     SiloContext silo,
     SnapshotStore store,
+    ClockWatch watch,
+    ClusterLosses losses,
     IMembershipTable table,
+    IOptions<ClusterMembershipOptions> membership,
     ILocalSiloDetails self,
-    [FromKeyedServices(TimeProviderNames.Membership)] TimeProvider machine)
+    [FromKeyedServices(TimeProviderNames.Membership)] TimeProvider machine,
+    ILogger<LastKnownTime> log)
 {
     private const long ToleranceTicks = Ticks.PerSecond / 10;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private long _storedLeadTicks;
+    private long? _storedLeadTicks;
 
     // If buckets have a clock of their own, as in tests, a heartbeat says nothing about it.
     private bool UsesHeartbeats => store.IsLasting && !silo.Options.IsAlone && ReferenceEquals(machine, silo.Time);
 
-    /// <summary>Returns instants that the cluster has reached, in ticks; none if the store fails.</summary>
-    public async Task<List<long>> FindAsync(CancellationToken cancellationToken)
+    /// <summary>Goes on from the last stop or crash, unless another silo has told the time, or the record cannot be read.</summary>
+    public async Task ContinueAsync(CancellationToken cancellationToken)
     {
+        if (watch.HasClusterTime || silo.Options.IsAlone)
+        {
+            return;
+        }
+
         if (await store.TryReadRecordAsync(cancellationToken).ConfigureAwait(false) is not { } record)
         {
-            return [];
+            return;
         }
 
-        var instants = record.Entries.Select(entry => entry.StoredAt).ToList();
-        if (!UsesHeartbeats)
+        var crashes = await FindCrashesAsync(record, cancellationToken).ConfigureAwait(false);
+        var stops = record.Entries.Select(entry => entry.StoredAt);
+        var reached = stops.Concat(crashes.Select(crash => crash.Earliest)).Where(IsAhead).ToList();
+        if (reached.Count > 0)
         {
-            return instants;
+            silo.Clock.Set(reached.Max());
+            silo.Clock.Follow(leadTicks: 0);
         }
 
-        var rows = await table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-        foreach (var (row, _) in rows.Members)
+        // A jump could refill buckets, because the crash may have come earlier.
+        foreach (var crash in crashes.OrderByDescending(crash => crash.Latest))
         {
-            // A joining silo has not stored its lead yet, and the record forgets that of an ended one.
-            var address = row.SiloAddress.ToParsableString();
-            if (row.Status != SiloStatus.Joining && !record.Ended.Contains(address))
+            if (IsAhead(crash.Latest))
             {
-                instants.Add(row.IAmAliveTime.Ticks + record.LeadOf(address));
+                await WaitUntilAsync(crash.Latest, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (ClusterLosses.IsLost(crash.Row.Status))
+            {
+                losses.LearnDeath(crash.Row.SiloAddress, new(silo.Clock.Now - crash.Latest));
             }
         }
-
-        return instants;
     }
 
     /// <summary>Keeps the stored lead up to date. Call it as soon as the silo has the cluster's time.</summary>
@@ -58,6 +76,50 @@ internal sealed class LastKnownTime(
         {
             silo.Loops.Run("The note of this machine's clock", FollowLeadAsync);
         }
+    }
+
+    private bool IsAhead(long instant)
+    {
+        var aheadTicks = instant - silo.Clock.Now;
+        return aheadTicks > 0 && aheadTicks <= silo.Options.MaxClockDifference.Ticks;
+    }
+
+    private async Task<List<Crash>> FindCrashesAsync(SnapshotRecord record, CancellationToken cancellationToken)
+    {
+        var crashes = new List<Crash>();
+        if (!UsesHeartbeats)
+        {
+            return crashes;
+        }
+
+        var rows = await table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var (row, _) in rows.Members)
+        {
+            // Without a lead, as from version 0.4.0, the heartbeat of a fast clock would move the time ahead.
+            if (record.LeadOf(row.SiloAddress) is not { } leadTicks)
+            {
+                continue;
+            }
+
+            // A silo at another address joins only once the heartbeat is overdue. Before that, this is the same machine.
+            var nextHeartbeat = row.IAmAliveTime + membership.Value.IAmAliveTablePublishTimeout;
+            var endedBy = Math.Min(nextHeartbeat.Ticks, machine.GetUtcNow().UtcTicks);
+            crashes.Add(new(row, Earliest: row.IAmAliveTime.Ticks + leadTicks, Latest: endedBy + leadTicks));
+        }
+
+        return crashes;
+    }
+
+    private Task WaitUntilAsync(long instant, CancellationToken cancellationToken)
+    {
+        var wait = TimeSpan.FromTicks(Math.Max(0, instant - silo.Clock.Now));
+        if (wait >= Interval)
+        {
+            LogWaiting(log, Math.Round(wait.TotalSeconds));
+        }
+
+        // A timer may fire a little early.
+        return Task.Delay(wait + new TimeSpan(ToleranceTicks), machine, cancellationToken);
     }
 
     private async Task FollowLeadAsync()
@@ -79,11 +141,21 @@ internal sealed class LastKnownTime(
         var before = silo.Clock.Now;
         var leadTicks = before - machine.GetUtcNow().UtcTicks;
         var wasInterrupted = silo.Clock.Now - before > ToleranceTicks / 2;
-        if (wasInterrupted || Math.Abs(leadTicks - _storedLeadTicks) <= ToleranceTicks)
+        var isStored = _storedLeadTicks is { } stored && Math.Abs(leadTicks - stored) <= ToleranceTicks;
+        if (wasInterrupted || isStored)
         {
             return null;
         }
 
         return leadTicks;
     }
+
+    [LoggerMessage(
+        1,
+        LogLevel.Warning,
+        "The clock of a crashed silo was behind its cluster. This silo waits {Seconds} s, to grant no window twice")]
+    private static partial void LogWaiting(ILogger log, double seconds);
+
+    /// <summary>A silent silo, and the bounds of its end by the cluster's time, in ticks.</summary>
+    private sealed record Crash(MembershipEntry Row, long Earliest, long Latest);
 }

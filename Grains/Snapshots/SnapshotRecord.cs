@@ -29,11 +29,21 @@ internal sealed record SnapshotRecord
     [Id(4)]
     public long QueuesStoredUntil { get; init; }
 
-    /// <summary>How far the cluster's time is ahead of each silo's machine, in ticks; null if it has never differed.</summary>
+    /// <summary>How far the cluster's time is ahead of each silo's machine, in ticks; null from version 0.4.0.</summary>
     [Id(5)]
     public Dictionary<string, long>? Leads { get; init; }
 
-    public long LeadOf(string silo) => Leads?.GetValueOrDefault(silo) ?? 0;
+    /// <summary>Returns the lead of a silo; null if it has stored none, or has ended.</summary>
+    public long? LeadOf(SiloAddress silo)
+    {
+        var address = silo.ToParsableString();
+        if (Leads is null || Ended.Contains(address))
+        {
+            return null;
+        }
+
+        return Leads.TryGetValue(address, out var leadTicks) ? leadTicks : null;
+    }
 
     /// <summary>Sets the lead of one silo, and forgets those of the silos that have ended.</summary>
     public SnapshotRecord WithLead(SiloAddress silo, long leadTicks)

@@ -1,7 +1,9 @@
 using System.Net;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Throttle.Core.Time;
+using Throttle.Grains.Membership;
 using Throttle.Grains.Snapshots;
 
 namespace Throttle.Tests.Cluster.Guest;
@@ -11,8 +13,9 @@ namespace Throttle.Tests.Cluster.Guest;
 public sealed class CrashedClockTests : ShopHosts
 {
     private static readonly SiloAddress Crashed = SiloAddress.New(IPAddress.Loopback, 1, 1);
-    private static readonly TimeSpan Lead = TimeSpan.FromHours(1);
-    private DateTime _reached;
+
+    // The time on this machine when the crash was written.
+    private DateTime _began;
 
     [RedisServerTheory]
     [InlineData(false)]
@@ -20,30 +23,75 @@ public sealed class CrashedClockTests : ShopHosts
     public async Task Start_BehindTheLastHeartbeat_ContinuesFromIt(bool usesOrleansProvider)
     {
         UsesOrleansProvider = usesOrleansProvider;
-        await using var app = Build(silo => silo
-            .AddStartupTask(LeaveCrashAsync, ServiceLifecycleStage.ApplicationServices + 1)
-            .Services.RemoveAllKeyed<TimeProvider>(TimeProviderNames.Grains));
+        await using var app = BuildAfterCrash(heartbeatSeconds: 3_629, leadSeconds: -3_600);
 
         await app.StartAsync();
 
-        var now = app.Services.GetRequiredService<MonotonicClock>().Now;
-        Assert.InRange(now, _reached.Ticks, TimeProvider.System.GetUtcNow().AddSeconds(30).UtcTicks);
+        Assert.InRange(NowOf(app), _began.AddSeconds(29), MachineNow.AddSeconds(30));
     }
 
-    private async Task LeaveCrashAsync(IServiceProvider services, CancellationToken cancellationToken)
+    [RedisServerTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Start_BehindAHeartbeatWithoutALead_KeepsItsOwnTime(bool usesOrleansProvider)
     {
-        var store = services.GetRequiredService<SnapshotStore>();
-        await store.ChangeAsync(record => record.WithLead(Crashed, Lead.Ticks), cancellationToken);
+        UsesOrleansProvider = usesOrleansProvider;
+        await using var app = BuildAfterCrash(heartbeatSeconds: 29, leadSeconds: null);
 
-        _reached = TimeProvider.System.GetUtcNow().UtcDateTime.AddSeconds(29);
+        await app.StartAsync();
+
+        Assert.InRange(NowOf(app), _began.AddSeconds(-1), MachineNow.AddSeconds(1));
+    }
+
+    [RedisServerTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Start_ByTheSlowClockOfTheCrash_DatesTheLossAfterIt(bool usesOrleansProvider)
+    {
+        UsesOrleansProvider = usesOrleansProvider;
+        await using (var earlier = await StartAsync())
+        {
+            // A crash before the cluster's first rules is no loss.
+            await earlier.StopAsync();
+        }
+
+        await using var app = BuildAfterCrash(heartbeatSeconds: -30, leadSeconds: 3);
+
+        await app.StartAsync();
+
+        var lostAt = app.Services.GetRequiredService<ClusterLosses>().LatestLoss;
+        Assert.InRange(lostAt, _began.AddSeconds(3).Ticks, NowOf(app).Ticks);
+        Assert.InRange(NowOf(app), _began, MachineNow.AddSeconds(1));
+    }
+
+    private static DateTime MachineNow => TimeProvider.System.GetUtcNow().UtcDateTime;
+
+    private static DateTime NowOf(WebApplication app) => new(app.Services.GetRequiredService<MonotonicClock>().Now, DateTimeKind.Utc);
+
+    private WebApplication BuildAfterCrash(int heartbeatSeconds, int? leadSeconds) => Build(silo => silo
+        .AddStartupTask(
+            (services, token) => LeaveCrashAsync(services, heartbeatSeconds, leadSeconds, token),
+            ServiceLifecycleStage.ApplicationServices + 1)
+        .Services.RemoveAllKeyed<TimeProvider>(TimeProviderNames.Grains));
+
+    private async Task LeaveCrashAsync(
+        IServiceProvider services, int heartbeatSeconds, int? leadSeconds, CancellationToken cancellationToken)
+    {
+        if (leadSeconds is { } lead)
+        {
+            var store = services.GetRequiredService<SnapshotStore>();
+            await store.ChangeAsync(record => record.WithLead(Crashed, lead * Ticks.PerSecond), cancellationToken);
+        }
+
+        _began = MachineNow;
         var row = new MembershipEntry
         {
             SiloAddress = Crashed,
             SiloName = "crashed",
             HostName = "crashed",
             Status = SiloStatus.Dead,
-            StartTime = _reached - Lead,
-            IAmAliveTime = _reached - Lead,
+            StartTime = _began.AddSeconds(heartbeatSeconds),
+            IAmAliveTime = _began.AddSeconds(heartbeatSeconds),
         };
         var table = services.GetRequiredService<IMembershipTable>();
         var rows = await table.ReadAllAsync(cancellationToken);

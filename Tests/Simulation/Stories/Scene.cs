@@ -17,4 +17,7 @@ internal enum Scene
 
     /// <summary>The last silo crashes on a machine that is ahead of the cluster's time. The next clock is right.</summary>
     FastClockCrashes,
+
+    /// <summary>A window begins between the last heartbeat and the crash. The silo starts again by the same slow clock.</summary>
+    WindowAfterHeartbeat,
 }

@@ -11,6 +11,12 @@ internal static class SceneWriter
     private static readonly Rule Leak = LimitBy.LeakyBucket("scene-leak", Burst, "2/s", "user");
     private static readonly Rule Window = LimitBy.FixedWindow("scene-window", Burst, "10s", "user") with { OnError = OnError.Deny };
     private static readonly Rule StoredWindow = Window with { Id = "scene-stored", Durability = Durability.Persisted };
+    private static readonly Rule LongWindow = LimitBy.FixedWindow("scene-long", Burst, "1m", "user") with
+    {
+        OnError = OnError.Deny,
+        Durability = Durability.Memory,
+    };
+
     private static readonly Rule Spacing = InnocentClients.Rules.Single(rule => rule.Id == "plain-spacing");
     private static readonly Rule Tokens = InnocentClients.Rules.Single(rule => rule.Id == "plain-tokens");
 
@@ -22,11 +28,12 @@ internal static class SceneWriter
             Scene.FrozenOwner => FrozenOwner(),
             Scene.SlowClockCrashes => LastSiloCrashes(lastOffset: -8 * Second, nextOffset: -8 * Second),
             Scene.FastClockCrashes => LastSiloCrashes(lastOffset: 8 * Second, nextOffset: 0),
+            Scene.WindowAfterHeartbeat => WindowAfterHeartbeat(),
             _ => PausedGateway(),
         };
         return story.WithSteps([.. steps.OrderBy(step => step.At)]) with
         {
-            Rules = new([.. story.Rules.Rules, Leak, Window, StoredWindow]),
+            Rules = new([.. story.Rules.Rules, Leak, Window, StoredWindow, LongWindow]),
             MostClockOffset = 0,
             FirstSilos = scene is Scene.FrozenOwner or Scene.PausedGateway ? Story.Silos : Story.Silos[..1],
         };
@@ -70,6 +77,17 @@ internal static class SceneWriter
         new CrashSilo(21 * Second, "silo-2", For: 14 * Second),
         new StartSilo(22 * Second, "silo-3") { ClockOffset = nextOffset },
         .. UseWindows(28_500 * Millisecond),
+    ];
+
+    private static Step[] WindowAfterHeartbeat() =>
+    [
+        new StartSilo(2_600 * Millisecond, "silo-2") { ClockOffset = -20 * Second },
+        new StopSilo(5 * Second, "silo-1", For: 110 * Second),
+        new Ask(59_900 * Millisecond, "client-1", LongWindow.Id, "greedy", Burst, MaxWait: 0),
+        new Ask(60_200 * Millisecond, "client-1", LongWindow.Id, "greedy", Burst, MaxWait: 0),
+        new CrashSilo(60_400 * Millisecond, "silo-2", For: 55 * Second),
+        new StartSilo(76 * Second, "silo-3") { ClockOffset = -20 * Second },
+        new Ask(100 * Second, "client-1", LongWindow.Id, "greedy", Burst, MaxWait: 0),
     ];
 
     private static Step[] UseWindows(long at) =>
