@@ -132,7 +132,8 @@ internal sealed partial class ClusterCircuit(
         try
         {
             // The factory is no constructor parameter, because the client creates its observers while it is itself being created.
-            await services.GetRequiredService<IGrainFactory>().GetBatchGrain(grain).IsSilentAsync(0, CancellationToken.None).ConfigureAwait(false);
+            var batches = services.GetRequiredService<IGrainFactory>().GetBatchGrain(grain);
+            await batches.IsSilentAsync(0, CancellationToken.None).ConfigureAwait(false);
             answered.TrySetResult();
         }
         catch (Exception e)

@@ -133,7 +133,8 @@ public static class ServeCommand
     private static async Task<int> ServeAsync(
         ServerBuilder builder, TextWriter output, TextWriter error, bool ownsProcess, CancellationToken cancellationToken)
     {
-        await using var server = await builder.StartAsync(sentence => Print(builder, error, sentence), cancellationToken).ConfigureAwait(false);
+        await using var server = await builder.StartAsync(sentence => Print(builder, error, sentence), cancellationToken)
+            .ConfigureAwait(false);
         using var banner = new StringWriter(CultureInfo.InvariantCulture) { NewLine = output.NewLine };
         server.Show(banner);
         Print(builder, output, banner.ToString().TrimEnd());
