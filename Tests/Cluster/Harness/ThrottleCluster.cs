@@ -172,49 +172,10 @@ public sealed class ThrottleCluster : IAsyncDisposable
     /// <summary>Moves the clock, once the buckets have handled its last move, and every earlier call has arrived.</summary>
     public async Task AdvanceAsync(TimeSpan duration)
     {
-        await TicksEndedAsync();
+        await this.TicksEndedAsync();
         await SettleAsync();
         Time.Advance(duration);
     }
-
-    /// <summary>
-    /// Moves the clock from one timer of a bucket to the next, until a condition holds. The clock stands still during a
-    /// tick, and while no timer is near, as when a queue has not found its new silo yet.
-    /// </summary>
-    /// <param name="within">The longest step. A later timer, such as an expiry, does not move the clock.</param>
-    /// <param name="changed">Is raised when the condition may have changed.</param>
-    /// <param name="isTrue">The condition.</param>
-    /// <param name="expected">The condition in words, for the failure.</param>
-    public async Task FollowTimersAsync(TimeSpan within, ChangeSignal changed, Func<bool> isTrue, string expected)
-    {
-        using var patience = new CancellationTokenSource(Patience.OfTest);
-        while (!patience.IsCancellationRequested)
-        {
-            Task next = Task.WhenAny(changed.Next, Timers.Next);
-
-            // Before the condition, so that a timer that is set after the awaited change cannot move the clock.
-            var step = FindStepToNextTimer();
-            if (isTrue())
-            {
-                return;
-            }
-
-            if (step > TimeSpan.Zero && step <= within)
-            {
-                Time.Advance(step);
-            }
-            else
-            {
-                await next.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-
-        Assert.Fail($"Waited {Patience.OfTest} for this: {expected}. The clock shows {Time.GetUtcNow():O}.");
-    }
-
-    /// <summary>Returns once a silo has set a timer for an instant, so that the clock may be moved there.</summary>
-    public Task ArmedAsync(long instant) => Timers.UntilAsync(
-        () => Silos.Any(s => ClockOf(s).IsArmedFor(instant)), $"a timer is set for {new DateTime(instant, DateTimeKind.Utc):O}");
 
     /// <summary>Returns once every call has been answered, or is held by a bucket until its turn.</summary>
     /// <remarks>It polls, because a bucket raises no event when it gives a caller a place in its wait queue.</remarks>
@@ -236,22 +197,6 @@ public sealed class ThrottleCluster : IAsyncDisposable
         var scheduler = await CatchUpAsync(grain);
         return Silos.Sum(silo => ClockOf(silo).CountArmed(scheduler));
     }
-
-    /// <returns>Zero or less if a tick is due or runs.</returns>
-    private TimeSpan FindStepToNextTimer()
-    {
-        var clocks = Silos.Where(silo => silo.IsActive).Select(ClockOf).ToArray();
-        if (clocks.Any(clock => clock.IsTicking))
-        {
-            return TimeSpan.Zero;
-        }
-
-        var dueAt = clocks.SelectMany(clock => clock.WakeTimes).DefaultIfEmpty(Ticks.Never).Min();
-        return TimeSpan.FromTicks(dueAt - Time.GetTimestamp());
-    }
-
-    private Task TicksEndedAsync() => Timers.UntilAsync(
-        () => !Silos.Any(silo => silo.IsActive && ClockOf(silo).IsTicking), "each bucket has handled its timer");
 
     private bool IsSettled()
     {
