@@ -23,7 +23,7 @@ internal static class LimitHistory
     {
         var id = rule.Rule.BucketsId;
         var edits = rule.Set.PastById[id].Select(past => past.EndedAt);
-        return ChangesOf(overrides.HistoryOf(id, key), after: ChangeClock.Unknown, now).Union(edits).Order();
+        return ChangesOf(overrides.HistoryOf(id, key), after: ChangeClock.Unknown, upTo: Ticks.Never, now).Union(edits).Order();
     }
 
     /// <summary>Whether <see cref="Replay"/> has anything to do.</summary>
@@ -59,7 +59,7 @@ internal static class LimitHistory
 
         var id = rule.Rule.BucketsId;
         var history = overrides.HistoryOf(id, key);
-        var changes = new Queue<long>(ChangesOf(history, followed.OverridesAt, now).Where(at => at <= upTo));
+        var changes = new Queue<long>(ChangesOf(history, followed.OverridesAt, upTo, now));
         var edits = EditsAfter(followed.Version, rule);
         caller ??= KeyLimit.PlanOf(RuleBefore(edits, rule).Rule, bucket);
         while (changes.Count > 0 || edits.Count > 0)
@@ -94,8 +94,11 @@ internal static class LimitHistory
 
     private static PlacedRule RuleBefore(Queue<PastLimits> edits, PlacedRule present) => edits.Count > 0 ? edits.Peek().Placed : present;
 
-    private static IEnumerable<long> ChangesOf(DatedOverride[] history, long after, long now) =>
-        history.SelectMany(one => new[] { one.SetAt, one.LastChange(now) }).Where(at => at > after).Distinct().Order();
+    private static IEnumerable<long> ChangesOf(DatedOverride[] history, long after, long upTo, long now) => history
+        .SelectMany(one => new[] { one.SetAt, one.LastChange(now) })
+        .Where(at => at > after && at <= upTo)
+        .Distinct()
+        .Order();
 
     /// <summary>A change takes a moment to reach a silo, so the bucket may have been used after it.</summary>
     private static long InstantFor(Bucket bucket, long date, long now) =>
