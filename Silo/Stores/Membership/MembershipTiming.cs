@@ -1,3 +1,5 @@
+using Throttle.Grains.Membership;
+
 namespace Throttle.Silo.Stores;
 
 /// <summary>The pauses that a join must wait for. Only tests change them.</summary>
@@ -7,6 +9,6 @@ internal sealed class MembershipTiming
     /// <remarks>Running silos reconnect within two seconds, and read the table every second.</remarks>
     public TimeSpan FoundingDelay { get; set; } = TimeSpan.FromSeconds(4);
 
-    /// <summary>The time between this silo's signs of life, at most <see cref="RollCall.SignInterval"/>.</summary>
-    public TimeSpan SignInterval { get; set; } = RollCall.SignInterval;
+    /// <summary>The time between this silo's signs of life, at most <see cref="ServerRows.SignInterval"/>.</summary>
+    public TimeSpan SignInterval { get; set; } = ServerRows.SignInterval;
 }

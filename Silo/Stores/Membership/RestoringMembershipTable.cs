@@ -30,7 +30,7 @@ internal sealed partial class RestoringMembershipTable(
 
     public static void AddTo(ISiloBuilder silo, SharedStore store)
     {
-        silo.Configure<SiloOptions>(named => named.SiloName ??= $"{RollCall.ServerName}{Guid.NewGuid().ToString("N")[..5]}");
+        silo.Configure<SiloOptions>(named => named.SiloName ??= $"{ServerRows.ServerName}{Guid.NewGuid().ToString("N")[..5]}");
         silo.Services.AddSingleton<IMembershipTable>(services => new RestoringMembershipTable(
             store,
             services.GetRequiredService<ILocalSiloDetails>(),
@@ -49,7 +49,7 @@ internal sealed partial class RestoringMembershipTable(
         // After a failed start, the silo reads the table to mark itself dead while its services are disposed of. It can look up none by then.
         _ = members.Value;
 
-        for (var began = time.GetTimestamp(); ; await Task.Delay(RollCall.SignInterval, time, cancellationToken).ConfigureAwait(false))
+        for (var began = time.GetTimestamp(); ; await Task.Delay(ServerRows.SignInterval, time, cancellationToken).ConfigureAwait(false))
         {
             try
             {

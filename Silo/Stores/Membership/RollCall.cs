@@ -2,6 +2,7 @@ using Orleans.Configuration;
 using Throttle.Core.Time;
 using Throttle.Server.Hosting;
 using Throttle.Silo.Stores.Membership;
+using static Throttle.Grains.Membership.ServerRows;
 
 namespace Throttle.Silo.Stores;
 
@@ -12,13 +13,8 @@ namespace Throttle.Silo.Stores;
 /// </remarks>
 internal sealed class RollCall(SharedStore store, TimeProvider time)
 {
-    /// <summary>The start of the name of each silo that gives a sign of life every <see cref="SignInterval"/>.</summary>
-    public const string ServerName = "ThrottleServer_";
-
     private const string LockedOut = "They are running, so they may have lost access to the store, as after a new password. "
         + "Restore their access, or stop them. If the store is a copy, use another --cluster-id";
-
-    public static readonly TimeSpan SignInterval = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -121,8 +117,6 @@ internal sealed class RollCall(SharedStore store, TimeProvider time)
 
     public IOException InUse(int silos) => new(FormattableString.Invariant(
         $"{store.Address} has active silos ({silos}). Stop them first. A server that has crashed counts for 90 s; an own silo, or a server before 0.3.0, for 11 minutes."));
-
-    public static bool IsServer(MembershipEntry row) => row.SiloName?.StartsWith(ServerName, StringComparison.Ordinal) == true;
 
     /// <summary>A join must not fail because the next sign of an own silo comes too late. Orleans then asks that silo itself.</summary>
     private static bool MaySignLater(MembershipEntry row, Watch watch, TimeSpan interval, bool isLate) =>

@@ -24,7 +24,7 @@ internal sealed class SilentSilos(Func<SiloAddress, Task<SiloDetailsWire?>> ask,
     /// <summary>Calls the silos, at most once in the interval of heartbeats.</summary>
     public async Task AskAsync(List<MembershipEntry> rows)
     {
-        if (_askedAt is { } askedAt && time.GetElapsedTime(askedAt) < RollCall.SignInterval)
+        if (_askedAt is { } askedAt && time.GetElapsedTime(askedAt) < ServerRows.SignInterval)
         {
             return;
         }
@@ -55,7 +55,7 @@ internal sealed class SilentSilos(Func<SiloAddress, Task<SiloDetailsWire?>> ask,
         // The first further heartbeat may be older than the first call. A server of 0.3.0 only tells whether its store answers.
         UseAnotherStore |= details.Heartbeats is { } heartbeats
             ? heartbeats >= answers.FirstHeartbeats + 2
-            : RollCall.IsServer(row) && time.GetElapsedTime(answers.HealthySince, now) >= LongestSilence;
+            : ServerRows.IsServer(row) && time.GetElapsedTime(answers.HealthySince, now) >= LongestSilence;
     }
 
     private sealed record Answers(long? FirstHeartbeats, long HealthySince, long LastAt);

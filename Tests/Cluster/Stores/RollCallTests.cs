@@ -16,7 +16,7 @@ namespace Throttle.Tests.Cluster.Stores;
 [Trait("Category", "Exhaustive")]
 public sealed class RollCallTests
 {
-    private const string Server = RollCall.ServerName + "1";
+    private const string Server = ServerRows.ServerName + "1";
     private const string Other = "Silo_1";
     private static readonly SiloAddress Self = SiloAddress.New(IPAddress.Loopback, 9, 8);
 
