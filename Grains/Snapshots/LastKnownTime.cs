@@ -25,6 +25,11 @@ internal sealed partial class LastKnownTime(
     ILogger<LastKnownTime> log)
 {
     private const long ToleranceTicks = Ticks.PerSecond / 10;
+
+    // The pause between two heartbeats begins when the first one is written.
+    private const long WriteTicks = Ticks.PerSecond / 2;
+
+    private static readonly TimeSpan Notable = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private long? _storedLeadTicks;
@@ -50,8 +55,7 @@ internal sealed partial class LastKnownTime(
         var reached = stops.Concat(crashes.Select(crash => crash.Earliest)).Where(IsAhead).ToList();
         if (reached.Count > 0)
         {
-            silo.Clock.Set(reached.Max());
-            silo.Clock.Follow(leadTicks: 0);
+            JumpTo(reached.Max());
         }
 
         // A jump could refill buckets, because the crash may have come earlier.
@@ -78,6 +82,17 @@ internal sealed partial class LastKnownTime(
         }
     }
 
+    private void JumpTo(long instant)
+    {
+        var behind = TimeSpan.FromTicks(instant - silo.Clock.Now);
+        silo.Clock.Set(instant);
+        silo.Clock.Follow(leadTicks: 0);
+        if (behind >= Notable)
+        {
+            LogBehind(log, Math.Round(behind.TotalSeconds));
+        }
+    }
+
     private bool IsAhead(long instant)
     {
         var aheadTicks = instant - silo.Clock.Now;
@@ -101,19 +116,34 @@ internal sealed partial class LastKnownTime(
                 continue;
             }
 
-            // A silo at another address joins only once the heartbeat is overdue. Before that, this is the same machine.
-            var nextHeartbeat = row.IAmAliveTime + membership.Value.IAmAliveTablePublishTimeout;
-            var endedBy = Math.Min(nextHeartbeat.Ticks, machine.GetUtcNow().UtcTicks);
+            var endedBy = LatestEndOf(row, leadTicks);
             crashes.Add(new(row, Earliest: row.IAmAliveTime.Ticks + leadTicks, Latest: endedBy + leadTicks));
         }
 
         return crashes;
     }
 
+    /// <summary>Returns the instant by which a silo had ended, by the clock of its machine.</summary>
+    private long LatestEndOf(MembershipEntry row, long leadTicks)
+    {
+        var heartbeat = row.IAmAliveTime.Ticks;
+        if (ServerRows.IsServer(row))
+        {
+            return heartbeat + ServerRows.SignInterval.Ticks + WriteTicks;
+        }
+
+        // Orleans' interval is too long to wait for at every restart. A silo at another address joins only after it,
+        // so an earlier start has the same clock, unless that clock is clearly behind.
+        var nextHeartbeat = heartbeat + membership.Value.IAmAliveTablePublishTimeout.Ticks;
+        var now = machine.GetUtcNow().UtcTicks;
+        var isSetBack = now < heartbeat && now < heartbeat + leadTicks;
+        return isSetBack ? nextHeartbeat : Math.Min(nextHeartbeat, now);
+    }
+
     private Task WaitUntilAsync(long instant, CancellationToken cancellationToken)
     {
         var wait = TimeSpan.FromTicks(Math.Max(0, instant - silo.Clock.Now));
-        if (wait >= Interval)
+        if (wait >= Notable)
         {
             LogWaiting(log, Math.Round(wait.TotalSeconds));
         }
@@ -153,7 +183,10 @@ internal sealed partial class LastKnownTime(
     [LoggerMessage(
         1,
         LogLevel.Warning,
-        "The clock of a crashed silo was behind its cluster. This silo waits {Seconds} s, to grant no window twice")]
+        "The clock of this machine is {Seconds} s behind the cluster's last known time; correct it, for example with NTP")]
+    private static partial void LogBehind(ILogger log, double seconds);
+
+    [LoggerMessage(2, LogLevel.Information, "This silo waits {Seconds} s, until its time is surely past the crash of the last one")]
     private static partial void LogWaiting(ILogger log, double seconds);
 
     /// <summary>A silent silo, and the bounds of its end by the cluster's time, in ticks.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.Configuration;
 using Throttle.Core.Time;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Snapshots;
@@ -13,6 +14,7 @@ namespace Throttle.Tests.Cluster.Guest;
 public sealed class CrashedClockTests : ShopHosts
 {
     private static readonly SiloAddress Crashed = SiloAddress.New(IPAddress.Loopback, 1, 1);
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(2);
 
     // The time on this machine when the crash was written.
     private DateTime _began;
@@ -20,14 +22,14 @@ public sealed class CrashedClockTests : ShopHosts
     [RedisServerTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Start_BehindTheLastHeartbeat_ContinuesFromIt(bool usesOrleansProvider)
+    public async Task Start_BehindTheLastHeartbeat_ContinuesFromTheNextOne(bool usesOrleansProvider)
     {
         UsesOrleansProvider = usesOrleansProvider;
-        await using var app = BuildAfterCrash(heartbeatSeconds: 3_629, leadSeconds: -3_600);
+        await using var app = BuildAfterCrash(heartbeatSeconds: 3_628, leadSeconds: -3_600);
 
         await app.StartAsync();
 
-        Assert.InRange(NowOf(app), _began.AddSeconds(29), MachineNow.AddSeconds(30));
+        Assert.InRange(NowOf(app), _began.AddSeconds(28) + HeartbeatInterval, MachineNow.AddSeconds(29));
     }
 
     [RedisServerTheory]
@@ -55,13 +57,13 @@ public sealed class CrashedClockTests : ShopHosts
             await earlier.StopAsync();
         }
 
-        await using var app = BuildAfterCrash(heartbeatSeconds: -30, leadSeconds: 3);
+        await using var app = BuildAfterCrash(heartbeatSeconds: -2, leadSeconds: 3);
 
         await app.StartAsync();
 
         var lostAt = app.Services.GetRequiredService<ClusterLosses>().LatestLoss;
         Assert.InRange(lostAt, _began.AddSeconds(3).Ticks, NowOf(app).Ticks);
-        Assert.InRange(NowOf(app), _began, MachineNow.AddSeconds(1));
+        Assert.InRange(NowOf(app), _began, MachineNow.AddSeconds(2));
     }
 
     private static DateTime MachineNow => TimeProvider.System.GetUtcNow().UtcDateTime;
@@ -69,6 +71,7 @@ public sealed class CrashedClockTests : ShopHosts
     private static DateTime NowOf(WebApplication app) => new(app.Services.GetRequiredService<MonotonicClock>().Now, DateTimeKind.Utc);
 
     private WebApplication BuildAfterCrash(int heartbeatSeconds, int? leadSeconds) => Build(silo => silo
+        .Configure<ClusterMembershipOptions>(options => options.IAmAliveTablePublishTimeout = HeartbeatInterval)
         .AddStartupTask(
             (services, token) => LeaveCrashAsync(services, heartbeatSeconds, leadSeconds, token),
             ServiceLifecycleStage.ApplicationServices + 1)

@@ -144,7 +144,13 @@ internal sealed class Cluster
         }
 
         _silos.Add(silo.Address, silo);
-        Rows.Add(new() { SiloAddress = silo.Address, SiloName = name, HostName = name, StartTime = silo.Clock.GetUtcNow().UtcDateTime });
+        Rows.Add(new()
+        {
+            SiloAddress = silo.Address,
+            SiloName = ServerRows.ServerName + name,
+            HostName = name,
+            StartTime = silo.Clock.GetUtcNow().UtcDateTime,
+        });
         SetStatus(silo, SiloStatus.Joining);
         silo.After(0, "starts", () => _ = Timeline.WatchAsync(silo.StartAsync()));
         return silo;

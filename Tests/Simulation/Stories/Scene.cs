@@ -20,4 +20,7 @@ internal enum Scene
 
     /// <summary>A window begins between the last heartbeat and the crash. The silo starts again by the same slow clock.</summary>
     WindowAfterHeartbeat,
+
+    /// <summary>The same, but the crashed machine's clock was right, and only the next one is slow.</summary>
+    SlowClockAfterCrash,
 }

@@ -28,7 +28,8 @@ internal static class SceneWriter
             Scene.FrozenOwner => FrozenOwner(),
             Scene.SlowClockCrashes => LastSiloCrashes(lastOffset: -8 * Second, nextOffset: -8 * Second),
             Scene.FastClockCrashes => LastSiloCrashes(lastOffset: 8 * Second, nextOffset: 0),
-            Scene.WindowAfterHeartbeat => WindowAfterHeartbeat(),
+            Scene.WindowAfterHeartbeat => WindowAfterHeartbeat(lastOffset: -20 * Second),
+            Scene.SlowClockAfterCrash => WindowAfterHeartbeat(lastOffset: 0),
             _ => PausedGateway(),
         };
         return story.WithSteps([.. steps.OrderBy(step => step.At)]) with
@@ -79,9 +80,9 @@ internal static class SceneWriter
         .. UseWindows(28_500 * Millisecond),
     ];
 
-    private static Step[] WindowAfterHeartbeat() =>
+    private static Step[] WindowAfterHeartbeat(long lastOffset) =>
     [
-        new StartSilo(2_600 * Millisecond, "silo-2") { ClockOffset = -20 * Second },
+        new StartSilo(2_600 * Millisecond, "silo-2") { ClockOffset = lastOffset },
         new StopSilo(5 * Second, "silo-1", For: 110 * Second),
         new Ask(59_900 * Millisecond, "client-1", LongWindow.Id, "greedy", Burst, MaxWait: 0),
         new Ask(60_200 * Millisecond, "client-1", LongWindow.Id, "greedy", Burst, MaxWait: 0),
