@@ -34,7 +34,7 @@ internal static class RuleWarnings
         }
 
         var lasting = longLimits.Max(limit => limit.LongestUseTicks);
-        var howLong = lasting == Ticks.Never ? "indefinitely" : $"for up to {Durations.Format(lasting)}";
+        var howLong = lasting == Ticks.Never ? "indefinitely" : $"for up to {Durations.FormatWait(lasting)}";
         var remedy = rule.Limit is SpacingSpec ? "durability: persisted" : "durability: persisted, or on-error: allow";
         return $"after a crash, this limit in memory presumes even new keys used {howLong}; use {remedy}.";
     }

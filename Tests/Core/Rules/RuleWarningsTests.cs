@@ -29,6 +29,14 @@ public sealed class RuleWarningsTests
     }
 
     [Fact]
+    public void Of_UnevenRefill_RoundsUpToSeconds()
+    {
+        var rule = LimitBy.TokenBucket("api", 1_000, "3/s", "ip") with { Durability = Durability.Memory, OnError = OnError.Deny };
+
+        Assert.Contains("up to 334s;", Assert.Single(RuleWarnings.Of([rule])).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Of_LimitThatNeverRefills_NamesNoDuration()
     {
         var rule = LimitBy.Credits("paid", 5, 1, "ip") with { Durability = Durability.Memory, OnError = OnError.Deny };
