@@ -68,6 +68,9 @@ public sealed partial class RuleFile
         }
     }
 
+    /// <summary>Completes when a followed file has the rules in force, or the failure to write them was reported.</summary>
+    internal Task FlushAsync() => IsFollowed ? Task.Run(WriteBackAsync, CancellationToken.None) : Task.CompletedTask;
+
     /// <summary>Checks the file after each possible change, until the watch is disposed.</summary>
     private FileWatch Watch(string path)
     {

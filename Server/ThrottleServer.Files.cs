@@ -30,6 +30,7 @@ public sealed partial class ThrottleServer
         }
 
         services.ConfigureOpenTelemetryMeterProvider(metrics => metrics.AddMeter(FileMeter.Name));
+        services.AddSingleton(_rules);
         services.AddSingleton<IRules>(provider =>
         {
             var (first, history) = (_rules.Current.Rules, provider.GetService<IRuleHistory>());

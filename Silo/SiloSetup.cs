@@ -12,13 +12,13 @@ using Throttle.Core.Budgets;
 using Throttle.Core.Certificates;
 using Throttle.Core.Time;
 using Throttle.Grains;
-using Throttle.Grains.Lifecycle;
 using Throttle.Grains.Membership;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Stores;
 using Throttle.Grains.Upkeep;
 using Throttle.Persistence.Redis;
 using Throttle.Server.Hosting;
+using Throttle.Server.RuleFiles;
 using Throttle.Silo.Backups;
 using Throttle.Silo.Data;
 using Throttle.Silo.Stores;
@@ -85,7 +85,7 @@ internal sealed class SiloSetup(
     {
         var watch = services.GetService<MemberWatch>();
         watch?.Attach();
-        return new(services.GetService<MemberCheck>(), watch, data);
+        return new(services.GetService<MemberCheck>(), watch, data, services.GetService<RuleFile>());
     }
 
     private void AddExtras(ISiloBuilder silo, IConfiguration orleans, EngineContext context)

@@ -8,7 +8,7 @@ namespace Throttle.Grains.Rules;
 /// Such a server applies the file late in each start, and writes edits to it until its silo drains. The gateway is
 /// open for longer. An edit outside that time would miss the file, and the file would undo it.
 /// </remarks>
-internal sealed class RuleFileGate(SiloContext silo, IHostApplicationLifetime? host = null)
+internal sealed class RuleFileGate(SiloContext silo, IHostApplicationLifetime? host = null, IServerSteps? server = null)
 {
     /// <summary>Completes when the file is in force; at once in a cluster.</summary>
     public async Task WaitAsync(CancellationToken cancellationToken)
@@ -50,6 +50,12 @@ internal sealed class RuleFileGate(SiloContext silo, IHostApplicationLifetime? h
         if (isUnseen && silo.Draining.IsCancellationRequested)
         {
             throw new SiloUnavailableException("The server has stopped during the edit. Check the rules after its start.");
+        }
+
+        // After a crash, too, the file must not undo an edit that was answered.
+        if (server is not null)
+        {
+            await server.FlushRuleFileAsync();
         }
     }
 }

@@ -10,7 +10,7 @@ using Throttle.Tests.Cluster.Silo;
 
 namespace Throttle.Tests.Cluster.Rules;
 
-/// <summary>An Orleans client edits the rules of a server with a data folder and a rule file, as it starts or stops.</summary>
+/// <summary>An Orleans client edits the rules of a server with a data folder and a rule file.</summary>
 [Trait("Category", "Exhaustive")]
 public sealed class ClientEditTests : IAsyncLifetime
 {
@@ -52,6 +52,19 @@ public sealed class ClientEditTests : IAsyncLifetime
         }
 
         Assert.Equal("new", await ReadRuleAfterRestartAsync());
+    }
+
+    [Fact]
+    public async Task Edit_WhenItIsAnswered_IsInTheFile()
+    {
+        string? atAnswer = null;
+        _hooks.BeforeAnswer = () => atAnswer = File.ReadAllText(_folder.PathOf("rules.yaml"));
+        await using var server = await StartAsync(_hooks);
+
+        await SendEditAsync();
+        await _edit;
+
+        Assert.Contains("id: new", atAnswer, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -106,6 +119,8 @@ public sealed class ClientEditTests : IAsyncLifetime
 
         public Task BeforeEdit { get; set; } = Task.CompletedTask;
 
+        public Action BeforeAnswer { get; set; } = () => { };
+
         public TaskCompletionSource Arrived { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public void AddTo(IServiceCollection services)
@@ -130,6 +145,9 @@ public sealed class ClientEditTests : IAsyncLifetime
             {
                 Arrived.SetResult();
                 await BeforeEdit;
+                await context.Invoke();
+                BeforeAnswer();
+                return;
             }
 
             await context.Invoke();

@@ -1,6 +1,6 @@
-namespace Throttle.Grains.Lifecycle;
+namespace Throttle.Grains;
 
-/// <summary>The <see cref="SiloSteps"/> that only a server has. An application's silo lacks this service.</summary>
+/// <summary>The <see cref="Lifecycle.SiloSteps"/> and hooks that only a server has. An application's silo lacks this service.</summary>
 internal interface IServerSteps
 {
     /// <summary>Fails if the members of the cluster refuse this silo's connections.</summary>
@@ -12,4 +12,7 @@ internal interface IServerSteps
 
     /// <summary>Notes that the store has rules from now on.</summary>
     void ReportRules();
+
+    /// <summary>Writes the rules in force to the file that the next start applies.</summary>
+    Task FlushRuleFileAsync();
 }
