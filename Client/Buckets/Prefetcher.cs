@@ -51,7 +51,8 @@ internal sealed class Prefetcher(IOptions<ThrottleClientOptions> options, [FromK
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Returns all permits, after the last request and before the host leaves the cluster.</summary>
-    public Task StopAsync(CancellationToken cancellationToken) => _supplies.StopAsync().WaitAsync(cancellationToken);
+    public async Task StopAsync(CancellationToken cancellationToken) =>
+        await _supplies.StopAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     public void Dispose() => _supplies.Dispose();
 

@@ -68,7 +68,10 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
         if (_loops is not null)
         {
             await _loops.CancelAsync().ConfigureAwait(false);
-            await ReportAsync(isEvenIfNothing: false, cancellationToken).ConfigureAwait(false);
+
+            // An open stream may have used up the host's time. The silo still takes the report then.
+            Task reporting = ReportAsync(isEvenIfNothing: false, CancellationToken.None);
+            await reporting.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

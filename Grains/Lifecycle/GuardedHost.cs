@@ -22,7 +22,11 @@ internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) 
 
         services.AddSingleton<StopGuard>();
         services.AddSingleton<EarlyStop>();
-        services.AddHostedService(provider => provider.GetRequiredService<EarlyStop>());
+
+        // Services stop in reverse order, and none may come between this one and the silo.
+        var ofSilo = services.ToList().FindIndex(IsServiceOfSilo);
+        var early = ServiceDescriptor.Singleton<IHostedService, EarlyStop>(provider => provider.GetRequiredService<EarlyStop>());
+        services.Insert(ofSilo >= 0 ? ofSilo + 1 : services.Count, early);
         services.Remove(registered);
         services.AddSingleton<IHost>(provider => ActivatorUtilities.CreateInstance<GuardedHost>(provider, create(provider)));
     }
@@ -42,11 +46,7 @@ internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) 
         }
     }
 
-    public Task StopAsync(CancellationToken cancellationToken = default)
-    {
-        early.BeginWatch();
-        return host.StopAsync(cancellationToken);
-    }
+    public Task StopAsync(CancellationToken cancellationToken = default) => early.StopHostAsync(host, cancellationToken);
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
@@ -67,4 +67,7 @@ internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) 
             host.Dispose();
         }
     }
+
+    private static bool IsServiceOfSilo(ServiceDescriptor service) =>
+        service.ServiceType == typeof(IHostedService) && service.ImplementationType?.Assembly == typeof(Silo).Assembly;
 }

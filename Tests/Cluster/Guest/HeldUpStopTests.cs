@@ -2,6 +2,8 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Throttle.Core;
+using Throttle.Core.Rules;
 using Throttle.Grains.Lifecycle;
 using Throttle.Grains.Ownership;
 
@@ -25,6 +27,28 @@ public sealed class HeldUpStopTests : ShopHosts
 
         await using var next = await StartAsync();
         await AssertNothingLostAsync(next);
+    }
+
+    [RedisServerTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Category", "Exhaustive")]
+    public async Task Stop_WhoseTimeAStreamUsesUp_LimitsItToItsEndAndFreesItsLease(bool hasPeer)
+    {
+        var feed = new Feed();
+        await using var peer = hasPeer ? await StartAsync() : null;
+        await using var app = await StartStreamingAsync(TimeSpan.FromSeconds(6), feed);
+        var rules = app.Services.GetRequiredService<IRules>();
+        await rules.ReplaceAsync([.. rules.Current.Rules, LimitBy.Concurrency("streams", 1, "1m", "reader")]);
+        using var client = new HttpClient();
+        await using var stream = await client.GetStreamAsync(app.Urls.Single());
+
+        await app.StopAsync();
+
+        Assert.Equal([true, true, true, true, true, false], feed.Answers);
+        await using var next = await StartAsync();
+        var reconnected = await next.Services.GetRequiredService<IThrottle>().AcquireAsync(Feed.Reader);
+        Assert.True(reconnected is { IsAllowed: true, Error: null });
     }
 
     [RedisFact]
@@ -51,11 +75,11 @@ public sealed class HeldUpStopTests : ShopHosts
     }
 
     [RedisServerTheory]
-    [InlineData(30, 0, 20)]
-    [InlineData(30, 2, 18)]
+    [InlineData(30, 0, 25)]
+    [InlineData(30, 2, 23)]
     [InlineData(30, 500, 15)]
     [InlineData(8, 0, 4)]
-    [InlineData(600, 0, 590)]
+    [InlineData(600, 0, 595)]
     public void ShareOfOthers_OfATimeout_LeavesTheSiloItsTime(int timeout, int forBuckets, int share) =>
         Assert.Equal(share, EarlyStop.ShareOfOthers(TimeSpan.FromSeconds(timeout), TimeSpan.FromSeconds(forBuckets)).TotalSeconds);
 
@@ -67,11 +91,43 @@ public sealed class HeldUpStopTests : ShopHosts
         await left.Task;
     }
 
-    private async Task<WebApplication> StartStreamingAsync(TimeSpan timeout)
+    private async Task<WebApplication> StartStreamingAsync(TimeSpan timeout, Feed? feed = null)
     {
-        var app = Build(silo => silo.Configure<HostOptions>(host => host.ShutdownTimeout = timeout));
-        app.Run(StreamAsync);
+        var app = Build(silo =>
+        {
+            silo.Configure<HostOptions>(host => host.ShutdownTimeout = timeout);
+            if (feed is not null)
+            {
+                silo.Services.AddHostedService(_ => feed);
+            }
+        });
+        app.Run(feed is null ? StreamAsync : feed.SendAsync);
         await app.StartAsync();
         return app;
+    }
+
+    /// <summary>A stream that holds a lease, and asks for one permit too many at its last moment. Its stop waits for that.</summary>
+    private sealed class Feed : IHostedService
+    {
+        public static readonly ThrottleRequest Reader = new([("reader", "1")]);
+        private static readonly ThrottleRequest Event = new([("user", "greedy")]) { Rule = "open" };
+        private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public List<bool> Answers { get; } = [];
+
+        public async Task SendAsync(HttpContext context)
+        {
+            var throttle = context.RequestServices.GetRequiredService<IThrottle>();
+            var lease = await throttle.AcquireAsync(Reader);
+            await StreamAsync(context);
+            var decisions = await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => throttle.AcquireAsync(Event).AsTask()));
+            Answers.AddRange(decisions.Select(decision => decision.IsAllowed).OrderDescending());
+            await throttle.ReturnAsync(lease);
+            _ended.SetResult();
+        }
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => _ended.Task.WaitAsync(Patience.OfTest, CancellationToken.None);
     }
 }
