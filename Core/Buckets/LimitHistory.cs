@@ -10,6 +10,9 @@ namespace Throttle.Core.Buckets;
 /// </summary>
 internal static class LimitHistory
 {
+    // A silo that hears nothing for this long has left its cluster.
+    private const long LongestDelayTicks = 10 * TimeSpan.TicksPerMinute;
+
     /// <summary>Returns the limit that would have answered a request at an instant, unless an override had blocked the key.</summary>
     public static LimiterSpec LimitAt(PlacedRule rule, string key, string? caller, KeyOverrides overrides, long instant)
     {
@@ -26,20 +29,28 @@ internal static class LimitHistory
         return ChangesOf(overrides.HistoryOf(id, key), after: ChangeClock.Unknown, upTo: Ticks.Never, now).Union(edits).Order();
     }
 
-    /// <summary>Whether <see cref="Replay"/> has anything to do.</summary>
-    public static bool IsBehind(Followed followed, PlacedRule rule, string key, KeyOverrides overrides, long now)
+    /// <summary>Whether <see cref="Replay"/> may have anything to do for a bucket with a limit.</summary>
+    public static bool IsBehind(
+        LimiterSpec limit, Followed followed, PlacedRule rule, string key, string? caller, KeyOverrides overrides, long now)
     {
         var id = rule.Rule.BucketsId;
         var isEdited = followed.Version < rule.Set.Version && rule.Set.PastById[id].LastOrDefault()?.EndedBy > followed.Version;
-        return isEdited || overrides.LastChange(id, key, now) > followed.OverridesAt;
+        var changedAt = overrides.LastChange(id, key, now);
+        if (isEdited || changedAt > followed.OverridesAt)
+        {
+            return true;
+        }
+
+        // A change that arrives after a later one shows only in the limit.
+        return changedAt > ChangeClock.Unknown && KeyLimit.Choose(rule, key, caller, overrides, now).Limit != limit;
     }
 
     /// <summary>
     /// Applies the changes that a bucket has missed, in order. Changes without a known instant are left to <see cref="KeyLimit.CatchUp"/>.
     /// </summary>
     /// <remarks>
-    /// A caller that has chosen the key's limit already passes the <see cref="KeyOverrides.LastChange"/> from before its
-    /// choice as <paramref name="upTo"/>. Later changes of the overrides are then left to the next replay.
+    /// Overrides that changed after <paramref name="upTo"/> are left to the next replay. If you have chosen the key's limit
+    /// before this call, pass the <see cref="KeyOverrides.LastChange"/> that you read before that choice.
     /// </remarks>
     /// <returns>The bucket to use from now on.</returns>
     public static Bucket Replay(
@@ -52,7 +63,7 @@ internal static class LimitHistory
         long now,
         long upTo = Ticks.Never)
     {
-        if (!IsBehind(followed, rule, key, overrides, now))
+        if (!IsBehind(bucket.Spec, followed, rule, key, caller, overrides, now))
         {
             return bucket;
         }
@@ -62,6 +73,11 @@ internal static class LimitHistory
         var changes = new Queue<long>(ChangesOf(history, followed.OverridesAt, upTo, now));
         var edits = EditsAfter(followed.Version, rule);
         caller ??= KeyLimit.PlanOf(RuleBefore(edits, rule).Rule, bucket);
+        if (HasMissedChange(bucket, followed.OverridesAt, RuleBefore(edits, rule), key, caller, history, now))
+        {
+            changes = new([followed.OverridesAt, .. changes]);
+        }
+
         while (changes.Count > 0 || edits.Count > 0)
         {
             if (changes.Count > 0 && (edits.Count == 0 || changes.Peek() < edits.Peek().EndedAt))
@@ -88,6 +104,30 @@ internal static class LimitHistory
     public static long TimeInUse(
         Bucket bucket, Followed followed, PlacedRule rule, string key, string? caller, KeyOverrides overrides, long now) =>
         Replay(bucket.Copy(), ref followed, rule, key, caller, overrides, now).FreshAfter(now);
+
+    /// <summary>Whether a change from before a date has arrived only after the bucket had followed that date.</summary>
+    /// <remarks>Overrides reach a silo page by page, and one can end there while its renewal is on the way.</remarks>
+    private static bool HasMissedChange(
+        Bucket bucket, long followedAt, PlacedRule rule, string key, string? caller, DatedOverride[] history, long now)
+    {
+        var earliest = Math.Max(ChangeClock.Unknown, followedAt - LongestDelayTicks);
+        if (!ChangesOf(history, after: earliest, upTo: followedAt - 1, now).Any())
+        {
+            return false;
+        }
+
+        // A call that meets a change can give the bucket a newer limit than that of its date.
+        var usedAt = Ticks.Add(bucket.LatestOf(followedAt), Ticks.PerSecond);
+        var dates = ChangesOf(history, after: followedAt, upTo: usedAt, now).Prepend(followedAt);
+        var choices = dates.Select(date => Choose(rule, key, caller, history, date, isForBucket: true)).ToList();
+        if (choices.Exists(choice => choice.Limit == bucket.Spec))
+        {
+            return false;
+        }
+
+        // Without an override on either side, the difference is one between callers.
+        return choices[0].Override is not null || history.Any(one => OverrideTable.Apply(one.Value, rule.Rule)?.Limit == bucket.Spec);
+    }
 
     private static Queue<PastLimits> EditsAfter(long version, PlacedRule rule) =>
         new(rule.Set.PastById[rule.Rule.BucketsId].Where(past => past.EndedBy > version));

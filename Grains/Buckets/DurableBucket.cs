@@ -266,7 +266,7 @@ internal sealed class DurableBucket(BucketOwner owner) : IStoredBucket
     /// <summary>Applies the starts and ends of overrides that the bucket has missed.</summary>
     public void FollowOverrides(long now)
     {
-        if (Bucket is not null && Key.LastOverrideChange(now) > OverridesAt)
+        if (Bucket is not null && Key.HasNewOverrides(OverridesAt, now))
         {
             Adapt(now);
         }

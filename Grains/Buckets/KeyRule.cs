@@ -67,6 +67,18 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
     public long LastOverrideChange(long now) =>
         IsInline || rules.Overrides.IsEmpty ? 0 : rules.Overrides.LastChange(Name.RuleId, Name.Key, now);
 
+    /// <summary>Whether the key's overrides have changed since a date, or a late change has given it another limit.</summary>
+    public bool HasNewOverrides(long followedAt, long now)
+    {
+        var changedAt = LastOverrideChange(now);
+        if (changedAt > followedAt)
+        {
+            return true;
+        }
+
+        return changedAt > ChangeClock.Unknown && Rule is not null && Find(_caller, now)?.Limit != Rule.Limit;
+    }
+
     /// <inheritdoc cref="LimitHistory.Replay"/>
     public Bucket Replay(Bucket bucket, ref Followed followed, long now, long upTo = Ticks.Never) =>
         !IsInline && PlacedRule.Find(_set!, Name.RuleId) is { } rule

@@ -151,7 +151,8 @@ internal sealed class BucketRow(BucketSnapshot snapshot, long endsAt, bool needs
         }
 
         var followed = new Followed(Facts.RulesVersion, Facts.OverridesAt);
-        if (PlacedRule.Find(rules.Current, bucketsId) is not { } rule || !LimitHistory.IsBehind(followed, rule, key, rules.Overrides, now))
+        if (PlacedRule.Find(rules.Current, bucketsId) is not { } rule
+            || !LimitHistory.IsBehind(Facts.Limit, followed, rule, key, Facts.Caller, rules.Overrides, now))
         {
             return false;
         }

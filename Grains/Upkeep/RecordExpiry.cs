@@ -75,7 +75,7 @@ internal sealed class RecordExpiry(IRecords records, RecordCodec codec, KeyOverr
 
         // The look at the bucket has dropped the quotas that rested in it.
         if (PlacedRule.Find(rules, bucketsId) is { } rule
-            && LimitHistory.IsBehind(record.Followed, rule, key, overrides, then)
+            && LimitHistory.IsBehind(bucket.Spec, record.Followed, rule, key, record.Plan, overrides, then)
             && LimitHistory.TimeInUse(codec.Restore(record)!, record.Followed, rule, key, record.Plan, overrides, then) > 0)
         {
             return false;

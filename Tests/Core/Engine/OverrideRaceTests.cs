@@ -61,7 +61,7 @@ public sealed class OverrideRaceTests
                 overrides.Put("api", "1", Dated(date), [Dated(date - 1) with { RemovedAt = date }]);
             }
         });
-        for (var reads = 0; reads < 10 * Changes && !changing.IsCompleted; reads++)
+        for (var reads = 0; reads < 10 * Changes; reads++)
         {
             var changedAt = overrides.LastChange("api", "1", now: 0);
             Assert.InRange(overrides.Get("api", "1", now: 0)!.Until!.Value.UtcTicks - Changes, changedAt, Changes);
