@@ -29,6 +29,8 @@ internal sealed partial class LastKnownTime(
     // The pause between two heartbeats begins when the first one is written.
     private const long WriteTicks = Ticks.PerSecond / 2;
 
+    // A slow clock that a cluster accepts, and Orleans' default interval of heartbeats.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Notable = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -52,7 +54,9 @@ internal sealed partial class LastKnownTime(
 
         var crashes = await FindCrashesAsync(record, cancellationToken).ConfigureAwait(false);
         var stops = record.Entries.Select(entry => entry.StoredAt);
-        var reached = stops.Concat(crashes.Select(crash => crash.Earliest)).Where(IsAhead).ToList();
+        var reached = stops.Concat(crashes.Select(crash => crash.Earliest)).ToList();
+        WarnIfBehind(reached.DefaultIfEmpty().Max());
+        reached = reached.FindAll(IsAhead);
         if (reached.Count > 0)
         {
             JumpTo(reached.Max());
@@ -61,7 +65,7 @@ internal sealed partial class LastKnownTime(
         // A jump could refill buckets, because the crash may have come earlier.
         foreach (var crash in crashes.OrderByDescending(crash => crash.Latest))
         {
-            if (IsAhead(crash.Latest))
+            if (IsWithin(crash.Latest, LongestWait))
             {
                 await WaitUntilAsync(crash.Latest, cancellationToken).ConfigureAwait(false);
             }
@@ -84,19 +88,25 @@ internal sealed partial class LastKnownTime(
 
     private void JumpTo(long instant)
     {
-        var behind = TimeSpan.FromTicks(instant - silo.Clock.Now);
         silo.Clock.Set(instant);
         silo.Clock.Follow(leadTicks: 0);
+    }
+
+    private void WarnIfBehind(long instant)
+    {
+        var behind = TimeSpan.FromTicks(instant - silo.Clock.Now);
         if (behind >= Notable)
         {
             LogBehind(log, Math.Round(behind.TotalSeconds));
         }
     }
 
-    private bool IsAhead(long instant)
+    private bool IsAhead(long instant) => IsWithin(instant, silo.Options.MaxClockDifference);
+
+    private bool IsWithin(long instant, TimeSpan time)
     {
         var aheadTicks = instant - silo.Clock.Now;
-        return aheadTicks > 0 && aheadTicks <= silo.Options.MaxClockDifference.Ticks;
+        return aheadTicks > 0 && aheadTicks <= time.Ticks;
     }
 
     private async Task<List<Crash>> FindCrashesAsync(SnapshotRecord record, CancellationToken cancellationToken)
@@ -110,17 +120,30 @@ internal sealed partial class LastKnownTime(
         var rows = await table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
         foreach (var (row, _) in rows.Members)
         {
-            // Without a lead, as from version 0.4.0, the heartbeat of a fast clock would move the time ahead.
-            if (record.LeadOf(row.SiloAddress) is not { } leadTicks)
+            if (record.LeadOf(row.SiloAddress) is { } leadTicks)
             {
-                continue;
+                var endedBy = LatestEndOf(row, leadTicks);
+                crashes.Add(new(row, Earliest: row.IAmAliveTime.Ticks + leadTicks, Latest: endedBy + leadTicks));
             }
-
-            var endedBy = LatestEndOf(row, leadTicks);
-            crashes.Add(new(row, Earliest: row.IAmAliveTime.Ticks + leadTicks, Latest: endedBy + leadTicks));
+            else if (MayHaveCrashed(row, record))
+            {
+                // Version 0.4.0 stores no lead. Its clock may have been fast, so its heartbeat is no reason to jump.
+                crashes.Add(new(row, Earliest: 0, Latest: LatestEndOf(row, leadTicks: 0)));
+            }
         }
 
         return crashes;
+    }
+
+    private static bool MayHaveCrashed(MembershipEntry row, SnapshotRecord record)
+    {
+        if (row.Status == SiloStatus.Joining || record.Ended.Contains(row.SiloAddress.ToParsableString()))
+        {
+            return false;
+        }
+
+        // An application's silo may be silent only because it lacks Throttle.
+        return ServerRows.IsServer(row) || ClusterLosses.IsLost(row.Status);
     }
 
     /// <summary>Returns the instant by which a silo had ended, by the clock of its machine.</summary>
@@ -132,8 +155,8 @@ internal sealed partial class LastKnownTime(
             return heartbeat + ServerRows.SignInterval.Ticks + WriteTicks;
         }
 
-        // Orleans' interval is too long to wait for at every restart. A silo at another address joins only after it,
-        // so an earlier start has the same clock, unless that clock is clearly behind.
+        // Orleans' interval is too long to wait for at every restart. Only a silo at the same address can join sooner.
+        // It has the crashed silo's clock, so the crash lies in its past, unless somebody has set that clock back.
         var nextHeartbeat = heartbeat + membership.Value.IAmAliveTablePublishTimeout.Ticks;
         var now = machine.GetUtcNow().UtcTicks;
         var isSetBack = now < heartbeat && now < heartbeat + leadTicks;
@@ -183,7 +206,7 @@ internal sealed partial class LastKnownTime(
     [LoggerMessage(
         1,
         LogLevel.Warning,
-        "The clock of this machine is {Seconds} s behind the cluster's last known time; correct it, for example with NTP")]
+        "The clock of this machine is {Seconds} s behind the cluster's last known time; check it, for example with NTP")]
     private static partial void LogBehind(ILogger log, double seconds);
 
     [LoggerMessage(2, LogLevel.Information, "This silo waits {Seconds} s, until its time is surely past the crash of the last one")]

@@ -35,14 +35,14 @@ public sealed class CrashedClockTests : ShopHosts
     [RedisServerTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Start_BehindAHeartbeatWithoutALead_KeepsItsOwnTime(bool usesOrleansProvider)
+    public async Task Start_BehindAHeartbeatWithoutALead_WaitsByItsOwnTime(bool usesOrleansProvider)
     {
         UsesOrleansProvider = usesOrleansProvider;
-        await using var app = BuildAfterCrash(heartbeatSeconds: 29, leadSeconds: null);
+        await using var app = BuildAfterCrash(heartbeatSeconds: 4, leadSeconds: null);
 
         await app.StartAsync();
 
-        Assert.InRange(NowOf(app), _began.AddSeconds(-1), MachineNow.AddSeconds(1));
+        Assert.InRange(NowOf(app), _began.AddSeconds(4) + HeartbeatInterval, MachineNow.AddSeconds(1));
     }
 
     [RedisServerTheory]
