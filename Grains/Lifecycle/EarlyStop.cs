@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Throttle.Core.Engine;
 using Throttle.Core.Time;
 using Throttle.Grains.Shards;
 
@@ -42,7 +43,8 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
             return timeout;
         }
 
-        var rest = timeout - ForSilo - forBuckets;
+        // The estimate is meant for time-outs. Its margin would abort requests that could have finished.
+        var rest = timeout - ForSilo - (forBuckets / HandoverTime.Margin);
         return TimeSpan.FromTicks(Math.Max(rest.Ticks, timeout.Ticks / 2));
     }
 

@@ -76,7 +76,7 @@ public sealed class HeldUpStopTests : ShopHosts
 
     [RedisServerTheory]
     [InlineData(30, 0, 25)]
-    [InlineData(30, 2, 23)]
+    [InlineData(30, 16, 21)]
     [InlineData(30, 500, 15)]
     [InlineData(8, 0, 4)]
     [InlineData(600, 0, 595)]
