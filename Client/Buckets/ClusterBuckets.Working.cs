@@ -14,7 +14,9 @@ internal sealed partial class ClusterBuckets
     {
         var bucket = dispatcher.Grains.Find(call);
         var queue = (ILeakyBucketGrain)bucket.Grain;
-        return calls.CallAsync(bucket, call.Rule.Id, queue, (grain, token) => ask(grain, call.Set.Version, token), CallRepeat.AfterLoss, cancellationToken);
+        var asking = calls.CallAsync(
+            bucket, call.Rule.Id, queue, (grain, token) => ask(grain, call.Set.Version, token), CallRepeat.AfterLoss, cancellationToken);
+        return dispatcher.Fair.PassAsync(asking, bucket);
     }
 
     /// <summary>Updates the rules of this process after a queue has reported that the caller's rules are outdated.</summary>

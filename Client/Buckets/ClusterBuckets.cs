@@ -85,7 +85,8 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
         var canWait = maxWaitTicks > 0 && call.Permits > 0 && (call.KeepsLimit || call.Rule.Limit is not CreditsSpec);
         if (canWait && (waitUntilDue || call.Rule.Limit is ConcurrencySpec))
         {
-            return WaitAsync(call, maxWaitTicks, cancellationToken);
+            var waiting = WaitAsync(call, maxWaitTicks, cancellationToken);
+            return dispatcher.Fair.PassAsync(waiting, dispatcher.Grains.Find(call));
         }
 
         var asking = dispatcher.AskAsync(new RemoteCall(dispatcher.Grains.Find(call), call) { MaxWaitTicks = maxWaitTicks });

@@ -24,7 +24,7 @@ internal sealed class Dispatcher(
     Prefetcher prefetcher,
     ILocalSilo? silo = null)
 {
-    private const int UnknownSilo = 0;
+    public const int UnknownSilo = 0;
 
     private readonly RecentCache<(int Silo, bool IsInline, string? Whose), SiloBatcher> _batchers = new(4096);
     private BulkTurns? _turns;
@@ -33,27 +33,38 @@ internal sealed class Dispatcher(
 
     public GrainCache Grains { get; } = new(factory, options.Value.MaxCachedGrains, silo);
 
+    public FairAnswers Fair { get; } = new(options.Value.IsSingleThreaded ? null : silo);
+
     private BulkTurns Turns =>
         _turns ?? LazyInitializer.EnsureInitialized(ref _turns, () => new(AskSilosAsync, calls.Time, 250 * Environment.ProcessorCount));
 
     /// <summary>Answers one call.</summary>
+    public ValueTask<Answer<LimiterDecision>> AskAsync(RemoteCall ask) => Fair.PassAsync(AskOneAsync(ask), ask.Bucket);
+
+    /// <summary>Answers calls of one kind. The list has the first call to each bucket.</summary>
+    public Task AskAsync(List<RemoteCall> firsts, bool isSingle) => Fair.PassAsync(Turns.SendAsync(firsts, isSingle), firsts);
+
+    /// <summary>Runs an operation. Only one that takes permits can be shed.</summary>
+    public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    {
+        var bucket = call.IsToResting ? new(Grains.OfResting(call)) : Grains.Find(call);
+        var running = AdmitAndRunAsync(new(bucket, call), op, cancellationToken);
+        return Fair.PassAsync(running, bucket);
+    }
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<Answer<LimiterDecision>> AskAsync(RemoteCall ask)
+    private async ValueTask<Answer<LimiterDecision>> AskOneAsync(RemoteCall ask)
     {
         await AskSiloAsync(ask.Bucket.Owner, [ask]).ConfigureAwait(false);
         return ask.Answer!.Value;
     }
 
-    /// <summary>Answers calls of one kind. The list has the first call to each bucket.</summary>
-    public Task AskAsync(List<RemoteCall> firsts, bool isSingle) => Turns.SendAsync(firsts, isSingle);
-
     private Task AskSilosAsync(List<RemoteCall> firsts) =>
         Task.WhenAll(firsts.GroupBy(static ask => ask.Bucket.Owner).Select(group => AskSiloAsync(group.Key, [.. group]).AsTask()));
 
-    /// <summary>Runs an operation. Only one that takes permits can be shed.</summary>
-    public async ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+    private async ValueTask<Answer<TResult>> AdmitAndRunAsync<TResult>(
+        RemoteCall ask, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
-        var ask = new RemoteCall(call.IsToResting ? new(Grains.OfResting(call)) : Grains.Find(call), call);
         var (answer, load) = (Answer<TResult>.Stale, default(Admission));
         if (op is AcquireOnceOp { Given: null })
         {
@@ -62,7 +73,9 @@ internal sealed class Dispatcher(
 
         try
         {
-            return answer = ask.Answer?.Without<TResult>() ?? await ops.RunAsync(ask.Bucket, call, op, cancellationToken).ConfigureAwait(false);
+            answer = ask.Answer?.Without<TResult>()
+                ?? await ops.RunAsync(ask.Bucket, ask.Call, op, cancellationToken).ConfigureAwait(false);
+            return answer;
         }
         finally
         {
