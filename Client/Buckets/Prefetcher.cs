@@ -51,8 +51,17 @@ internal sealed class Prefetcher(IOptions<ThrottleClientOptions> options, [FromK
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Returns all permits, after the last request and before the host leaves the cluster.</summary>
-    public async Task StopAsync(CancellationToken cancellationToken) =>
-        await _supplies.StopAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _supplies.StopAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // An open stream may have used up the host's time. The permits are on their way, and the silo stops later.
+        }
+    }
 
     public void Dispose() => _supplies.Dispose();
 

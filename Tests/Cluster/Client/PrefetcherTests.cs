@@ -122,6 +122,18 @@ public sealed class PrefetcherTests : IDisposable
     }
 
     [Fact]
+    public async Task Stop_AfterTheHostsTimeout_ReturnsPermitsWithoutWaiting()
+    {
+        var client = Client(Hot with { Prefetch = new(100) });
+        client.Ask(calls: 2, every: TimeSpan.Zero);
+        client.Buckets.IsSilent = true;
+
+        await _prefetcher!.StopAsync(new(canceled: true)).WaitAsync(Patience.OfTest);
+
+        Assert.Equal(998, client.Buckets.Remaining);
+    }
+
+    [Fact]
     public void Ask_UnderAnEditedRule_ReturnsPermitsFirst()
     {
         var client = Client(Hot with { Prefetch = new(100) });
@@ -226,6 +238,8 @@ public sealed class PrefetcherTests : IDisposable
 
         public bool IsBroken { get; set; }
 
+        public bool IsSilent { get; set; }
+
         public long Remaining => _bucket.Peek(0, time.GetTimestamp()).Remaining;
 
         public LimiterDecision Acquire(long permits) => _bucket.Acquire(permits, time.GetTimestamp());
@@ -233,6 +247,12 @@ public sealed class PrefetcherTests : IDisposable
         public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
         {
             Runs++;
+            if (IsSilent)
+            {
+                _bucket.Run(op, time.GetTimestamp());
+                return new(new TaskCompletionSource<Answer<TResult>>().Task);
+            }
+
             return new(IsBroken ? Answer<TResult>.Failed(Failure.Of(FailureReason.NoAnswer)) : new(_bucket.Run(op, time.GetTimestamp())));
         }
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Throttle.Core;
 using Throttle.Core.Rules;
+using Throttle.Core.Usage;
 using Throttle.Grains.Lifecycle;
 using Throttle.Grains.Ownership;
 
@@ -49,6 +50,22 @@ public sealed class HeldUpStopTests : ShopHosts
         await using var next = await StartAsync();
         var reconnected = await next.Services.GetRequiredService<IThrottle>().AcquireAsync(Feed.Reader);
         Assert.True(reconnected is { IsAllowed: true, Error: null });
+    }
+
+    [RedisFact]
+    [Trait("Category", "Exhaustive")]
+    public async Task Stop_WhoseTimeAStreamUsesUp_ReportsTheLastUsage()
+    {
+        await using var peer = await StartAsync();
+        await using var app = await StartStreamingAsync(TimeSpan.FromSeconds(1));
+        using var client = new HttpClient();
+        await using var stream = await client.GetStreamAsync(app.Urls.Single());
+        await app.Services.GetRequiredService<IThrottle>().AcquireAsync(new([("user", "last")]) { Rule = "open" });
+
+        await app.StopAsync();
+
+        var usage = await peer.Services.GetRequiredService<IUsage>().GetAsync();
+        Assert.Equal(1, usage.Rows.Sum(row => row.Counts.Allowed));
     }
 
     [RedisFact]
