@@ -10,7 +10,7 @@ namespace Throttle.Core.Buckets;
 /// </summary>
 internal static class LimitHistory
 {
-    // A silo that hears nothing for this long has left its cluster.
+    // Older changes are taken to have arrived. The pages of overrides usually reach a silo within a second of each other.
     private const long LongestDelayTicks = 10 * TimeSpan.TicksPerMinute;
 
     /// <summary>Returns the limit that would have answered a request at an instant, unless an override had blocked the key.</summary>

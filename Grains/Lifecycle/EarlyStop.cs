@@ -10,8 +10,8 @@ namespace Throttle.Grains.Lifecycle;
 
 /// <summary>Keeps an application's requests and services from using up the time of its silo's stop.</summary>
 /// <remarks>
-/// The host stops them first, and waits for an open response until the one time-out of all services ends. Their time-out
-/// ends earlier here, so that they have their limits to their end, and can return their leases.
+/// The host stops them before the silo, and one open response can use up the whole <see cref="HostOptions.ShutdownTimeout"/>.
+/// So they are cancelled a few seconds before it ends. The silo still limits them then, and takes their leases back.
 /// </remarks>
 internal sealed partial class EarlyStop(IServiceProvider services, StopGuard guard, SiloLife life, ILogger<EarlyStop> log)
     : IHostedService

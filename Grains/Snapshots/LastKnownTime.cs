@@ -29,7 +29,7 @@ internal sealed partial class LastKnownTime(
     // The pause between two heartbeats begins when the first one is written.
     private const long WriteTicks = Ticks.PerSecond / 2;
 
-    // A slow clock that a cluster accepts, and Orleans' default interval of heartbeats.
+    // By default, a cluster accepts a clock that is 30 s slow, and Orleans writes a heartbeat every 30 s. This covers both.
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Notable = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
