@@ -24,7 +24,7 @@ internal static class AtomicFile
             Remove(temporary);
             if (e is IOException or UnauthorizedAccessException)
             {
-                throw new IOException($"The file '{path}' cannot be written: {e.Message} Nothing has changed.", e);
+                throw new IOException($"The file '{path}' cannot be written: {e.Message} It keeps its content.", e);
             }
 
             throw;
