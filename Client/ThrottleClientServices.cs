@@ -68,6 +68,7 @@ public static class ThrottleClientServices
         AddRoutes(services);
         services.Replace(ServiceDescriptor.Singleton<Prefetcher, Prefetcher>());
         services.AddHostedService(provider => provider.GetRequiredService<Prefetcher>());
+        services.AddHostedService(provider => provider.GetRequiredService<PendingReturns>());
         services.AddSingleton<UsageReporter>();
         services.AddHostedService(provider => provider.GetRequiredService<UsageReporter>());
         services.AddSingleton<ClusterHistory>();
@@ -91,6 +92,7 @@ public static class ThrottleClientServices
         services.TryAddSingleton<OwnerCircuits>();
         services.TryAddSingleton<GrainCalls>();
         services.TryAddSingleton<BatchCalls>();
+        services.TryAddSingleton<PendingReturns>();
         services.TryAddSingleton<OpCalls>();
         services.TryAddSingleton<Dispatcher>();
         services.TryAddSingleton<ClusterCircuit>();

@@ -45,12 +45,17 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
     {
         var states = new Answer<LimiterDecision>[all.Calls.Length];
         var batch = new CallBatch(dispatcher, states);
+        var sending = new List<Task>();
         foreach (var i in places)
         {
             var (call, granted) = (all.Calls[i], all.Answers[i].Value);
             if (all.Sources?[i] is ({ } prefetch, var reports) && prefetch.TryPutBack(granted.Grant.Permits, reports))
             {
                 states[i] = new(granted.Plus(granted.Grant.Permits).With(default));
+            }
+            else if (ReturnOp.OfUnseen(granted) is { IsOwed: true } owed)
+            {
+                sending.Add(RefundAsync(i, owed));
             }
             else if (call.Rule.Limit.HasBuckets)
             {
@@ -62,8 +67,16 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
             }
         }
 
-        await batch.SendAsync().ConfigureAwait(false);
+        sending.Add(batch.SendAsync());
+        await Task.WhenAll(sending).ConfigureAwait(false);
         return states;
+
+        // A batch would be given up at its deadline.
+        async Task RefundAsync(int place, ReturnOp op)
+        {
+            var returned = await RunAsync(all.Calls[place], op, CancellationToken.None).ConfigureAwait(false);
+            states[place] = returned.IsAnswered ? new(returned.Value.Present) : returned.Without<LimiterDecision>();
+        }
     }
 
     public async ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
@@ -181,7 +194,7 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
         {
             if (await asking.ConfigureAwait(false) is { Value: { Grant.Permits: > 0 } granted })
             {
-                await RunAsync(call, ReturnOp.Of(granted), CancellationToken.None).ConfigureAwait(false);
+                await RunAsync(call, ReturnOp.OfUnseen(granted), CancellationToken.None).ConfigureAwait(false);
             }
         }
     }
@@ -196,7 +209,9 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
         if (!asking.IsCompleted)
         {
             var longest = Timeouts.OfStep(calls.Shares.Cancellation, calls.Time);
-            await ReturnAsync().WaitAsync(longest, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var returning = ReturnAsync();
+            dispatcher.Ops.Pending.Add(returning);
+            await returning.WaitAsync(longest, calls.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw new OperationCanceledException(cancellationToken);
         }
 

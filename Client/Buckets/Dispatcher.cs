@@ -249,7 +249,12 @@ internal sealed class Dispatcher(
         await ((Task)asking.WaitAsync(deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!asking.IsCompleted)
         {
-            ReturnLateAsync(asks[0], asking).Ignore();
+            asking.Ignore();
+            if (asks[0].MaySpendBalance)
+            {
+                ops.Pending.Add(ReturnLateAsync(asks[0], asking));
+            }
+
             throw new OperationCanceledException(deadline);
         }
 
@@ -269,9 +274,13 @@ internal sealed class Dispatcher(
     }
 
     /// <summary>Returns the permits of a balance that are granted after the deadline, because they never refill.</summary>
-    private async Task ReturnLateAsync(RemoteCall ask, Task<BucketReply[]> asking) => await Task.WhenAll(
-        (await asking.ConfigureAwait(false)).Where(reply => reply.Permits > 0 && ask.MaySpendBalance)
-            .Select(reply => ops.RunAsync(ask.Bucket, ask.Call, ReturnOp.Of(reply.ToAnswer().Value), CancellationToken.None).AsTask())).ConfigureAwait(false);
+    private async Task ReturnLateAsync(RemoteCall ask, Task<BucketReply[]> asking)
+    {
+        var replies = await asking.ConfigureAwait(false);
+        var returns = replies.Where(reply => reply.Permits > 0).Select(reply => ReturnOp.OfUnseen(reply.ToAnswer().Value));
+        await Task.WhenAll(returns.Select(op => ops.RunAsync(ask.Bucket, ask.Call, op, CancellationToken.None).AsTask()))
+            .ConfigureAwait(false);
+    }
 
     /// <summary>Takes the replies to a batch. The grains are asked for those that are missing.</summary>
     private void Accept(RemoteCall[] asks, ReadOnlySpan<BucketReply> replies)

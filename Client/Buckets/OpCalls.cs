@@ -3,6 +3,7 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
+using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
@@ -10,17 +11,26 @@ using Throttle.Grains.Interfaces.Operations;
 namespace Throttle.Client.Buckets;
 
 /// <summary>Sends operations to the grains of buckets, one message for each. Safe for concurrent use.</summary>
-internal sealed class OpCalls(ClusterRules rules, GrainCalls calls)
+internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingReturns pending)
 {
     // Bounds the memory and the messages that an outage causes.
     private static readonly int MaxRepeating = MemoryBudget.FitCache(10_000, bytesEach: 2_000);
 
+    // Longer than a lost owner needs to be replaced.
+    private static readonly TimeSpan LongestRefund = TimeSpan.FromMinutes(2);
+
     private int _repeating;
 
-    /// <summary>Runs an operation. A withdrawal cannot be cancelled.</summary>
+    public PendingReturns Pending => pending;
+
+    /// <summary>Runs an operation. A withdrawal and a return of owed credits cannot be cancelled.</summary>
     public ValueTask<Answer<TResult>> RunAsync<TResult>(
-        KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
-        op is WithdrawOp ? WithdrawAsync(bucket, call, op) : SendAsync(bucket, call, op, cancellationToken);
+        KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) => op switch
+        {
+            WithdrawOp => WithdrawAsync(bucket, call, op),
+            ReturnOp { IsOwed: true } => RefundAsync(bucket, call, op),
+            _ => SendAsync(bucket, call, op, cancellationToken),
+        };
 
     /// <summary>Updates the rules of this process after a bucket has reported that it has others.</summary>
     /// <returns>Whether the caller's rules are no longer in force, so that it should match its request again.</returns>
@@ -44,7 +54,7 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls)
         var answer = await SendAsync(bucket, call, op, CancellationToken.None).ConfigureAwait(false);
         if (answer.Error is not null && call.Rule.IsPersisted())
         {
-            RepeatAsync(bucket, call, op).Ignore();
+            pending.Add(RepeatAsync(bucket, call, op));
         }
 
         return answer;
@@ -69,6 +79,50 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls)
         }
     }
 
+    /// <summary>Returns owed credits. The caller waits no longer than for any call, and the return goes on without it.</summary>
+    private async ValueTask<Answer<TResult>> RefundAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)
+    {
+        var sending = SendWhenReachableAsync(bucket, call, op);
+        pending.Add(sending);
+        if (!calls.IsUnreachable(bucket))
+        {
+            Task waiting = sending.WaitAsync(calls.Deadline(CancellationToken.None).Token);
+            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        var answer = sending.IsCompleted
+            ? await sending.ConfigureAwait(false)
+            : Answer<TResult>.Failed(Failure.Of(FailureReason.NoAnswer));
+        calls.Check(bucket, answer.Error);
+        return answer;
+    }
+
+    /// <summary>Outlasts an open circuit and an overload. A message that may have arrived is never sent again.</summary>
+    private async Task<Answer<TResult>> SendWhenReachableAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)
+    {
+        using var deadline = new CancellationTokenSource(LongestRefund, calls.Time);
+        var failed = 0;
+        do
+        {
+            if (calls.IsUnreachable(bucket))
+            {
+                continue;
+            }
+
+            var asking = calls.CallAsync(call.Rule.Id, OpWire.From(op), Attempt, CallRepeat.Never, deadline.Token, CancellationToken.None);
+            var (reply, error) = await asking.ConfigureAwait(false);
+            if (error?.Reason is not (FailureReason.Overloaded or FailureReason.NotConnected))
+            {
+                return error is null ? reply.ToAnswer(op) : Answer<TResult>.Failed(error);
+            }
+        }
+        while (await calls.MayRepeatAsync(++failed, deadline.Token).ConfigureAwait(false));
+
+        return Answer<TResult>.Failed(Failure.Of(FailureReason.OwnerUnreachable));
+
+        ValueTask<OpReply> Attempt(OpWire wire, CancellationToken token) => SendOnceAsync(bucket, call, wire, token);
+    }
+
     private async ValueTask<Answer<TResult>> SendAsync<TResult>(
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
     {
@@ -84,13 +138,21 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls)
         var answer = error is null ? reply.ToAnswer(op) : Answer<TResult>.Failed(error);
         return messages > 1 && answer is { IsAnswered: true, Value: OnceAnswer once } ? new((TResult)(object)(once with { WasResent = true })) : answer;
 
-        async ValueTask<OpReply> AttemptAsync(OpWire wire, CancellationToken deadline)
+        ValueTask<OpReply> AttemptAsync(OpWire wire, CancellationToken deadline)
         {
             messages++;
-            var sent = await bucket.Grain.RunAsync(wire, call.Set.Version, call.Caller, deadline).ConfigureAwait(false);
-            return sent.Status != BucketStatus.Stale || call.IsToResting || await IsOutdatedAsync(call, sent.RulesVersion, deadline).ConfigureAwait(false)
-                ? sent
-                : throw GrainCalls.RulesDiffer();
+            return SendOnceAsync(bucket, call, wire, deadline);
         }
+    }
+
+    private async ValueTask<OpReply> SendOnceAsync(KnownBucket bucket, BucketCall call, OpWire wire, CancellationToken deadline)
+    {
+        var sent = await bucket.Grain.RunAsync(wire, call.Set.Version, call.Caller, deadline).ConfigureAwait(false);
+        if (sent.Status != BucketStatus.Stale || call.IsToResting)
+        {
+            return sent;
+        }
+
+        return await IsOutdatedAsync(call, sent.RulesVersion, deadline).ConfigureAwait(false) ? sent : throw GrainCalls.RulesDiffer();
     }
 }

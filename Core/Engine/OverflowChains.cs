@@ -121,7 +121,8 @@ internal sealed class OverflowChains
             }
             else
             {
-                await _buckets.RunAsync(link.Call, ReturnOp.Of(link.Answer!.Value.Value), CancellationToken.None).ConfigureAwait(false);
+                var op = ReturnOp.OfUnseen(link.Answer!.Value.Value);
+                await _buckets.RunAsync(link.Call, op, CancellationToken.None).ConfigureAwait(false);
             }
         }
     }

@@ -183,9 +183,10 @@ public sealed partial class ThrottleEngine
             return settled.IsAnswered ? new(settled.Value.Settlement is { IsReturned: true }) : settled.Without<bool>();
         }
 
+        var op = isUnseen ? ReturnOp.OfUnseen(granted) : ReturnOp.Of(granted);
         var answer = decision.Request is { } unseen
             ? new(new(await new OnceRequest(_buckets, unseen, decision.Granted).WithdrawAsync(call, WithdrawCause.Refused).ConfigureAwait(false) > 0, default))
-            : await _buckets.RunAsync(call, ReturnOp.Of(granted), cancellationToken).ConfigureAwait(false);
+            : await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
         Count(call, answer.Value.IsReturned && granted.Grant.LeaseId == default ? granted.Grant.Permits : 0);
         return answer.IsAnswered ? new(answer.Value.IsReturned) : answer.Without<bool>();
     }

@@ -15,6 +15,16 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     /// <summary>Whether the permits came from the key's balance; null if they came from the limit that the key has now.</summary>
     internal bool? IsOfBalance { get; init; }
 
+    /// <summary>Whether these are credits that no caller knows of. They never refill, and nobody else can return them.</summary>
+    internal bool IsOwed { get; private init; }
+
+    /// <summary>Returns the grant of an answer that does not reach its caller.</summary>
+    internal static ReturnOp OfUnseen(in LimiterDecision granted)
+    {
+        var op = Of(granted);
+        return op.IsOfBalance == true ? op with { IsOwed = true } : op;
+    }
+
     /// <summary>Returns the grant of an answer to where it came from, even if the key has another plan by now. Only a balance never refills.</summary>
     internal static ReturnOp Of(in LimiterDecision granted) =>
         new(granted.Grant) { IsOfBalance = granted.ResetAfterTicks == 0 ? null : granted.ResetAfterTicks == Ticks.Never };
