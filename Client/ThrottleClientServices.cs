@@ -93,6 +93,7 @@ public static class ThrottleClientServices
         services.TryAddSingleton<GrainCalls>();
         services.TryAddSingleton<BatchCalls>();
         services.TryAddSingleton<PendingReturns>();
+        services.TryAddSingleton<OwedCredits>();
         services.TryAddSingleton<OpCalls>();
         services.TryAddSingleton<Dispatcher>();
         services.TryAddSingleton<ClusterCircuit>();

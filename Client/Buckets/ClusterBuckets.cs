@@ -49,17 +49,18 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
         foreach (var i in places)
         {
             var (call, granted) = (all.Calls[i], all.Answers[i].Value);
+            var back = ReturnOp.OfUnseen(granted);
             if (all.Sources?[i] is ({ } prefetch, var reports) && prefetch.TryPutBack(granted.Grant.Permits, reports))
             {
                 states[i] = new(granted.Plus(granted.Grant.Permits).With(default));
             }
-            else if (ReturnOp.OfUnseen(granted) is { IsOwed: true } owed)
+            else if (back.IsOwed)
             {
-                sending.Add(RefundAsync(i, owed));
+                sending.Add(RefundAsync(i, back));
             }
             else if (call.Rule.Limit.HasBuckets)
             {
-                batch.Add(dispatcher.Grains.NameOf(call), new(dispatcher.Grains.Find(call), call) { Place = i, Return = ReturnOp.Of(granted) });
+                batch.Add(dispatcher.Grains.NameOf(call), new(dispatcher.Grains.Find(call), call) { Place = i, Return = back });
             }
             else
             {

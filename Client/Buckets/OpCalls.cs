@@ -3,7 +3,6 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
-using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
@@ -11,13 +10,10 @@ using Throttle.Grains.Interfaces.Operations;
 namespace Throttle.Client.Buckets;
 
 /// <summary>Sends operations to the grains of buckets, one message for each. Safe for concurrent use.</summary>
-internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingReturns pending)
+internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingReturns pending, OwedCredits credits)
 {
     // Bounds the memory and the messages that an outage causes.
     private static readonly int MaxRepeating = MemoryBudget.FitCache(10_000, bytesEach: 2_000);
-
-    // Longer than a lost owner needs to be replaced.
-    private static readonly TimeSpan LongestRefund = TimeSpan.FromMinutes(2);
 
     private int _repeating;
 
@@ -28,7 +24,7 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) => op switch
         {
             WithdrawOp => WithdrawAsync(bucket, call, op),
-            ReturnOp { IsOwed: true } => RefundAsync(bucket, call, op),
+            ReturnOp { IsOwed: true } owed => (ValueTask<Answer<TResult>>)(object)credits.ReturnAsync(bucket, call, owed),
             _ => SendAsync(bucket, call, op, cancellationToken),
         };
 
@@ -60,13 +56,13 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         return answer;
     }
 
-    /// <summary>Repeats an operation that has failed, for longer than a lost owner needs to be replaced.</summary>
+    /// <summary>Repeats an operation that has failed, for almost as long as a bucket remembers a request.</summary>
     private async Task RepeatAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)
     {
         var isOpen = Interlocked.Increment(ref _repeating) <= MaxRepeating;
         try
         {
-            for (var seconds = 1; isOpen && seconds <= 16; seconds *= 2)
+            for (var seconds = 1; isOpen && seconds <= 128; seconds *= 2)
             {
                 await Task.Delay(TimeSpan.FromSeconds(seconds), calls.Time, CancellationToken.None).ConfigureAwait(false);
                 isOpen = await calls.MayRepeatAsync(1, CancellationToken.None).ConfigureAwait(false)
@@ -77,50 +73,6 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         {
             Interlocked.Decrement(ref _repeating);
         }
-    }
-
-    /// <summary>Returns owed credits. The caller waits no longer than for any call, and the return goes on without it.</summary>
-    private async ValueTask<Answer<TResult>> RefundAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)
-    {
-        var sending = SendWhenReachableAsync(bucket, call, op);
-        pending.Add(sending);
-        if (!calls.IsUnreachable(bucket))
-        {
-            Task waiting = sending.WaitAsync(calls.Deadline(CancellationToken.None).Token);
-            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        var answer = sending.IsCompleted
-            ? await sending.ConfigureAwait(false)
-            : Answer<TResult>.Failed(Failure.Of(FailureReason.NoAnswer));
-        calls.Check(bucket, answer.Error);
-        return answer;
-    }
-
-    /// <summary>Outlasts an open circuit and an overload. A message that may have arrived is never sent again.</summary>
-    private async Task<Answer<TResult>> SendWhenReachableAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)
-    {
-        using var deadline = new CancellationTokenSource(LongestRefund, calls.Time);
-        var failed = 0;
-        do
-        {
-            if (calls.IsUnreachable(bucket))
-            {
-                continue;
-            }
-
-            var asking = calls.CallAsync(call.Rule.Id, OpWire.From(op), Attempt, CallRepeat.Never, deadline.Token, CancellationToken.None);
-            var (reply, error) = await asking.ConfigureAwait(false);
-            if (error?.Reason is not (FailureReason.Overloaded or FailureReason.NotConnected))
-            {
-                return error is null ? reply.ToAnswer(op) : Answer<TResult>.Failed(error);
-            }
-        }
-        while (await calls.MayRepeatAsync(++failed, deadline.Token).ConfigureAwait(false));
-
-        return Answer<TResult>.Failed(Failure.Of(FailureReason.OwnerUnreachable));
-
-        ValueTask<OpReply> Attempt(OpWire wire, CancellationToken token) => SendOnceAsync(bucket, call, wire, token);
     }
 
     private async ValueTask<Answer<TResult>> SendAsync<TResult>(

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Throttle.Core.Time;
 
 namespace Throttle.Client.Buckets;
 
 /// <summary>Lets the stop of the host wait for permits that go back after their callers have left. Safe for concurrent use.</summary>
-internal sealed class PendingReturns(GrainCalls calls, IOptions<HostOptions> host) : IHostedService
+internal sealed partial class PendingReturns(GrainCalls calls, IOptions<HostOptions> host, ILogger<PendingReturns> log) : IHostedService
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
@@ -29,6 +30,10 @@ internal sealed class PendingReturns(GrainCalls calls, IOptions<HostOptions> hos
         var longest = cancellationToken.IsCancellationRequested ? AfterTimeout : ShareOf(host.Value.ShutdownTimeout);
         var waiting = WaitForAllAsync().WaitAsync(Timeouts.OfStep(longest, calls.Time), calls.Time, CancellationToken.None);
         await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!waiting.IsCompletedSuccessfully)
+        {
+            LogUnfinished(log, _returns.Count);
+        }
     }
 
     /// <summary>A peer that stays silent must not use up the time of this silo's own stop.</summary>
@@ -52,4 +57,7 @@ internal sealed class PendingReturns(GrainCalls calls, IOptions<HostOptions> hos
             await Task.WhenAll(open.Select(RemoveAtEndAsync)).ConfigureAwait(false);
         }
     }
+
+    [LoggerMessage(1, LogLevel.Warning, "The process stops while {Count} refunds are under way, so their calls may stay charged")]
+    private static partial void LogUnfinished(ILogger log, int count);
 }

@@ -1,10 +1,12 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Orleans.Serialization.Invocation;
 using Throttle.Client.Buckets;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Interfaces.Operations;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Calls;
@@ -14,11 +16,16 @@ namespace Throttle.Tests.Cluster.Calls;
 public sealed class OwedCreditsTests : IAsyncLifetime
 {
     private static readonly ThrottleRequest OnlyCredits = new([("user", "1")], 30);
+    private static readonly ThrottleRequest Refused = new([("user", "1"), ("small", "1")], 30);
+    private readonly LoggedWarnings _log = new();
     private readonly TaskCompletionSource<int> _ownerThatGranted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _mayAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ThrottleCluster _cluster = null!;
     private volatile bool _isSilent;
     private Action _beforeReturn = () => { };
+    private Action _afterReturn = () => { };
+    private Action _beforeWithdrawal = () => { };
+    private OpReply? _nextReply;
 
     private IServiceProvider Services => _cluster.Silos[0].ServiceProvider;
 
@@ -32,6 +39,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
             LimitBy.TokenBucket("large", 100, "100/s", "large"),
         ],
         Services = services => new CallFilter(InvokeAsync).AddTo(services),
+        Silo = silo => silo.ConfigureLogging(logging => logging.AddProvider(_log)),
     });
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
@@ -56,7 +64,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     [Fact]
     public async Task Acquire_RefusedByAnotherRuleWhileItsSiloIsSilent_GetsItsCreditsBackLater()
     {
-        var asking = await SpendAsync(new([("user", "1"), ("small", "1")], 30), CancellationToken.None);
+        var asking = await SpendAsync(Refused, CancellationToken.None);
         await OpenCircuitAsync();
 
         _mayAnswer.SetResult();
@@ -83,12 +91,100 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         await AssertRefundedAsync();
     }
 
+    [Theory]
+    [InlineData(StorageFault.FailsBefore, false)]
+    [InlineData(StorageFault.FailsAfter, false)]
+    [InlineData(StorageFault.FailsBefore, true)]
+    public async Task Acquire_RefusedWhileTheStoreFails_GetsItsCreditsBackOnce(StorageFault fault, bool hasLeftMemory)
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        if (hasLeftMemory)
+        {
+            await _cluster.EndBucketsAsync();
+        }
+
+        _cluster.Storage.Break((_, _) => fault);
+        _afterReturn = () => _cluster.Storage.Break(null);
+        _mayAnswer.SetResult();
+        Assert.False((await asking).IsAllowed);
+        await _cluster.EndBucketsAsync();
+
+        Assert.Equal(100, await ReadBalanceAsync());
+    }
+
+    [Fact]
+    public async Task Acquire_RefusedWhileTheRulesOfItsSiloLag_GetsItsCreditsBack()
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        var rules = Services.GetRequiredService<IRules>();
+        await rules.ReplaceAsync([.. rules.Current.Rules, LimitBy.TokenBucket("new", 1, "1/s", "new")]);
+
+        _nextReply = new() { Status = BucketStatus.Stale };
+        _mayAnswer.SetResult();
+
+        Assert.False((await asking).IsAllowed);
+        Assert.Equal(100, await ReadBalanceAsync());
+    }
+
+    [Fact]
+    public async Task Acquire_WhoseRefundLosesItsAnswer_LogsItAndPaysOnce()
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        await _cluster.Throttle.AcquireAsync(OnlyCredits);
+
+        _afterReturn = () => throw new SiloUnavailableException();
+        _mayAnswer.SetResult();
+        await asking;
+
+        Assert.Equal(70, await ReadBalanceAsync());
+        Assert.Contains(_log.Lines, line => line.Contains("30 credits of wallet", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Acquire_WithAnIdThatIsRefusedAsALongOutageBegins_GetsItsCreditsBack()
+    {
+        // The sixth withdrawal comes after half a minute.
+        var lastFailure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var failures = 0;
+        _beforeWithdrawal = () =>
+        {
+            if (++failures == 6)
+            {
+                _beforeWithdrawal = () => { };
+                lastFailure.SetResult();
+            }
+
+            throw new LimitExceededException("The bucket has too many calls.");
+        };
+
+        await Services.GetRequiredService<IThrottle>().AcquireAsync(Refused with { Id = new("order") });
+        Assert.Equal(70, await ReadBalanceAsync());
+        await _cluster.Setup.SiloTimeouts.SkipUntilAsync(lastFailure.Task);
+
+        await _cluster.Setup.SiloTimeouts.SkipUntilAsync(AssertRefundedAsync());
+    }
+
+    [Fact]
+    public async Task Stop_WhileARefundCannotBeSent_LogsIt()
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        await OpenCircuitAsync();
+        _mayAnswer.SetResult();
+        await asking;
+
+        var stopping = Services.GetRequiredService<PendingReturns>().StopAsync(CancellationToken.None);
+        await _cluster.Setup.SiloTimeouts.SkipUntilAsync(stopping);
+        _isSilent = false;
+
+        Assert.Contains(_log.Lines, line => line.Contains("may stay charged", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task ReserveEach_CancelledWhileARefusalIsRefunded_ChargesOnlyWhatItsCallerGets()
     {
         using var cancel = new CancellationTokenSource();
         _beforeReturn = cancel.Cancel;
-        ThrottleRequest[] requests = [OnlyCredits, new([("user", "1"), ("small", "1")], 30)];
+        ThrottleRequest[] requests = [OnlyCredits, Refused];
 
         var asking = Services.GetRequiredService<IThrottle>().ReserveEachAsync(requests, cancel.Token).AsTask();
         await Task.WhenAny(asking);
@@ -144,6 +240,25 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         Assert.Equal(100, await ReadBalanceAsync());
     }
 
+    private async Task ReturnAsync(IOutgoingGrainCallContext call)
+    {
+        if (_nextReply is { } reply)
+        {
+            _nextReply = null;
+            call.Response = Response.FromResult(reply);
+            return;
+        }
+
+        if (call.Request.GetArgument(0) is OpWire { Name: "withdraw" })
+        {
+            _beforeWithdrawal();
+        }
+
+        _beforeReturn();
+        await call.Invoke();
+        _afterReturn();
+    }
+
     private async Task InvokeAsync(IOutgoingGrainCallContext call)
     {
         if (call.MethodName is nameof(IBatchGrain.IsSilentAsync))
@@ -154,7 +269,8 @@ public sealed class OwedCreditsTests : IAsyncLifetime
 
         if (call.MethodName is nameof(IBucketGrain.RunAsync))
         {
-            _beforeReturn();
+            await ReturnAsync(call);
+            return;
         }
 
         await call.Invoke();
