@@ -8,11 +8,15 @@ public sealed partial class RuleFile
 {
     private bool _isWritten = true;
     private long? _versionOfFile;
+    private long? _missedVersion;
     private bool _hasRulesNotInForce;
     private volatile Task _writingBack = Task.CompletedTask;
 
     /// <summary>Whether the rules in force are the same as in the file.</summary>
     internal bool IsInStep => _rulesOfFile.SequenceEqual(Current.Rules);
+
+    /// <summary>Keeps a failed write for the next start; null if the file does not decide at a start.</summary>
+    internal MissedEdit? MissedEdit { get; set; }
 
     /// <summary>Whether the file is watched, and edits made elsewhere are written to it.</summary>
     internal bool IsFollowed => Path is not null && _isWritten;
@@ -44,7 +48,11 @@ public sealed partial class RuleFile
         }
 
         _versionOfFile = Current.Version;
-        if (!IsInStep && isSource && _isWritten)
+        if (_isWritten && MissedEdit?.IsOf(_markInForce, Current.Version) == true)
+        {
+            await WriteBackAsync().ConfigureAwait(false);
+        }
+        else if (!IsInStep && isSource && _isWritten)
         {
             // Every edit made elsewhere was written to the file, so the file was edited while the server was stopped.
             await TryPutInForceAsync(_rulesOfFile, cancellationToken).ConfigureAwait(false);
@@ -119,16 +127,34 @@ public sealed partial class RuleFile
                 // Before the write: a file that cannot be written must still be able to change the rules.
                 _versionOfFile = set.Version;
                 await WriteAsync(set.Rules, Path!, old, CancellationToken.None).ConfigureAwait(false);
+                MissedEdit?.Forget();
                 Report(null, string.Create(CultureInfo.InvariantCulture, $"was updated, because the rules were changed elsewhere; version {set.Version} is in force"));
             }
         }
         catch (Exception e)
         {
-            Report(e, "could not be updated and differs from the rules in force");
+            await ReportMissedEditAsync(e).ConfigureAwait(false);
         }
         finally
         {
             _gate.Release();
         }
+    }
+
+    private async Task ReportMissedEditAsync(Exception reason)
+    {
+        // Both the change and a flush try to write a version.
+        var version = Current.Version;
+        if (version == _missedVersion)
+        {
+            _lastError = reason;
+            return;
+        }
+
+        _missedVersion = version;
+        var noting = MissedEdit?.NoteAsync(_markInForce, version) ?? Task.CompletedTask;
+        await noting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var effect = noting.IsCompletedSuccessfully ? "" : ", and the next start will apply it";
+        Report(reason, $"could not be updated and differs from the rules in force{effect}");
     }
 }

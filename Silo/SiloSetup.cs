@@ -85,7 +85,13 @@ internal sealed class SiloSetup(
     {
         var watch = services.GetService<MemberWatch>();
         watch?.Attach();
-        return new(services.GetService<MemberCheck>(), watch, data, services.GetService<RuleFile>());
+        var rules = services.GetService<RuleFile>();
+        if (data is not null)
+        {
+            rules?.MissedEdit = new(data.Path);
+        }
+
+        return new(services.GetService<MemberCheck>(), watch, data, rules);
     }
 
     private void AddExtras(ISiloBuilder silo, IConfiguration orleans, EngineContext context)

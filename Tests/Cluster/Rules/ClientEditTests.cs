@@ -67,6 +67,32 @@ public sealed class ClientEditTests : IAsyncLifetime
         Assert.Contains("id: new", atAnswer, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("old", "new")]
+    [InlineData("edited", "edited")]
+    public async Task Edit_ThatMissesTheFile_LastsUntilTheFileIsEdited(string inFile, string inForce)
+    {
+        var path = _folder.PathOf("rules.yaml");
+        var text = await File.ReadAllTextAsync(path);
+        await using (var server = await StartAsync(_hooks))
+        {
+            // Not even root can replace a folder by a file.
+            File.Delete(path);
+            Directory.CreateDirectory(path);
+            await SendEditAsync();
+            await _edit;
+            await server.StopAsync();
+        }
+
+        Directory.Delete(path);
+        await File.WriteAllTextAsync(path, text.Replace("old", inFile, StringComparison.Ordinal));
+
+        Assert.Equal(inForce, await ReadRuleAfterRestartAsync());
+        Assert.Contains($"id: {inForce}", await File.ReadAllTextAsync(path), StringComparison.Ordinal);
+        await File.WriteAllTextAsync(path, text);
+        Assert.Equal("old", await ReadRuleAfterRestartAsync());
+    }
+
     [Fact]
     public async Task Edit_DuringTheStop_IsRefused()
     {
