@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Throttle.Client;
+using Throttle.Core.Time;
 
 namespace Throttle.Grains.Lifecycle;
 
@@ -8,7 +10,7 @@ namespace Throttle.Grains.Lifecycle;
 /// Orleans writes a dead row even for a silo that never had one, and other silos take that row for a crash. If the
 /// table was not opened yet, Orleans tries for a minute instead.
 /// </remarks>
-internal sealed class GuardedLifecycle(ILogger<SiloLifecycleSubject> log, ILocalSiloDetails self)
+internal sealed class GuardedLifecycle(ILogger<SiloLifecycleSubject> log, ILocalSiloDetails self, ContactClock? clock = null)
     : SiloLifecycleSubject(log, self)
 {
     private IDisposable? _deadRowStep;
@@ -27,8 +29,13 @@ internal sealed class GuardedLifecycle(ILogger<SiloLifecycleSubject> log, ILocal
 
     public override IDisposable Subscribe(string observerName, int stage, ILifecycleObserver observer)
     {
-        var subscription = base.Subscribe(observerName, stage, observer);
-        if (observerName == "MembershipAgent" && stage < ServiceLifecycleStage.RuntimeServices)
+        if (observerName != "MembershipAgent")
+        {
+            return base.Subscribe(observerName, stage, observer);
+        }
+
+        var subscription = base.Subscribe(observerName, stage, new BoundedStop(observer, clock?.Time ?? TimeProvider.System));
+        if (stage < ServiceLifecycleStage.RuntimeServices)
         {
             _deadRowStep = subscription;
         }
@@ -37,4 +44,20 @@ internal sealed class GuardedLifecycle(ILogger<SiloLifecycleSubject> log, ILocal
     }
 
     public void SkipDeadRow() => _deadRowStep?.Dispose();
+
+    /// <summary>Ends a step soon after the stop's time-out. Orleans would retry a failing membership table for minutes.</summary>
+    private sealed class BoundedStop(ILifecycleObserver step, TimeProvider time) : ILifecycleObserver
+    {
+        private static readonly TimeSpan AfterTimeout = TimeSpan.FromSeconds(5);
+
+        public Task OnStart(CancellationToken cancellationToken = default) => step.OnStart(cancellationToken);
+
+        public async Task OnStop(CancellationToken cancellationToken = default)
+        {
+            var stopping = step.OnStop(cancellationToken);
+            stopping.Ignore();
+            await stopping.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await stopping.WaitAsync(Timeouts.OfStep(AfterTimeout, time), time, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
 }

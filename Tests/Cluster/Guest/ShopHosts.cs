@@ -64,6 +64,8 @@ public abstract class ShopHosts : IAsyncLifetime
         Assert.Equal(0, app.Services.GetRequiredService<ClusterLosses>().LatestLoss);
     }
 
+    protected Task StopStoreAsync() => _redis.StopAsync();
+
     protected async Task<WebApplication> StartAsync()
     {
         var app = Build(_ => { });
