@@ -36,7 +36,7 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
     private bool _isWatching;
 
     /// <summary>Returns the part of the host's time-out that the silo leaves to the others: at least half of it.</summary>
-    public static TimeSpan ShareOfOthers(TimeSpan timeout, TimeSpan forBuckets)
+    public static TimeSpan ShareOfOthers(TimeSpan timeout, TimeSpan forBuckets, int processors)
     {
         if (timeout == Timeout.InfiniteTimeSpan)
         {
@@ -44,7 +44,14 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
         }
 
         // The estimate is meant for time-outs. Its margin would abort requests that could have finished.
-        var rest = timeout - ForSilo - (forBuckets / HandoverTime.Margin);
+        var needed = ForSilo + (forBuckets / HandoverTime.Margin);
+        if (processors == 1)
+        {
+            // .NET rounds a container's CPU limit up, so this may be a small part of a processor.
+            needed *= 2;
+        }
+
+        var rest = timeout - needed;
         return TimeSpan.FromTicks(Math.Max(rest.Ticks, timeout.Ticks / 2));
     }
 
@@ -103,11 +110,11 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
     /// <returns>The time that the others have had.</returns>
     private async Task<TimeSpan> WaitForOthersAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var first = ShareOfOthers(timeout, guard.TimeForBuckets);
+        var first = ShareOfOthers(timeout, guard.TimeForBuckets, Environment.ProcessorCount);
         await Task.Delay(first, guard.Time, cancellationToken).ConfigureAwait(false);
 
         // Buckets that were handed over meanwhile need no more time.
-        var share = ShareOfOthers(timeout, guard.TimeForBuckets);
+        var share = ShareOfOthers(timeout, guard.TimeForBuckets, Environment.ProcessorCount);
         if (share <= first)
         {
             return first;

@@ -92,13 +92,20 @@ public sealed class HeldUpStopTests : ShopHosts
     }
 
     [RedisServerTheory]
-    [InlineData(30, 0, 25)]
-    [InlineData(30, 16, 21)]
-    [InlineData(30, 500, 15)]
-    [InlineData(8, 0, 4)]
-    [InlineData(600, 0, 595)]
-    public void ShareOfOthers_OfATimeout_LeavesTheSiloItsTime(int timeout, int forBuckets, int share) =>
-        Assert.Equal(share, EarlyStop.ShareOfOthers(TimeSpan.FromSeconds(timeout), TimeSpan.FromSeconds(forBuckets)).TotalSeconds);
+    [InlineData(30, 0, 2, 25)]
+    [InlineData(30, 16, 2, 21)]
+    [InlineData(30, 500, 2, 15)]
+    [InlineData(8, 0, 2, 4)]
+    [InlineData(600, 0, 2, 595)]
+    [InlineData(30, 0, 1, 20)]
+    [InlineData(30, 4, 1, 18)]
+    [InlineData(30, 16, 1, 15)]
+    public void ShareOfOthers_OfATimeout_LeavesTheSiloItsTime(int timeout, int forBuckets, int processors, int expected)
+    {
+        var share = EarlyStop.ShareOfOthers(TimeSpan.FromSeconds(timeout), TimeSpan.FromSeconds(forBuckets), processors);
+
+        Assert.Equal(expected, share.TotalSeconds);
+    }
 
     private static async Task StreamAsync(HttpContext context)
     {
