@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Throttle.Client;
 using Throttle.Grains.Snapshots;
 
@@ -13,16 +12,13 @@ public sealed class StoreDownStopTests : ShopHosts
     public async Task Stop_AfterItsTimeout_EndsAsACrash()
     {
         var clock = new SkippingClock();
-        await using var app = Build(silo =>
-        {
-            silo.Services.AddSingleton(new ContactClock(clock));
-            silo.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(1));
-        });
+        await using var app = Build(silo => silo.Services.AddSingleton(new ContactClock(clock)));
         await app.StartAsync();
         await UseAsync(app);
         await StopStoreAsync();
+        using var timeout = new CancellationTokenSource(Patience.OfStep, clock);
 
-        await clock.SkipUntilAsync(app.StopAsync());
+        await clock.SkipUntilAsync(app.StopAsync(timeout.Token));
 
         Assert.False(app.Services.GetRequiredService<SiloStop>().IsClean);
     }
