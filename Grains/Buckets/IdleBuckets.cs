@@ -23,6 +23,9 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned)
     // A sweep is short, so that no request waits long behind the activations that it ends.
     private const int MostChecked = 8_000;
     private const int MostCheckedEarly = 32;
+
+    // With a tenth of a processor, a full sweep would hold up the running requests for seconds.
+    private const int MostLeavingBeforeStop = 64;
     private static readonly TimeSpan CrowdedPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -32,17 +35,23 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned)
     private readonly LinkedList<BucketOwner> _owners = [];
 
     private readonly Lazy<RecentKeys> _recent = new(() => new(Math.Max(1_000, 8 * silo.Options.FewActivations), silo.Options.IdleTime));
+    private volatile bool _isStopNear;
 
     /// <summary>Whether nearly as many are activated as may stay while they are idle.</summary>
-    public bool IsCrowded => Excess >= -silo.Options.FewActivations / 10;
+    public bool IsCrowded => Excess >= -MayStay / 10;
 
     /// <summary>Whether there are so many activations that even spent quotas must leave.</summary>
-    public bool IsOvercrowded => Excess > silo.Options.FewActivations;
+    public bool IsOvercrowded => Excess > MayStay;
 
     /// <summary>The number of activations beyond those that may stay while they are idle.</summary>
-    private int Excess => _owners.Count - silo.Options.FewActivations;
+    private int Excess => _owners.Count - MayStay;
+
+    private int MayStay => _isStopNear ? 0 : silo.Options.FewActivations;
 
     public void Start() => silo.Loops.Repeat("The eviction of idle buckets", () => Excess > 0 ? CrowdedPause : Pause, SweepIfOpen);
+
+    /// <summary>Keeps no idle activation from now on. Ending them is about half of the work of a stop.</summary>
+    public void PrepareForStop() => _isStopNear = true;
 
     /// <summary>Notes the first call to an owner, and returns whether its key has had no other owner lately.</summary>
     public bool IsRare(GrainId grain) => !_recent.Value.IsRepeated(grain.GetUniformHashCode(), silo.Clock.Now);
@@ -78,7 +87,12 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned)
     public void Sweep()
     {
         var idleSince = silo.Clock.Now - silo.Options.IdleTime.Ticks;
-        var excess = Excess;
+        var excess = _owners.Count - silo.Options.FewActivations;
+        if (_isStopNear)
+        {
+            excess = Math.Max(excess, MostLeavingBeforeStop);
+        }
+
         var isShort = owned.Room.Memory.IsShort;
         for (var left = Math.Min(_owners.Count, MostChecked); left > 0 && (excess > 0 || isShort) && Next() is { } owner; left--)
         {

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Throttle.Core.Engine;
 using Throttle.Core.Time;
+using Throttle.Grains.Buckets;
 using Throttle.Grains.Shards;
 
 namespace Throttle.Grains.Lifecycle;
@@ -13,12 +14,15 @@ namespace Throttle.Grains.Lifecycle;
 /// The host stops them before the silo, and one open response can use up the whole <see cref="HostOptions.ShutdownTimeout"/>.
 /// So they are cancelled a few seconds before it ends. The silo still limits them then, and takes their leases back.
 /// </remarks>
-internal sealed partial class EarlyStop(IServiceProvider services, StopGuard guard, SiloLife life, ILogger<EarlyStop> log)
-    : IHostedService
+internal sealed partial class EarlyStop(
+    IServiceProvider services, StopGuard guard, SiloLife life, ProcessorSpeed processor, ILogger<EarlyStop> log) : IHostedService
 {
     // In an ordinary stop, the silo's turn comes sooner.
     private static readonly TimeSpan BeforeHandover = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ForSilo = TimeSpan.FromSeconds(5);
+
+    // A stop waits for aborted requests and for the store. Only its work takes longer on a slow processor.
+    private static readonly TimeSpan WaitsOfSilo = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan WorkOfSilo = TimeSpan.FromSeconds(1);
 
     // Kestrel waits up to a second for the handlers that it has aborted.
     private static readonly TimeSpan ForAborts = TimeSpan.FromSeconds(1.5);
@@ -35,24 +39,20 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
     private volatile bool _isHostStopping;
     private bool _isWatching;
 
-    /// <summary>Returns the part of the host's time-out that the silo leaves to the others: at least half of it.</summary>
-    public static TimeSpan ShareOfOthers(TimeSpan timeout, TimeSpan forBuckets, int processors)
+    /// <summary>Returns the part of the host's time-out that the silo leaves to the others.</summary>
+    /// <remarks>They get at least half of it at full speed, and at least a sixth on a slow processor.</remarks>
+    /// <param name="timeout">The host's time-out.</param>
+    /// <param name="forBuckets">See <see cref="HandoverTime"/>.</param>
+    /// <param name="speed">See <see cref="ProcessorSpeed"/>.</param>
+    public static TimeSpan ShareOfOthers(TimeSpan timeout, TimeSpan forBuckets, double speed)
     {
-        if (timeout == Timeout.InfiniteTimeSpan)
-        {
-            return timeout;
-        }
+        var half = timeout / 2;
+        var waits = Shorter(WaitsOfSilo, half);
 
         // The estimate is meant for time-outs. Its margin would abort requests that could have finished.
-        var needed = ForSilo + (forBuckets / HandoverTime.Margin);
-        if (processors == 1)
-        {
-            // .NET rounds a container's CPU limit up, so this may be a small part of a processor.
-            needed *= 2;
-        }
-
-        var rest = timeout - needed;
-        return TimeSpan.FromTicks(Math.Max(rest.Ticks, timeout.Ticks / 2));
+        var work = Shorter(WorkOfSilo + (forBuckets / HandoverTime.Margin), half - waits);
+        var needed = waits + (work / speed);
+        return timeout - Shorter(needed, timeout - LeastShareOf(timeout));
     }
 
     /// <summary>Starts to count the time of the host's stop. Only the first call has an effect.</summary>
@@ -85,6 +85,10 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
         }
     }
 
+    private static TimeSpan LeastShareOf(TimeSpan timeout) => timeout / 6;
+
+    private static TimeSpan Shorter(TimeSpan first, TimeSpan second) => first < second ? first : second;
+
     private async Task WatchAsync(CancellationToken cancellationToken)
     {
         // A server ends its own requests in time.
@@ -94,7 +98,12 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
         }
 
         var timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
-        HandOverAsync(cancellationToken).Ignore();
+        PrepareAsync(cancellationToken).Ignore();
+        if (timeout == Timeout.InfiniteTimeSpan)
+        {
+            return;
+        }
+
         var share = await WaitForOthersAsync(timeout, cancellationToken).ConfigureAwait(false);
         lock (_gate)
         {
@@ -110,18 +119,34 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
     /// <returns>The time that the others have had.</returns>
     private async Task<TimeSpan> WaitForOthersAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var first = ShareOfOthers(timeout, guard.TimeForBuckets, Environment.ProcessorCount);
-        await Task.Delay(first, guard.Time, cancellationToken).ConfigureAwait(false);
-
-        // Buckets that were handed over meanwhile need no more time.
-        var share = ShareOfOthers(timeout, guard.TimeForBuckets, Environment.ProcessorCount);
-        if (share <= first)
+        var began = guard.Time.GetTimestamp();
+        var share = LeastShareOf(timeout);
+        var speed = ProcessorSpeed.Full;
+        if (timeout / 2 > WaitsOfSilo)
         {
-            return first;
+            // Most stops are over before the speed matters. Under a shorter time-out, it never does.
+            await WaitUntilAsync(share - ProcessorSpeed.Duration).ConfigureAwait(false);
+            speed = await processor.MeasureAsync().ConfigureAwait(false);
         }
 
-        await Task.Delay(share - first, guard.Time, cancellationToken).ConfigureAwait(false);
-        return share;
+        // Buckets that are handed over meanwhile need no more time.
+        while (true)
+        {
+            await WaitUntilAsync(share).ConfigureAwait(false);
+            var longer = ShareOfOthers(timeout, guard.TimeForBuckets, speed);
+            if (longer <= share)
+            {
+                return share;
+            }
+
+            share = longer;
+        }
+
+        Task WaitUntilAsync(TimeSpan elapsed)
+        {
+            var left = elapsed - guard.Time.GetElapsedTime(began);
+            return Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, guard.Time, cancellationToken);
+        }
     }
 
     private async Task StopOthersAndSiloAsync()
@@ -138,12 +163,13 @@ internal sealed partial class EarlyStop(IServiceProvider services, StopGuard gua
         await guard.StopSiloAsync().ConfigureAwait(false);
     }
 
-    /// <summary>The requests that still run reach the buckets on their new silos.</summary>
-    private async Task HandOverAsync(CancellationToken cancellationToken)
+    /// <summary>Uses the wait for work that the stop would have to do. The requests that still run keep their limits.</summary>
+    private async Task PrepareAsync(CancellationToken cancellationToken)
     {
         await Task.Delay(BeforeHandover, guard.Time, cancellationToken).ConfigureAwait(false);
         if (guard.IsSiloActive)
         {
+            services.GetRequiredService<IdleBuckets>().PrepareForStop();
             await services.GetRequiredService<Rebalancer>().HandOverAsync(cancellationToken).ConfigureAwait(false);
         }
     }

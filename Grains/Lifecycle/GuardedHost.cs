@@ -22,6 +22,7 @@ internal sealed class GuardedHost(IHost host, StopGuard guard, EarlyStop early) 
 
         services.AddSingleton<StopGuard>();
         services.AddSingleton<EarlyStop>();
+        services.AddSingleton(new ProcessorSpeed(() => Environment.CpuUsage.TotalTime));
 
         // Services stop in reverse order, and none may come between this one and the silo.
         var ofSilo = services.ToList().FindIndex(IsServiceOfSilo);

@@ -2,6 +2,8 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Throttle.Client;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
@@ -91,18 +93,70 @@ public sealed class HeldUpStopTests : ShopHosts
         await AssertNothingLostAsync(peer);
     }
 
-    [RedisServerTheory]
-    [InlineData(30, 0, 2, 25)]
-    [InlineData(30, 16, 2, 21)]
-    [InlineData(30, 500, 2, 15)]
-    [InlineData(8, 0, 2, 4)]
-    [InlineData(600, 0, 2, 595)]
-    [InlineData(30, 0, 1, 20)]
-    [InlineData(30, 4, 1, 18)]
-    [InlineData(30, 16, 1, 15)]
-    public void ShareOfOthers_OfATimeout_LeavesTheSiloItsTime(int timeout, int forBuckets, int processors, int expected)
+    [RedisFact]
+    [Trait("Category", "Exhaustive")]
+    public async Task Stop_OfALoneSiloThatWaitsForAStream_EndsItsIdleGrainsAndKeepsAnswering()
     {
-        var share = EarlyStop.ShareOfOthers(TimeSpan.FromSeconds(timeout), TimeSpan.FromSeconds(forBuckets), processors);
+        await using var app = await StartStreamingAsync(Timeout.InfiniteTimeSpan);
+        await UseAsync(app);
+        await AssertNothingLostAsync(app);
+        var owned = app.Services.GetRequiredService<OwnedBuckets>();
+        Assert.True(owned.IsAwake("open", "0"));
+        using var client = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0, ResponseDrainTimeout = TimeSpan.Zero });
+        Task stopping;
+
+        await using (await client.GetStreamAsync(app.Urls.Single()))
+        {
+            stopping = app.StopAsync();
+            Time.Advance(TimeSpan.FromSeconds(10));
+            await Eventually.IsTrueAsync(() => !owned.IsAwake("open", "0"), "the bucket sleeps");
+            await AssertNothingLostAsync(app);
+        }
+
+        await stopping;
+        await using var next = await StartAsync();
+        await AssertNothingLostAsync(next);
+    }
+
+    [RedisServerTheory]
+    [InlineData(2, "25 s")]
+    [InlineData(0.02, "5 s")]
+    [Trait("Category", "Exhaustive")]
+    public async Task Stop_WhoseTimeAStreamUsesUp_AbortsItSoonerOnASlowProcessor(double speed, string expected)
+    {
+        var clock = new SkippingClock();
+        var log = new LoggedWarnings();
+        var began = TimeProvider.System.GetTimestamp();
+        await using var app = Build(silo =>
+        {
+            silo.ConfigureLogging(logging => logging.AddProvider(log));
+            silo.Services.AddSingleton(new ContactClock(clock));
+            silo.Services.AddSingleton(new ProcessorSpeed(() => speed * TimeProvider.System.GetElapsedTime(began)));
+        });
+        app.Run(StreamAsync);
+        await app.StartAsync();
+        using var client = new HttpClient();
+        await using var stream = await client.GetStreamAsync(app.Urls.Single());
+
+        await clock.SkipUntilAsync(app.StopAsync());
+
+        Assert.Contains(log.Lines, line => line.Contains($"held up the stop for {expected}", StringComparison.Ordinal));
+    }
+
+    [RedisServerTheory]
+    [InlineData(30, 0, 1, 25)]
+    [InlineData(30, 16, 1, 21)]
+    [InlineData(30, 500, 1, 15)]
+    [InlineData(8, 0, 1, 4)]
+    [InlineData(600, 0, 1, 595)]
+    [InlineData(30, 0, 0.25, 22)]
+    [InlineData(30, 4, 0.25, 18)]
+    [InlineData(30, 4, 0.125, 10)]
+    [InlineData(30, 500, 0.125, 5)]
+    [InlineData(8, 500, 0.125, 4)]
+    public void ShareOfOthers_OfATimeout_LeavesTheSiloItsTime(int timeout, int forBuckets, double speed, int expected)
+    {
+        var share = EarlyStop.ShareOfOthers(TimeSpan.FromSeconds(timeout), TimeSpan.FromSeconds(forBuckets), speed);
 
         Assert.Equal(expected, share.TotalSeconds);
     }

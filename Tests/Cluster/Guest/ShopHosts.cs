@@ -29,8 +29,9 @@ public abstract class ShopHosts : IAsyncLifetime
         Deliver = new() { Paused = true },
     };
 
-    private readonly VirtualTimeProvider _time = new(new(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
     private RedisServer _redis = null!;
+
+    protected VirtualTimeProvider Time { get; } = new(new(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
     protected bool UsesOrleansProvider { get; set; }
 
@@ -86,7 +87,7 @@ public abstract class ShopHosts : IAsyncLifetime
             silo.AddThrottleGrains(options => options.FirstRules = new([Open, Closed, Mail]));
             silo.Services.AddThrottleClient();
             silo.Services.AddSingleton<IWorkProcessor>(new Worker());
-            silo.Services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, _time);
+            silo.Services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, Time);
             configure(silo);
         });
         return builder.Build();
