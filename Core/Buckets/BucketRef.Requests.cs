@@ -144,7 +144,9 @@ public ref partial struct BucketRef<TState>
         {
             if (request.Calls.Without(op.Call) is not { } others)
             {
-                var ended = Apply(request, op.Cause == WithdrawCause.Refused ? RequestEvent.Cancel : RequestEvent.Withdraw);
+                // Cancelling an expired request would leave it charged.
+                var cancels = op.Cause == WithdrawCause.Refused && request.State == RequestState.Open;
+                var ended = Apply(request, cancels ? RequestEvent.Cancel : RequestEvent.Withdraw);
                 return request.Grant.LeaseId == default ? request.Cost - ended.Cost : 0;
             }
 

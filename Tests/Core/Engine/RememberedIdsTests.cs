@@ -2,6 +2,7 @@ using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Tests.Core.Engine;
@@ -135,6 +136,21 @@ public sealed class RememberedIdsTests
         Assert.All([first, 3], call => Assert.Equal(OnceOutcome.Late, bucket.Run(Ask(call) with { IsWithdrawable = true }, Now).Outcome));
 
         Assert.Equal(100, bucket.Run(new WithdrawOp(IdOf(1), last, WithdrawCause.Refused), Now));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Withdraw_AfterTheRequestHasExpired_ReturnsItsCredits(bool wasRefused)
+    {
+        var bucket = Bucket.Create(LimitBy.Credits("wallet", 1_000, 500, "user").Limit, Now);
+        bucket.Run(Ask(1) with { IsWithdrawable = true }, Now);
+        var later = Now + (61 * Ticks.PerSecond);
+
+        var returned = bucket.Run(new WithdrawOp(IdOf(1), 1, wasRefused ? WithdrawCause.Refused : WithdrawCause.Failed), later);
+
+        Assert.Equal(100, returned);
+        Assert.Equal(500, bucket.Peek(0, later).Remaining);
     }
 
     /// <summary>Messages were so late that their request was sent again by a third call, and its permits were given back during a fifth.</summary>
