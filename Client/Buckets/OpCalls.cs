@@ -1,7 +1,6 @@
 using Throttle.Client.Rules;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
@@ -12,18 +11,13 @@ namespace Throttle.Client.Buckets;
 /// <summary>Sends operations to the grains of buckets, one message for each. Safe for concurrent use.</summary>
 internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingReturns pending, OwedCredits credits)
 {
-    // Bounds the memory and the messages that an outage causes.
-    private static readonly int MaxRepeating = MemoryBudget.FitCache(10_000, bytesEach: 2_000);
-
-    private int _repeating;
-
     public PendingReturns Pending => pending;
 
     /// <summary>Runs an operation. A withdrawal and a return of owed credits cannot be cancelled.</summary>
     public ValueTask<Answer<TResult>> RunAsync<TResult>(
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) => op switch
         {
-            WithdrawOp => WithdrawAsync(bucket, call, op),
+            WithdrawOp withdrawal => (ValueTask<Answer<TResult>>)(object)WithdrawAsync(bucket, call, withdrawal),
             ReturnOp { IsOwed: true } owed => (ValueTask<Answer<TResult>>)(object)credits.ReturnAsync(bucket, call, owed),
             _ => SendAsync(bucket, call, op, cancellationToken),
         };
@@ -45,34 +39,15 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         }
     }
 
-    private async ValueTask<Answer<TResult>> WithdrawAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)
+    private async ValueTask<Answer<long>> WithdrawAsync(KnownBucket bucket, BucketCall call, WithdrawOp op)
     {
         var answer = await SendAsync(bucket, call, op, CancellationToken.None).ConfigureAwait(false);
         if (answer.Error is not null && call.Rule.IsPersisted())
         {
-            pending.Add(RepeatAsync(bucket, call, op));
+            credits.WithdrawLater(bucket, call, op);
         }
 
         return answer;
-    }
-
-    /// <summary>Repeats an operation that has failed, for almost as long as a bucket remembers a request.</summary>
-    private async Task RepeatAsync<TResult>(KnownBucket bucket, BucketCall call, IBucketOp<TResult> op)
-    {
-        var isOpen = Interlocked.Increment(ref _repeating) <= MaxRepeating;
-        try
-        {
-            for (var seconds = 1; isOpen && seconds <= 128; seconds *= 2)
-            {
-                await Task.Delay(TimeSpan.FromSeconds(seconds), calls.Time, CancellationToken.None).ConfigureAwait(false);
-                isOpen = await calls.MayRepeatAsync(1, CancellationToken.None).ConfigureAwait(false)
-                    && (await SendAsync(bucket, call, op, CancellationToken.None).ConfigureAwait(false)).Error is not null;
-            }
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _repeating);
-        }
     }
 
     private async ValueTask<Answer<TResult>> SendAsync<TResult>(

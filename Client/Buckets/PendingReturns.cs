@@ -15,6 +15,10 @@ internal sealed partial class PendingReturns(GrainCalls calls, IOptions<HostOpti
     private static readonly TimeSpan AfterTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Task, bool> _returns = new();
+    private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when the stop begins to wait. A return then has only seconds left.</summary>
+    public Task Stopping => _stopping.Task;
 
     /// <summary>Keeps a return until it ends.</summary>
     public void Add(Task returning)
@@ -27,6 +31,7 @@ internal sealed partial class PendingReturns(GrainCalls calls, IOptions<HostOpti
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
+        _stopping.TrySetResult();
         var longest = cancellationToken.IsCancellationRequested ? AfterTimeout : ShareOf(host.Value.ShutdownTimeout);
         var waiting = WaitForAllAsync().WaitAsync(Timeouts.OfStep(longest, calls.Time), calls.Time, CancellationToken.None);
         await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -22,6 +22,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     private readonly TaskCompletionSource _mayAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ThrottleCluster _cluster = null!;
     private volatile bool _isSilent;
+    private volatile int _failedWithdrawals;
     private Action _beforeReturn = () => { };
     private Action _afterReturn = () => { };
     private Action _beforeWithdrawal = () => { };
@@ -140,28 +141,43 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         Assert.Contains(_log.Lines, line => line.Contains("30 credits of wallet", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task Acquire_WithAnIdThatIsRefusedAsALongOutageBegins_GetsItsCreditsBack()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(45)]
+    public async Task Acquire_WithAnIdThatIsRefusedAsALongOutageBegins_GetsItsCreditsBack(int minutes)
     {
-        // The sixth withdrawal comes after half a minute.
-        var lastFailure = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var failures = 0;
-        _beforeWithdrawal = () =>
-        {
-            if (++failures == 6)
-            {
-                _beforeWithdrawal = () => { };
-                lastFailure.SetResult();
-            }
+        await RefuseInAnOutageAsync();
+        await _cluster.AdvanceAsync(TimeSpan.FromMinutes(minutes));
+        await SkipPausesAsync(count: 2 * minutes);
 
-            throw new LimitExceededException("The bucket has too many calls.");
-        };
-
-        await Services.GetRequiredService<IThrottle>().AcquireAsync(Refused with { Id = new("order") });
-        Assert.Equal(70, await ReadBalanceAsync());
-        await _cluster.Setup.SiloTimeouts.SkipUntilAsync(lastFailure.Task);
+        _beforeWithdrawal = () => { };
 
         await _cluster.Setup.SiloTimeouts.SkipUntilAsync(AssertRefundedAsync());
+    }
+
+    [Fact]
+    public async Task Acquire_WithAnIdThatIsRefusedAsAnEndlessOutageBegins_LogsIt()
+    {
+        await RefuseInAnOutageAsync();
+
+        _cluster.Setup.SiloTimeouts.Skip(TimeSpan.FromHours(2));
+
+        await Eventually.IsTrueAsync(() => _log.Lines.Any(IsOfWithdrawal), "the charge is logged");
+
+        static bool IsOfWithdrawal(string line) => line.Contains("with an id may stay charged under wallet", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Stop_BetweenTheAttemptsOfAWithdrawal_SendsItAtOnce()
+    {
+        await RefuseInAnOutageAsync();
+        await SkipPausesAsync(count: 8);
+        await _cluster.SettleAsync();
+        _beforeWithdrawal = () => { };
+
+        await Services.GetRequiredService<PendingReturns>().StopAsync(CancellationToken.None);
+
+        Assert.Equal(100, await ReadBalanceAsync());
     }
 
     [Fact]
@@ -221,6 +237,36 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         await _ownerThatGranted.Task.WaitAsync(Patience.OfTest, CancellationToken.None);
         Assert.Equal(70, await ReadBalanceAsync());
         return asking;
+    }
+
+    private async Task RefuseInAnOutageAsync()
+    {
+        _beforeWithdrawal = () =>
+        {
+            Interlocked.Increment(ref _failedWithdrawals);
+            throw new LimitExceededException("The bucket has too many calls.");
+        };
+
+        await Services.GetRequiredService<IThrottle>().AcquireAsync(Refused with { Id = new("order") });
+        Assert.Equal(70, await ReadBalanceAsync());
+    }
+
+    /// <summary>Skips time until this many more withdrawals have failed.</summary>
+    private Task SkipPausesAsync(int count)
+    {
+        var last = _failedWithdrawals + count;
+        return Eventually.IsTrueAsync(HasFailedOrSkip, $"withdrawal {last} is sent");
+
+        bool HasFailedOrSkip()
+        {
+            if (_failedWithdrawals >= last)
+            {
+                return true;
+            }
+
+            _cluster.Setup.SiloTimeouts.Skip(TimeSpan.FromSeconds(4));
+            return false;
+        }
     }
 
     private async Task OpenCircuitAsync()
