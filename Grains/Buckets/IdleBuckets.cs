@@ -38,19 +38,20 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned)
     private volatile bool _isStopNear;
 
     /// <summary>Whether nearly as many are activated as may stay while they are idle.</summary>
-    public bool IsCrowded => Excess >= -MayStay / 10;
+    public bool IsCrowded => Excess >= -silo.Options.FewActivations / 10;
 
     /// <summary>Whether there are so many activations that even spent quotas must leave.</summary>
-    public bool IsOvercrowded => Excess > MayStay;
+    public bool IsOvercrowded => Excess > silo.Options.FewActivations;
 
     /// <summary>The number of activations beyond those that may stay while they are idle.</summary>
-    private int Excess => _owners.Count - MayStay;
+    private int Excess => _owners.Count - silo.Options.FewActivations;
 
-    private int MayStay => _isStopNear ? 0 : silo.Options.FewActivations;
+    /// <summary>The number of activations that the next sweep should end.</summary>
+    private int ToEnd => _isStopNear ? Math.Max(Excess, MostLeavingBeforeStop) : Excess;
 
-    public void Start() => silo.Loops.Repeat("The eviction of idle buckets", () => Excess > 0 ? CrowdedPause : Pause, SweepIfOpen);
+    public void Start() => silo.Loops.Repeat("The eviction of idle buckets", () => ToEnd > 0 ? CrowdedPause : Pause, SweepIfOpen);
 
-    /// <summary>Keeps no idle activation from now on. Ending them is about half of the work of a stop.</summary>
+    /// <summary>Ends idle activations from now on, however few there are. That is about half of the work of a stop.</summary>
     public void PrepareForStop() => _isStopNear = true;
 
     /// <summary>Notes the first call to an owner, and returns whether its key has had no other owner lately.</summary>
@@ -87,12 +88,7 @@ internal sealed class IdleBuckets(SiloContext silo, OwnedBuckets owned)
     public void Sweep()
     {
         var idleSince = silo.Clock.Now - silo.Options.IdleTime.Ticks;
-        var excess = _owners.Count - silo.Options.FewActivations;
-        if (_isStopNear)
-        {
-            excess = Math.Max(excess, MostLeavingBeforeStop);
-        }
-
+        var excess = ToEnd;
         var isShort = owned.Room.Memory.IsShort;
         for (var left = Math.Min(_owners.Count, MostChecked); left > 0 && (excess > 0 || isShort) && Next() is { } owner; left--)
         {

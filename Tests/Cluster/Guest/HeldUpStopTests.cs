@@ -118,6 +118,34 @@ public sealed class HeldUpStopTests : ShopHosts
         await AssertNothingLostAsync(next);
     }
 
+    [RedisFact]
+    [Trait("Category", "Exhaustive")]
+    public async Task Stop_ThatWaitsForAStream_KeepsASpentQuotaAwakeToRefuseWithoutTheStore()
+    {
+        await using var app = await StartStreamingAsync(Timeout.InfiniteTimeSpan);
+        var rules = app.Services.GetRequiredService<IRules>();
+        await rules.ReplaceAsync([.. rules.Current.Rules, LimitBy.FixedWindow("daily", 5, "1d", "team")]);
+        var throttle = app.Services.GetRequiredService<IThrottle>();
+        await throttle.AcquireAsync(new([("team", "spent")], 5));
+        await throttle.AcquireAsync(new([("team", "used")], 1));
+        var owned = app.Services.GetRequiredService<OwnedBuckets>();
+        using var client = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0, ResponseDrainTimeout = TimeSpan.Zero });
+        Task stopping;
+        bool hasStayed;
+
+        await using (await client.GetStreamAsync(app.Urls.Single()))
+        {
+            Assert.True(owned.IsAwake("daily", "used"));
+            stopping = app.StopAsync();
+            Time.Advance(TimeSpan.FromSeconds(10));
+            await Eventually.IsTrueAsync(() => !owned.IsAwake("daily", "used"), "the other bucket leaves");
+            hasStayed = owned.IsAwake("daily", "spent");
+        }
+
+        await stopping;
+        Assert.True(hasStayed);
+    }
+
     [RedisServerTheory]
     [InlineData(2, "25 s")]
     [InlineData(0.02, "5 s")]
