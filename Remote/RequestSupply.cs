@@ -17,7 +17,7 @@ namespace Throttle.Remote;
 /// <param name="ask">Asks the server; throws a <see cref="FailureException"/> if it does not answer.</param>
 internal sealed class RequestSupply(
     PermitSupplies all, KnownRequest known, KnownRequest.Decider decider, Func<Wire.PrefetchRequest, ValueTask<Wire.PrefetchResponse>> ask)
-    : PermitSupply(all, decider.Rule.Prefetch)
+    : PermitSupply(all, decider.Rule)
 {
     private long _allowed;
     private long _refused;

@@ -13,7 +13,7 @@ namespace Throttle.Client.Buckets;
 /// <param name="bucket">The bucket.</param>
 /// <param name="call">A call to it.</param>
 internal sealed class BucketPrefetch(PermitSupplies all, IBuckets buckets, KnownBucket bucket, in BucketCall call)
-    : PermitSupply(all, call.Rule.Prefetch)
+    : PermitSupply(all, call.Rule)
 {
     private StrongBox<BucketCall> _call = new(call);
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Prefetching;
 
@@ -19,6 +20,9 @@ public abstract partial class PermitSupply
     private static long _lastId = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
     private readonly long? _demanded;
+
+    // With 0, the supply only repeats refusals, and reports its answers.
+    private readonly long _mostHeld = long.MaxValue;
     private long _id = Interlocked.Increment(ref _lastId);
     private bool _isRefilling;
     private long _refillBelow;
@@ -29,6 +33,18 @@ public abstract partial class PermitSupply
     private long _used;
     private long _usedInPause;
     private long _countedSince;
+
+    /// <summary>Returns the refill of one second, or 0 if the limit is too slow for a key that is asked often.</summary>
+    /// <remarks>Permits are lost if they go back late, or if their bucket moves. A slow limit would miss them for long.</remarks>
+    private static long CountMostHeld(LimiterSpec limit)
+    {
+        var perSecond = limit.SteadyRates is [_, ..] rates
+            ? rates.Min(rate => PerSecond(rate.Permits, rate.PeriodTicks))
+            : PerSecond(limit.Quota.Permits, limit.Quota.WindowTicks);
+        return perSecond < PerSecond(CallFrequency.FewestCalls, IntervalTicks) ? 0 : perSecond;
+
+        static long PerSecond(long permits, Int128 ticks) => Ticks.Saturate((Int128)permits * Ticks.PerSecond / ticks);
+    }
 
     private async Task RefillAsync()
     {
@@ -56,7 +72,7 @@ public abstract partial class PermitSupply
             var expired = now < _expiresAt ? 0 : _left;
             (_used, _countedSince) = (0, now);
             (_sentAt, _leftThen, _left) = (now, _left - expired, _left - expired);
-            return new(_id, _left, expired, _wanted);
+            return new(_id, _left, expired, Math.Min(_wanted, _mostHeld));
         }
     }
 
@@ -73,6 +89,13 @@ public abstract partial class PermitSupply
                 // The bucket may have granted permits that did not arrive. Under another id, it does not confuse them with later ones.
                 (_id, _refillBelow, _refillAt) = (Interlocked.Increment(ref _lastId), -1, now + IntervalTicks);
                 return !answer.IsStale;
+            }
+
+            if (_mostHeld == 0)
+            {
+                _refillBelow = -1;
+                _refillAt = now + IntervalTicks;
+                return true;
             }
 
             var (decision, kept, lifeTicks, retryAfterTicks) = answer.Value;

@@ -40,6 +40,13 @@ public abstract partial class PermitSupply
         _countedSince = _askedAt = all.Now;
     }
 
+    /// <summary>Creates an empty supply for a bucket of a rule. Unless the rule demands a number, its refill bounds the supply.</summary>
+    private protected PermitSupply(PermitSupplies all, Rule rule)
+        : this(all, rule.Prefetch)
+    {
+        _mostHeld = _demanded ?? CountMostHeld(rule.Limit);
+    }
+
     /// <summary>The current time in ticks.</summary>
     protected long Now => _all.Now;
 

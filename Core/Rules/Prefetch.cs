@@ -10,7 +10,8 @@ namespace Throttle.Core.Rules;
 /// The rule must be enforced and in memory, without plans, a lockout or regions. Its algorithm must be <c>token-bucket</c>, <c>gcra</c>,
 /// <c>sliding-window</c>, <c>leaky-bucket</c> without <c>adaptive</c>, or <c>fixed-window</c> without <c>anchor: first-use</c>. A bucket
 /// must need at least 20 ms to refill. For other rules, <see cref="Auto"/> means <see cref="Off"/>, and a number is a validation error.
-/// A number applies from the second request within 50 ms on.
+/// A number applies from the second request within 50 ms on. <see cref="Auto"/> takes at most the refill of one second, and nothing if
+/// that is below 200 permits.
 /// </para>
 /// <para>
 /// Requests with an id use no prefetched permits. Neither do requests of a gRPC client that match several rules. A request with a large

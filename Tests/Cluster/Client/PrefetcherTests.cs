@@ -15,8 +15,21 @@ public sealed class PrefetcherTests : IDisposable
 {
     private static readonly Rule Hot = LimitBy.TokenBucket("hot", 1_000, "1000/s");
 
+    private static readonly Rule[] SlowLimits =
+    [
+        LimitBy.TokenBucket("hot", 600, "600/m"),
+        LimitBy.TokenBucket("hot", 600, "1/h") with { Durability = Durability.Memory },
+        LimitBy.LeakyBucket("hot", 600, "600/m"),
+        LimitBy.FixedWindow("hot", 600, "1m"),
+        LimitBy.SlidingWindow("hot", 600, "1m"),
+        Hot with { Limit = new GcraSpec(new(600, Ticks.PerSecond * 60), 600) },
+        Hot with { Limit = new TokenBucketSpec([new(500, new(1_000, Ticks.PerSecond)), new(600, new(10, Ticks.PerSecond))]) },
+    ];
+
     private readonly VirtualTimeProvider _time = new(new(2100, 1, 1, 0, 0, 0, TimeSpan.Zero));
     private Prefetcher? _prefetcher;
+
+    public static TheoryData<int> SlowLimitNumbers => [.. Enumerable.Range(0, SlowLimits.Length)];
 
     private long Now => _time.GetTimestamp();
 
@@ -49,6 +62,44 @@ public sealed class PrefetcherTests : IDisposable
 
         Assert.Equal(10_000, client.Admitted);
         Assert.InRange(client.Messages, 1, 2_000);
+    }
+
+    [Theory]
+    [MemberData(nameof(SlowLimitNumbers))]
+    public void Ask_InABurstUnderASlowLimit_IsRefusedOnlyWhenTheLimitIsUsed(int number)
+    {
+        var client = Client(SlowLimits[number]);
+
+        client.Ask(calls: 600, every: TimeSpan.FromMilliseconds(1));
+
+        Assert.Equal(600, client.Admitted);
+    }
+
+    [Theory]
+    [MemberData(nameof(SlowLimitNumbers))]
+    public void Move_OfABucketUnderASlowLimit_LosesNoPermit(int number)
+    {
+        var client = Client(SlowLimits[number]);
+        client.Ask(calls: 200, every: TimeSpan.FromMilliseconds(1));
+
+        client.Buckets.Move();
+        _time.Advance(TimeSpan.FromMilliseconds(200));
+
+        Assert.Equal(client.Allowed - client.Admitted, client.Buckets.Remaining);
+    }
+
+    [Fact]
+    public void Ask_FarFasterThanTheRefill_HoldsAtMostOneSecondOfIt()
+    {
+        var client = Client(LimitBy.TokenBucket("hot", 100_000, "300/s") with { Durability = Durability.Memory });
+
+        for (var i = 0; i < 30; i++)
+        {
+            client.Ask(calls: 1_000, every: TimeSpan.FromMicroseconds(10));
+            Assert.InRange(client.Allowed - client.Admitted - client.Buckets.Remaining, 0, 300);
+        }
+
+        Assert.InRange(client.Messages, 1, 10_000);
     }
 
     [Fact]
@@ -232,7 +283,7 @@ public sealed class PrefetcherTests : IDisposable
 
     private sealed class OneBucket(LimiterSpec spec, VirtualTimeProvider time) : IBuckets
     {
-        private readonly Bucket _bucket = Bucket.Create(spec, time.GetTimestamp());
+        private Bucket _bucket = Bucket.Create(spec, time.GetTimestamp());
 
         public int Runs { get; private set; }
 
@@ -241,6 +292,8 @@ public sealed class PrefetcherTests : IDisposable
         public bool IsSilent { get; set; }
 
         public long Remaining => _bucket.Peek(0, time.GetTimestamp()).Remaining;
+
+        public void Move() => _bucket = Bucket.Restore(spec, _bucket.Save());
 
         public LimiterDecision Acquire(long permits) => _bucket.Acquire(permits, time.GetTimestamp());
 
