@@ -105,6 +105,7 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     public QueueState State =>
         _stay == Stay.Ended ? QueueState.Absent
         : Queue is null ? (HasArrivedWithWork ? QueueState.Pinned : QueueState.Absent)
+        : !HasMore && HasIdsInMemory ? QueueState.Remembering
         : !HasMore ? QueueState.Idle
         : Storage is null ? QueueState.Pinned
         : QueueState.Stored;

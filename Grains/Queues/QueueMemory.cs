@@ -33,6 +33,7 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
     private readonly Dictionary<string, long> _backlogs = new(StringComparer.Ordinal);
     private Task _leaving = Task.CompletedTask;
     private long _idleBytes;
+    private long _rememberingBytes;
     private long? _rotatedAt;
     private long? _warnedAt;
     private int _hasSleepers;
@@ -150,11 +151,15 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
         {
             queue.HasDeadLetters = hasDeadLetters;
             Move(queue, state, state == QueueState.Absent ? 0 : bytes + QueueOverhead);
-            while (_idleBytes > _budget.MaxBytes / 2 && _queues[(int)QueueState.Idle].First?.Value is { } oldest)
+            while (_idleBytes + _rememberingBytes > _budget.MaxBytes / 2)
             {
+                // Each kind can keep half of the room. So a flood of stored queues costs no ids, and a flood of ids costs no reads.
+                var kind = _rememberingBytes > _idleBytes ? QueueState.Remembering : QueueState.Idle;
+                var oldest = _queues[(int)kind].First!.Value;
+
                 // A queue that stays is counted again with its next change.
                 Move(oldest, QueueState.Absent, 0);
-                oldest.GiveWay(QueueState.Idle);
+                oldest.GiveWay(kind);
             }
         }
     }
@@ -183,13 +188,18 @@ internal sealed partial class QueueMemory(SiloContext silo, ILogger<QueueMemory>
 
     private void Move(ResidentQueue queue, QueueState state, long bytes)
     {
-        _idleBytes += (state == QueueState.Idle ? bytes : 0) - (queue.State == QueueState.Idle ? queue.Bytes : 0);
-        _budget.Add(queue.Rule, (state == QueueState.Idle ? 0 : bytes) - (queue.State == QueueState.Idle ? 0 : queue.Bytes));
+        var idle = GrowthOf(QueueState.Idle);
+        var remembering = GrowthOf(QueueState.Remembering);
+        _idleBytes += idle;
+        _rememberingBytes += remembering;
+        _budget.Add(queue.Rule, bytes - queue.Bytes - idle - remembering);
         queue.Bytes = bytes;
         if (state != queue.State)
         {
             Append(queue, state);
         }
+
+        long GrowthOf(QueueState kind) => (state == kind ? bytes : 0) - (queue.State == kind ? queue.Bytes : 0);
     }
 
     private void Append(ResidentQueue queue, QueueState state)

@@ -68,6 +68,28 @@ public sealed class QueueMemoryTests
         Assert.InRange(most, MaxBytes / 2, 2 * MaxBytes);
     }
 
+    [Theory]
+    [InlineData(Durability.Persisted, Durability.Memory)]
+    [InlineData(Durability.Memory, Durability.Persisted)]
+    public async Task Enqueue_OfADeliveredId_AfterAFloodOfOtherKeys_IsADuplicate(Durability ofFlood, Durability ofItem)
+    {
+        var worker = new Worker();
+        Rule[] rules = [Mail with { Durability = ofItem }, Sms with { Durability = ofFlood }];
+        await using var cluster = await ThrottleCluster.StartAsync(Small(worker) with { Rules = rules });
+        await EnqueueAsync(cluster, 0, "a");
+        await cluster.DeliverAsync(worker, "0", id: "a");
+
+        for (var key = 0; key < 150; key++)
+        {
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+            Assert.True((await cluster.Queues.EnqueueAsync("sms", $"other-{key}", new("a", default))).IsAccepted);
+        }
+
+        await cluster.SettleAsync();
+        Assert.Equal(WorkAnswerStatus.Duplicate, (await EnqueueAsync(cluster, 0, "a")).Status);
+        Assert.InRange(MemoryOf(cluster).Bytes, 0, MaxBytes * 3 / 4);
+    }
+
     [Fact]
     public async Task Read_WhileLeavingQueuesTakeAllTheRoom_WaitsForThem()
     {
