@@ -9,7 +9,7 @@ internal enum QueueState
     /// <summary>Nothing waits, and storage has the dead letters. The queue can leave memory until its next call.</summary>
     Idle,
 
-    /// <summary>Nothing waits, but only memory has the ids of finished work. If the queue leaves, their repeats count as new work.</summary>
+    /// <summary>Nothing waits, but only memory has the ids of finished work. If the queue leaves, a repeat is new work.</summary>
     Remembering,
 
     /// <summary>Work waits, and storage has it. The queue can sleep there until the index wakes it.</summary>
