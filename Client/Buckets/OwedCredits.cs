@@ -4,23 +4,18 @@ using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Budgets;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
-using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 
 namespace Throttle.Client.Buckets;
 
 /// <summary>Takes back charges that no caller knows of, through overloads and outages. Safe for concurrent use.</summary>
-/// <remarks>
-/// A request with an id is withdrawn, which can be repeated. A return without an id that may have run is never sent again. A
-/// receipt would allow that, but a flood of refused requests would then fill the rule's room for ids.
-/// </remarks>
+/// <remarks>A request with an id is withdrawn. Any other return leaves a receipt. So both can be repeated.</remarks>
 internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pending, ILogger<OwedCredits> log)
 {
     // After this many attempts, the bucket has an outage, not a burst.
     private const int QuickAttempts = 30;
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LongestOutage = TimeSpan.FromHours(1);
 
     // In an outage, every new request with an id is withdrawn, because its outcome is unknown. This bounds their memory and messages.
     private static readonly int MaxWithdrawals = MemoryBudget.FitCache(10_000, bytesEach: 2_000);
@@ -28,6 +23,7 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
     private static readonly Exception TooLong = new TimeoutException("their withdrawal was not confirmed");
 
     private readonly FailureLog _notWithdrawn = new((_, ruleId, reason) => LogNotWithdrawn(log, ruleId, reason.Message), calls.Time);
+    private readonly ReceiptPool _receipts = new();
     private int _withdrawals;
 
     /// <summary>Runs a return. The caller waits no longer than for any call, and the return goes on without it.</summary>
@@ -62,83 +58,69 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
         pending.Add(SendWithdrawalAsync(bucket, call, op with { Cause = WithdrawCause.Failed }));
     }
 
-    private static bool IsFinal(in OpReply reply, in BucketCall call, bool isRepeatable) => reply.Status switch
-    {
-        // A bucket with newer rules is stale only after a purge.
-        BucketStatus.Stale => reply.RulesVersion >= call.Set.Version,
-
-        // A return whose write has failed stays in the bucket.
-        BucketStatus.Failed => !isRepeatable && !reply.HasFailedBeforeRun,
-        _ => true,
-    };
-
     private async Task<Answer<ReturnResult>> SendReturnAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
     {
-        using var deadline = new CancellationTokenSource(LongestOutage, calls.Time);
-        var (reply, error) = await SendUntilRunAsync(bucket, call, op, QuickAttempts, deadline.Token).ConfigureAwait(false);
-        if (error is null)
+        using var receipt = _receipts.Rent(bucket.Grain.GetGrainId());
+        var owed = new OwedReturn(calls, bucket, call, op with { ReceiptId = receipt.Id, Call = RequestNote.NextCall() });
+        await RepeatAsync(bucket, owed.TrySendAsync, QuickAttempts).ConfigureAwait(false);
+        if (owed.Answer.Error is { } error)
         {
-            return reply.ToAnswer(op);
+            LogNotReturned(log, op.Grant.Permits, call.Rule.Id, error);
         }
 
-        LogNotReturned(log, op.Grant.Permits, call.Rule.Id, error);
-        return Answer<ReturnResult>.Failed(error);
+        return owed.Answer;
     }
 
     private async Task SendWithdrawalAsync(KnownBucket bucket, BucketCall call, WithdrawOp op)
     {
-        using var deadline = new CancellationTokenSource(LongestOutage, calls.Time);
         Interlocked.Increment(ref _withdrawals);
         try
         {
-            await PauseAsync(FirstPause).ConfigureAwait(false);
-            var (_, error) = await SendUntilRunAsync(bucket, call, op, quickAttempts: 0, deadline.Token).ConfigureAwait(false);
-            if (error is not null)
+            if (!await RepeatAsync(bucket, TrySendAsync, quickAttempts: 0).ConfigureAwait(false))
             {
-                _notWithdrawn.Tell(error.Reason, call.Rule.Id, TooLong);
+                _notWithdrawn.Tell(FailureReason.OwnerUnreachable, call.Rule.Id, TooLong);
             }
         }
         finally
         {
             Interlocked.Decrement(ref _withdrawals);
         }
+
+        async ValueTask<bool> TrySendAsync(CancellationToken _)
+        {
+            var sending = calls.CallAsync(bucket, call.Rule.Id, OpWire.From(op), SendAsync, CallRepeat.Always, CancellationToken.None);
+            var (reply, error) = await sending.ConfigureAwait(false);
+            return error is null && OwedReturn.IsFinal(reply, call);
+        }
+
+        ValueTask<OpReply> SendAsync(OpWire wire, CancellationToken token) =>
+            bucket.Grain.RunAsync(wire, call.Set.Version, call.Caller, token);
     }
 
-    /// <returns>The final reply, or the reason why there is none.</returns>
-    private async Task<(OpReply Reply, Failure? Error)> SendUntilRunAsync<TResult>(
-        KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, int quickAttempts, CancellationToken deadline)
+    /// <summary>Makes attempts until one is final. Without quick attempts, it begins with a pause.</summary>
+    /// <returns>Whether an attempt was final.</returns>
+    private async Task<bool> RepeatAsync(KnownBucket bucket, Func<CancellationToken, ValueTask<bool>> trySend, int quickAttempts)
     {
+        using var deadline = new CancellationTokenSource(ReturnOp.RepeatedFor, calls.Time);
         var pause = FirstPause;
-        var failed = 0;
+        var attempts = 0;
         do
         {
-            if (!calls.IsUnreachable(bucket))
-            {
-                var (reply, error) = await SendAsync().ConfigureAwait(false);
-                var mayHaveRunOnce = error is { IsOutcomeUnknown: true } && !op.IsRepeatable;
-                if (mayHaveRunOnce || (error is null && IsFinal(reply, call, op.IsRepeatable)))
-                {
-                    bucket.Prefetch?.ForgetRefusal();
-                    return (reply, error);
-                }
-            }
-
-            if (++failed > quickAttempts)
+            if (++attempts > quickAttempts)
             {
                 await PauseAsync(pause).ConfigureAwait(false);
                 pause = 2 * pause < LongestPause ? 2 * pause : LongestPause;
             }
+
+            if (!deadline.IsCancellationRequested && !calls.IsUnreachable(bucket) && await trySend(deadline.Token).ConfigureAwait(false))
+            {
+                bucket.Prefetch?.ForgetRefusal();
+                return true;
+            }
         }
-        while (await calls.MayRepeatAsync(failed, deadline).ConfigureAwait(false));
+        while (await calls.MayRepeatAsync(attempts, deadline.Token).ConfigureAwait(false));
 
-        return (default, Failure.Of(FailureReason.OwnerUnreachable));
-
-        // A return has only one chance, so it waits for its answer as long as Orleans does.
-        ValueTask<(OpReply, Failure?)> SendAsync() => op.IsRepeatable
-            ? calls.CallAsync(bucket, call.Rule.Id, OpWire.From(op), Send, CallRepeat.Always, CancellationToken.None)
-            : calls.CallAsync(call.Rule.Id, OpWire.From(op), Send, CallRepeat.Never, deadline, CancellationToken.None);
-
-        ValueTask<OpReply> Send(OpWire wire, CancellationToken token) => bucket.Grain.RunAsync(wire, call.Set.Version, call.Caller, token);
+        return false;
     }
 
     /// <summary>A stop ends the pause, because the outage may be over.</summary>

@@ -47,6 +47,21 @@ public ref partial struct BucketRef<TState>
         return result;
     }
 
+    /// <summary>Returns credits, unless the receipt shows this call or a later one. The new receipt replaces that of an earlier call.</summary>
+    internal bool ReturnOnce(in Grant grant, Guid receiptId, long call)
+    {
+        if (FindReceipt(receiptId) is { } known && RequestNote.IsSameOrAfter(known.Call, call))
+        {
+            return false;
+        }
+
+        var before = LevelOf(isBalance: true);
+        var isReturned = Return(grant, isOfBalance: true);
+        var receipt = ReceiptOf(receiptId, ReceiptKind.Refund, grant.Permits, call, before, isOfBalance: true);
+        Remember(receipt with { EndsAt = Ticks.Add(Now, 2 * ReturnOp.RepeatedFor.Ticks) });
+        return isReturned;
+    }
+
     /// <summary>Runs a <see cref="ResetOnceOp"/>.</summary>
     internal (bool WasUsed, bool IsRepeated) ResetOnce(Guid id, long call)
     {

@@ -44,9 +44,6 @@ public readonly record struct OpReply
     [Id(4)]
     public string? Error { get; init; }
 
-    /// <summary>Whether the operation has certainly changed nothing, so that it can be sent again. Silos of 0.4.0 never say so.</summary>
-    internal bool HasFailedBeforeRun => this is { Status: BucketStatus.Failed, Numbers: [] };
-
     /// <summary>Creates a reply from a result that is known without running the operation.</summary>
     public static OpReply Of<TResult>(IBucketOp<TResult> op, TResult result, long rulesVersion)
     {
@@ -58,9 +55,6 @@ public readonly record struct OpReply
     /// <summary>Creates the reply when the bucket could not be asked.</summary>
     public static OpReply FromUnasked(BucketReply reply) =>
         new() { Status = reply.Status, RulesVersion = reply.RulesVersion, Error = reply.Error };
-
-    /// <summary>The same if the operation has not run. An empty result says so, and older callers ignore it.</summary>
-    internal static OpReply BeforeRun(BucketReply reply) => FromUnasked(reply) with { Numbers = [] };
 
     /// <summary>Converts the reply to an answer.</summary>
     public Answer<TResult> ToAnswer<TResult>(IBucketOp<TResult> op) => Status switch

@@ -6,7 +6,7 @@ namespace Throttle.Grains.Interfaces.Operations;
 /// <summary>The wire format of one operation. Never reorder its numbers and texts; add new ones at the end.</summary>
 /// <remarks>
 /// A caller ignores further numbers of a result. An owner refuses an operation with further numbers, so these are sent only to a cluster that
-/// reads them; see <c>ClusterFormat</c>.
+/// reads them (see <c>ClusterFormat</c>), or by a caller that falls back to the shorter form.
 /// </remarks>
 internal abstract class OpRow(string name, Type type)
 {

@@ -20,9 +20,24 @@ internal static class PackedAdditions
         {
             pack.Add(isOfBalance);
         }
+
+        if (op.ReceiptId != default)
+        {
+            pack.Add(op.Call);
+            pack.Add(op.ReceiptId);
+        }
     }
 
-    public static ReturnOp More(this PackReader pack, ReturnOp op) => pack.TryNumber(out var flag) ? op with { IsOfBalance = flag != 0 } : op;
+    public static ReturnOp More(this PackReader pack, ReturnOp op)
+    {
+        if (!pack.TryNumber(out var flag))
+        {
+            return op;
+        }
+
+        op = op with { IsOfBalance = flag != 0 };
+        return pack.TryNumber(out var call) ? op with { Call = call, ReceiptId = pack.Guid() } : op;
+    }
 
     public static void AddMore(this PackWriter pack, AcquireOnceOp op)
     {

@@ -47,13 +47,7 @@ internal static class BucketOps
         BucketOwner owner, ReceivedOp op, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
         var (reply, failure) = await owner.ExecuteAsync(new(rulesVersion, caller, Op: op.Op), Run, cancellationToken);
-        if (failure is not { } failed)
-        {
-            return reply;
-        }
-
-        var hasRun = reply.Numbers is not null;
-        return hasRun ? OpReply.FromUnasked(failed) : OpReply.BeforeRun(failed);
+        return failure is { } failed ? OpReply.FromUnasked(failed) : reply;
 
         OpReply Run(BucketTransaction transaction)
         {

@@ -9,14 +9,23 @@ namespace Throttle.Core.Buckets.Ops;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
 {
-    /// <summary>Ending a lease twice does no harm. Other permits could be returned twice.</summary>
-    public bool IsRepeatable => Grant.LeaseId != default;
+    /// <summary>The time for which a sender may repeat a return with a receipt.</summary>
+    internal static readonly TimeSpan RepeatedFor = TimeSpan.FromHours(1);
+
+    /// <summary>Ending a lease twice does no harm. Other permits could be returned twice, unless they have a receipt.</summary>
+    public bool IsRepeatable => Grant.LeaseId != default || ReceiptId != default;
 
     /// <summary>Whether the permits came from the key's balance; null if they came from the limit that the key has now.</summary>
     internal bool? IsOfBalance { get; init; }
 
     /// <summary>Whether these are credits that no caller knows of. They never refill, and nobody else can return them.</summary>
     internal bool IsOwed { get; private init; }
+
+    /// <summary>The receipt that keeps owed credits from coming back twice; empty for none. A later return may use it again.</summary>
+    internal Guid ReceiptId { get; init; }
+
+    /// <summary>Tells the returns of one receipt apart; see <see cref="RequestNote.Call"/>.</summary>
+    internal long Call { get; init; }
 
     /// <summary>Returns the grant of an answer that does not reach its caller.</summary>
     internal static ReturnOp OfUnseen(in LimiterDecision granted)
@@ -38,12 +47,26 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
             return new(false, bucket.Peek(0));
         }
 
+        if (ReceiptId != default)
+        {
+            return new(bucket.ReturnOnce(Grant, ReceiptId, Call), bucket.Peek(0));
+        }
+
         var isReturned = IsOfBalance is { } isOfBalance ? bucket.Return(Grant, isOfBalance) : bucket.Return(Grant);
         return new(isReturned, bucket.Peek(0));
     }
 
     /// <summary>A crash must not take the permits again. A lease ends by itself.</summary>
-    public OpEffect EffectOf(ReturnResult result) => result.IsReturned && Grant.LeaseId == default ? OpEffect.SaveFirst : OpEffect.SaveLater;
+    public OpEffect EffectOf(ReturnResult result)
+    {
+        // A repeat waits for storage, too, because the write of the first message may have failed.
+        if (ReceiptId != default)
+        {
+            return OpEffect.SaveExactlyFirst;
+        }
+
+        return result.IsReturned && Grant.LeaseId == default ? OpEffect.SaveFirst : OpEffect.SaveLater;
+    }
 
     /// <inheritdoc/>
     public long ReturnedBy(ReturnResult result) => result.IsReturned ? Grant.Permits : 0;

@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Serialization.Invocation;
 using Throttle.Client.Buckets;
 using Throttle.Core;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
@@ -20,13 +22,15 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     private readonly LoggedWarnings _log = new();
     private readonly TaskCompletionSource<int> _ownerThatGranted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _mayAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentQueue<ReturnOp> _returns = new();
     private ThrottleCluster _cluster = null!;
     private volatile bool _isSilent;
+    private volatile bool _isOwnerOld;
     private volatile int _failedWithdrawals;
     private Action _beforeReturn = () => { };
     private Action _afterReturn = () => { };
     private Action _beforeWithdrawal = () => { };
-    private OpReply? _nextReply;
+    private Func<IOutgoingGrainCallContext, Task>? _nextReturn;
 
     private IServiceProvider Services => _cluster.Silos[0].ServiceProvider;
 
@@ -120,25 +124,128 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         var rules = Services.GetRequiredService<IRules>();
         await rules.ReplaceAsync([.. rules.Current.Rules, LimitBy.TokenBucket("new", 1, "1/s", "new")]);
 
-        _nextReply = new() { Status = BucketStatus.Stale };
+        _nextReturn = call =>
+        {
+            call.Response = Response.FromResult(new OpReply { Status = BucketStatus.Stale });
+            return Task.CompletedTask;
+        };
         _mayAnswer.SetResult();
 
         Assert.False((await asking).IsAllowed);
         Assert.Equal(100, await ReadBalanceAsync());
     }
 
-    [Fact]
-    public async Task Acquire_WhoseRefundLosesItsAnswer_LogsItAndPaysOnce()
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Acquire_WhoseRefundOrItsAnswerIsLost_GetsItsCreditsBackOnce(bool hasRun, bool leavesMemory)
     {
         var asking = await SpendAsync(Refused, CancellationToken.None);
         await _cluster.Throttle.AcquireAsync(OnlyCredits);
+        _nextReturn = async call =>
+        {
+            await (hasRun ? call.Invoke() : Task.CompletedTask);
+            await (leavesMemory ? _cluster.EndBucketsAsync() : Task.CompletedTask);
+            throw new SiloUnavailableException();
+        };
 
-        _afterReturn = () => throw new SiloUnavailableException();
         _mayAnswer.SetResult();
         await asking;
 
         Assert.Equal(70, await ReadBalanceAsync());
-        Assert.Contains(_log.Lines, line => line.Contains("30 credits of wallet", StringComparison.Ordinal));
+        Assert.DoesNotContain(_log.Lines, IsOfCharge);
+    }
+
+    [Fact]
+    public async Task Acquire_WhoseRefundWasNotStoredWhenItsBucketLeft_GetsItsCreditsBackOnce()
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        await _cluster.Throttle.AcquireAsync(OnlyCredits);
+        _nextReturn = async call =>
+        {
+            _cluster.Storage.Break((_, _) => StorageFault.FailsBefore);
+            await call.Invoke();
+            await _cluster.EndBucketsAsync();
+            _cluster.Storage.Break(null);
+        };
+
+        _mayAnswer.SetResult();
+        await asking;
+        await _cluster.EndBucketsAsync();
+
+        Assert.Equal(70, await ReadBalanceAsync());
+    }
+
+    [Fact]
+    public async Task Acquire_WhoseRefundIsOvertakenByAnother_GetsBothBack()
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        await _cluster.Throttle.AcquireAsync(OnlyCredits);
+        _nextReturn = async call =>
+        {
+            await Services.GetRequiredService<IThrottle>().AcquireAsync(Refused);
+            await call.Invoke();
+        };
+
+        _mayAnswer.SetResult();
+        await asking;
+
+        Assert.Equal(70, await ReadBalanceAsync());
+    }
+
+    [Fact]
+    public async Task Acquire_RefusedAgainAndAgain_LeavesOneReceipt()
+    {
+        var throttle = Services.GetRequiredService<IThrottle>();
+        _mayAnswer.SetResult();
+        await throttle.AcquireAsync(OnlyCredits);
+
+        for (var i = 0; i < 50; i++)
+        {
+            await throttle.AcquireAsync(Refused);
+        }
+
+        Assert.Equal(70, await ReadBalanceAsync());
+        Assert.Equal(50, _returns.Count);
+        Assert.Single(_returns.Select(op => op.ReceiptId).Distinct());
+    }
+
+    [Fact]
+    public async Task Acquire_RefusedBySilosThatKeepNoReceipts_GetsItsCreditsBack()
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        _isOwnerOld = true;
+        _nextReturn = _ => throw new LimitExceededException("The bucket has too many calls.");
+
+        _mayAnswer.SetResult();
+        await asking;
+
+        Assert.Equal(100, await ReadBalanceAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Acquire_WhoseRefundLosesItsAnswerAmongSilosThatKeepNoReceipts_LogsItAndPaysOnce(bool wasOwnerOld)
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        await _cluster.Throttle.AcquireAsync(OnlyCredits);
+        _isOwnerOld = wasOwnerOld;
+        _afterReturn = () =>
+        {
+            _afterReturn = () => { };
+            _isOwnerOld = true;
+            throw new SiloUnavailableException();
+        };
+
+        _mayAnswer.SetResult();
+        await Eventually.IsTrueAsync(() => _returns.Count > 1, "the owner has refused a receipt");
+        _cluster.Setup.SiloTimeouts.Skip(TimeSpan.FromHours(2));
+        await asking;
+        await Eventually.IsTrueAsync(() => _log.Lines.Any(IsOfCharge), "the charge is logged");
+
+        Assert.Equal(70, await ReadBalanceAsync());
     }
 
     [Theory]
@@ -230,6 +337,8 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         Assert.Equal(100, await ReadBalanceAsync());
     }
 
+    private static bool IsOfCharge(string line) => line.Contains("30 credits of wallet may stay charged", StringComparison.Ordinal);
+
     /// <summary>Returns the call once its credits are spent. Its answer is held back.</summary>
     private async Task<Task<Decision>> SpendAsync(ThrottleRequest request, CancellationToken cancellationToken)
     {
@@ -288,16 +397,25 @@ public sealed class OwedCreditsTests : IAsyncLifetime
 
     private async Task ReturnAsync(IOutgoingGrainCallContext call)
     {
-        if (_nextReply is { } reply)
-        {
-            _nextReply = null;
-            call.Response = Response.FromResult(reply);
-            return;
-        }
-
-        if (call.Request.GetArgument(0) is OpWire { Name: "withdraw" })
+        var op = ((OpWire)call.Request.GetArgument(0)!).ToOp().Op;
+        if (op is WithdrawOp)
         {
             _beforeWithdrawal();
+        }
+
+        if (op is ReturnOp back)
+        {
+            _returns.Enqueue(back);
+            if (Interlocked.Exchange(ref _nextReturn, null) is { } send)
+            {
+                await send(call);
+                return;
+            }
+
+            if (_isOwnerOld && back.ReceiptId != default)
+            {
+                throw new FormatException("The pack has 3 numbers and 0 texts that this version of Throttle does not know.");
+            }
         }
 
         _beforeReturn();
@@ -322,7 +440,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         await call.Invoke();
         if (call.Result is BucketReply reply && $"{call.TargetId.Key}".Contains("wallet", StringComparison.Ordinal))
         {
-            _ownerThatGranted.SetResult(reply.Owner);
+            _ownerThatGranted.TrySetResult(reply.Owner);
             await _mayAnswer.Task;
         }
     }

@@ -126,6 +126,10 @@ public sealed class PackedOperationTests
             $"request {PackedId} -1 -1 9",
             (new(RequestState.Open, Id, 7, true) { PassedOnAt = 8 }, $"1 0 {PackedId} 7 1 8")),
         Of(
+            new ReturnOp(Granted) { IsOfBalance = true, Call = 6, ReceiptId = Id },
+            $"return {PackedGrant} 1 6 {PackedId}",
+            (new(true, Allowed), $"1 {PackedAllowed}")),
+        Of(
             new ChargeExcessOp(Id, -5, 7, 90),
             $"excess {PackedId} -5 7 90",
             (new(null, 0, Allowed) { IsPassedOn = true, Request = Id, KnownUntil = 9 }, $"0 0 {PackedAllowed} 0 0 1 {PackedId} 9")),
