@@ -44,6 +44,14 @@ public abstract partial class Bucket
     /// <summary>Saves the <see cref="Log"/> with the permits that are spent ahead; null if it is empty.</summary>
     internal abstract byte[]? SaveLog(long ahead, long now);
 
+    /// <summary>Saves the permits that clients hold, with the exact state of the limiter; null if they hold none.</summary>
+    /// <remarks><see cref="Save"/> lowers the level instead, and its bucket cannot take the permits back.</remarks>
+    internal abstract byte[]? SavePrefetched();
+
+    /// <summary>Completes a bucket that was just restored with the bytes of <see cref="SavePrefetched"/>.</summary>
+    /// <exception cref="FormatException">The bytes have another form.</exception>
+    internal abstract void RestorePrefetched(ReadOnlySpan<byte> saved);
+
     /// <summary>Returns the bytes of <see cref="Save"/> with the <see cref="Log"/>. Version 0.3.0 cannot restore them.</summary>
     internal byte[] Pack()
     {

@@ -277,6 +277,14 @@ internal sealed class Bucket<TState> : Bucket
 
     public override byte[] Save() => BucketFormat.WithPause(BucketFormat.Write(Limiter.Save(StateToSave()), Ids, Resting), Pause);
 
+    internal override byte[]? SavePrefetched() => _waiting?.Prefetched?.Save(Limiter.Save(_state));
+
+    internal override void RestorePrefetched(ReadOnlySpan<byte> saved)
+    {
+        _waiting = new() { Prefetched = PrefetchedPermits.Restore(ref saved) };
+        _state = Limiter.Restore(saved);
+    }
+
     public override SavedBucket SaveAhead(long permits, long now) => SaveAhead(permits, now, isPaged: false);
 
     internal override SavedBucket SaveAhead(long permits, long now, bool isPaged)

@@ -1,4 +1,5 @@
 using Throttle.Core.Limiters;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
@@ -9,6 +10,8 @@ namespace Throttle.Core.Buckets;
 internal sealed class PrefetchedPermits
 {
     private const int MostClients = 100;
+
+    private static readonly StateKind Kind = new(206, "prefetched permits");
 
     // In the order of expiry.
     private readonly List<Holding> _holdings = [];
@@ -23,6 +26,36 @@ internal sealed class PrefetchedPermits
 
     /// <summary>The instant at which the first permits expire; there must be some.</summary>
     public long NextExpiryAt => _holdings[0].ExpiresAt;
+
+    /// <summary>Reads the bytes of <see cref="Save"/>.</summary>
+    /// <param name="saved">The bytes; afterwards, the state of the limiter.</param>
+    /// <exception cref="FormatException">The bytes have another form.</exception>
+    public static PrefetchedPermits Restore(ref ReadOnlySpan<byte> saved)
+    {
+        var reader = new StateReader(saved, Kind);
+        var prefetched = new PrefetchedPermits();
+        for (var left = reader.Long(1, MostClients); left > 0; left--)
+        {
+            var client = reader.Long(long.MinValue, long.MaxValue);
+            var permits = reader.Long(1, Limits.MaxPermits);
+            prefetched.Add(client, permits, expiresAt: reader.Long(0, Ticks.Never));
+        }
+
+        saved = reader.Rest;
+        return prefetched;
+    }
+
+    /// <summary>Saves this list, followed by the saved state of the limiter.</summary>
+    public byte[] Save(byte[] state)
+    {
+        var writer = new StateWriter(Kind).Add((long)_holdings.Count);
+        foreach (var holding in _holdings)
+        {
+            writer.Add(holding.Client).Add(holding.Permits).Add(holding.ExpiresAt);
+        }
+
+        return [.. writer.ToArray(), .. state];
+    }
 
     /// <summary>Records what a client holds from now on.</summary>
     public void Add(long client, long permits, long expiresAt)
@@ -61,7 +94,7 @@ internal sealed class PrefetchedPermits
         }
     }
 
-    /// <summary>Makes a state leave enough room until all permits have expired. Its next owner does not know this list.</summary>
+    /// <summary>Makes a state leave enough room until all permits have expired, for an owner that does not know this list.</summary>
     public void LeaveRoom<TState>(ref TState state, ILimiter<TState> limiter)
         where TState : struct => limiter.LeaveRoom(ref state, Total, _holdings[^1].ExpiresAt, now: 0);
 

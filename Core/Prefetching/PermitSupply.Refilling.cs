@@ -35,7 +35,7 @@ public abstract partial class PermitSupply
     private long _countedSince;
 
     /// <summary>Returns the refill of one second, or 0 if the limit is too slow for a key that is asked often.</summary>
-    /// <remarks>Permits are lost if they go back late, or if their bucket moves. A slow limit would miss them for long.</remarks>
+    /// <remarks>Permits are lost if they go back late. A slow limit would miss them for long.</remarks>
     private static long CountMostHeld(LimiterSpec limit)
     {
         var perSecond = limit.SteadyRates is [_, ..] rates

@@ -19,8 +19,8 @@ namespace Throttle.Core.Rules;
 /// </para>
 /// <para>
 /// An idle client returns its permits after 100 to 150 ms. A client repeats a refusal for 5 to 50 ms without calling the bucket. The reset
-/// time of its decisions counts all its permits as used. When a bucket moves to another silo, the permits of its clients and the refill
-/// of 200 ms are wasted, together at most one full limit.
+/// time of its decisions counts all its permits as used. The permits move to another silo with their bucket, but are wasted if they
+/// expire on the way.
 /// </para>
 /// </remarks>
 /// <param name="Permits">

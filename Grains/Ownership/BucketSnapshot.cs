@@ -31,6 +31,7 @@ internal readonly record struct BucketSnapshot(BucketFacts Facts, object State)
         Limit = BucketStorage.WireOf(Facts.Limit),
         State = State is byte[] packed ? BucketFormat.WithoutLog(packed) : ((Bucket)State).Save(),
         Use = State is byte[] bytes ? BucketFormat.LogOf(bytes) : ((Bucket)State).Log.Save(),
+        Prefetched = (State as Bucket)?.SavePrefetched(),
         ResetAfterTicks = fullAfterTicks,
         RulesVersion = Facts.RulesVersion,
         OverridesAt = Facts.OverridesAt,

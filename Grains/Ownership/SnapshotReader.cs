@@ -40,8 +40,14 @@ internal sealed partial class SnapshotReader(OwnedBuckets owned, ILogger log)
         {
             var packed = BucketFormat.WithLog(moved.WholeState ?? moved.State, moved.Use);
             var snapshot = new BucketSnapshot(owned.Share(FactsOf(owner, moved)), packed);
-            snapshot.Unpack();
-            return snapshot;
+            var bucket = snapshot.Unpack();
+            if (moved.Prefetched is null)
+            {
+                return snapshot;
+            }
+
+            bucket.RestorePrefetched(moved.Prefetched);
+            return snapshot with { State = bucket };
         }
         catch (Exception e) when (e is FormatException or ArgumentOutOfRangeException)
         {

@@ -84,9 +84,13 @@ internal sealed record MovedBucket
     [Id(18)]
     public byte[]? Use { get; init; }
 
+    /// <summary>See <see cref="Core.Buckets.Bucket.SavePrefetched"/>. Version 0.4.0 neither sends nor reads it.</summary>
+    [Id(19)]
+    public byte[]? Prefetched { get; init; }
+
     /// <summary>Whether the record alone would give the next owner all that it needs.</summary>
     internal bool IsReplaceable => IsPersisted && IsStored && Own is null;
 
     /// <summary>About the bytes that this object takes.</summary>
-    internal int Size => 200 + State.Length + (WholeState?.Length ?? 0);
+    internal int Size => 200 + State.Length + (WholeState?.Length ?? 0) + (Prefetched?.Length ?? 0);
 }

@@ -12,6 +12,8 @@ namespace Throttle.Tests.Cluster.Calls;
 /// <summary>Clients that take permits ahead from a bucket that they ask often.</summary>
 public sealed class PrefetchTests
 {
+    private const int CallsToPrefetch = 20;
+
     private static readonly Rule Hot = LimitBy.TokenBucket("hot", 1_000, "1000/s", "user") with { OnError = OnError.Deny };
 
     private static readonly Rule[] Rules =
@@ -103,6 +105,48 @@ public sealed class PrefetchTests
         Assert.InRange(watch.Admitted - before.Admitted, (watch.Allowed - before.Allowed) / 2, watch.Allowed);
         Assert.InRange(cluster.Calls.ToBuckets.ToGrains + cluster.Calls.AnsweredInBatches - before.Sent, 1, (watch.Asked - before.Asked) / 2);
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Move_WhileAClientHoldsPermits_TakesThemBackOnTheNewSilo(bool stops)
+    {
+        await using var cluster = await StartAsync(LimitBy.FixedWindow("hot", 1_000, "5s", "user") with { Prefetch = new(100) });
+        var before = await PrefetchAsync(cluster);
+
+        await (stops ? cluster.Host.StopSiloAsync(cluster.Silos[0]) : cluster.MoveShardAsync(cluster.Silos[1], "hot", "1"));
+        await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(150));
+
+        await Eventually.IsTrueAsync(async () => await ReadRemainingAsync(cluster) > before, "the idle client has returned its permits");
+        Assert.Equal(1_000 - CallsToPrefetch, await ReadRemainingAsync(cluster));
+    }
+
+    [Fact]
+    public async Task Move_WhileAClientHoldsPermits_KeepsTheLevel()
+    {
+        await using var cluster = await StartAsync(Hot with { Prefetch = new(100) });
+        var before = await PrefetchAsync(cluster);
+
+        await cluster.MoveShardAsync(cluster.Silos[1], "hot", "1");
+
+        Assert.Equal(before, await ReadRemainingAsync(cluster));
+    }
+
+    /// <summary>Lets the client take permits ahead, and returns what the bucket has left.</summary>
+    private static async Task<long> PrefetchAsync(ThrottleCluster cluster)
+    {
+        for (var call = 0; call < CallsToPrefetch; call++)
+        {
+            await cluster.Throttle.AcquireAsync([("user", "1")]);
+        }
+
+        await Eventually.IsTrueAsync(async () => await ReadRemainingAsync(cluster) <= 900, "permits were taken ahead");
+        await cluster.SettleAsync();
+        return await ReadRemainingAsync(cluster);
+    }
+
+    private static async Task<long> ReadRemainingAsync(ThrottleCluster cluster) =>
+        (await cluster.Throttle.InspectAsync("hot", "1"))!.Value.Limiter.Remaining;
 
     /// <summary>Starts a cluster in which the bucket of user 1 lives on the first silo.</summary>
     private static async Task<ThrottleCluster> StartAsync(Rule rule, short silos = 2)
