@@ -16,6 +16,7 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
     private const int QuickAttempts = 30;
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongestOutage = TimeSpan.FromHours(1);
 
     // In an outage, every new request with an id is withdrawn, because its outcome is unknown. This bounds their memory and messages.
     private static readonly int MaxWithdrawals = MemoryBudget.FitCache(10_000, bytesEach: 2_000);
@@ -23,7 +24,6 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
     private static readonly Exception TooLong = new TimeoutException("their withdrawal was not confirmed");
 
     private readonly FailureLog _notWithdrawn = new((_, ruleId, reason) => LogNotWithdrawn(log, ruleId, reason.Message), calls.Time);
-    private readonly ReceiptPool _receipts = new();
     private int _withdrawals;
 
     /// <summary>Runs a return. The caller waits no longer than for any call, and the return goes on without it.</summary>
@@ -60,12 +60,16 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
 
     private async Task<Answer<ReturnResult>> SendReturnAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
     {
-        using var receipt = _receipts.Rent(bucket.Grain.GetGrainId());
-        var owed = new OwedReturn(calls, bucket, call, op with { ReceiptId = receipt.Id, Call = RequestNote.NextCall() });
+        var owed = new OwedReturn(calls, bucket, call, op with { ReceiptId = Guid.NewGuid(), ReceiptTicks = 2 * LongestOutage.Ticks });
         await RepeatAsync(bucket, owed.TrySendAsync, QuickAttempts).ConfigureAwait(false);
         if (owed.Answer.Error is { } error)
         {
             LogNotReturned(log, op.Grant.Permits, call.Rule.Id, error);
+        }
+        else if (owed.CreateRelease() is { } release)
+        {
+            // Otherwise a flood of refused requests would fill the store, and the rule's room for ids.
+            RepeatAsync(bucket, release.TrySendAsync, QuickAttempts).Ignore();
         }
 
         return owed.Answer;
@@ -101,7 +105,7 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
     /// <returns>Whether an attempt was final.</returns>
     private async Task<bool> RepeatAsync(KnownBucket bucket, Func<CancellationToken, ValueTask<bool>> trySend, int quickAttempts)
     {
-        using var deadline = new CancellationTokenSource(ReturnOp.RepeatedFor, calls.Time);
+        using var deadline = new CancellationTokenSource(LongestOutage, calls.Time);
         var pause = FirstPause;
         var attempts = 0;
         do

@@ -1,3 +1,4 @@
+using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
@@ -12,6 +13,7 @@ namespace Throttle.Client.Buckets;
 internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCall call, ReturnOp op)
 {
     private bool _mayHaveRun;
+    private bool _hasUnanswered;
     private bool _isOwnerOld;
 
     /// <summary>The final answer, or a failure while there is none.</summary>
@@ -40,6 +42,19 @@ internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCal
         var lastSending = calls.CallAsync(call.Rule.Id, plain, SendAsync, CallRepeat.Never, lastDeadline, CancellationToken.None);
         var (reply, error) = await lastSending.ConfigureAwait(false);
         return Accept(reply, error) || _mayHaveRun;
+    }
+
+    /// <summary>Creates the return of no permits that ends the receipt after the answer; null if there is no receipt.</summary>
+    public OwedReturn? CreateRelease()
+    {
+        if (_isOwnerOld)
+        {
+            return null;
+        }
+
+        // A message that got no answer may still arrive.
+        var ticks = _hasUnanswered ? RequestId.DefaultLifetime.Ticks : 0;
+        return new(calls, bucket, call, op with { Grant = op.Grant with { Permits = 0 }, ReceiptTicks = ticks });
     }
 
     private static bool IsRejection(Exception thrown) => thrown is FormatException
@@ -86,6 +101,7 @@ internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCal
         catch (Exception e) when (!IsRejection(e))
         {
             _mayHaveRun = true;
+            _hasUnanswered = true;
             throw;
         }
     }

@@ -47,18 +47,25 @@ public ref partial struct BucketRef<TState>
         return result;
     }
 
-    /// <summary>Returns credits, unless the receipt shows this call or a later one. The new receipt replaces that of an earlier call.</summary>
-    internal bool ReturnOnce(in Grant grant, Guid receiptId, long call)
+    /// <summary>Runs a <see cref="ReturnOp"/> that has a receipt.</summary>
+    internal bool ReturnOnce(in Grant grant, Guid receiptId, long receiptTicks)
     {
-        if (FindReceipt(receiptId) is { } known && RequestNote.IsSameOrAfter(known.Call, call))
+        var endsAt = Ticks.Add(Now, receiptTicks);
+        if (FindReceipt(receiptId) is { } known)
+        {
+            Remember(known with { EndsAt = Math.Min(known.EndsAt, endsAt) });
+            return false;
+        }
+
+        if (grant.Permits == 0 || IsBalanceNew())
         {
             return false;
         }
 
         var before = LevelOf(isBalance: true);
         var isReturned = Return(grant, isOfBalance: true);
-        var receipt = ReceiptOf(receiptId, ReceiptKind.Refund, grant.Permits, call, before, isOfBalance: true);
-        Remember(receipt with { EndsAt = Ticks.Add(Now, 2 * ReturnOp.RepeatedFor.Ticks) });
+        var receipt = ReceiptOf(receiptId, ReceiptKind.Refund, grant.Permits, call: 0, before, isOfBalance: true);
+        Remember(receipt with { EndsAt = endsAt });
         return isReturned;
     }
 

@@ -1,3 +1,5 @@
+using Throttle.Core.Time;
+
 namespace Throttle.Core.Buckets;
 
 /// <summary>The proof that a credit, a debit, a refund or a reset took effect, so that a repeat changes nothing.</summary>
@@ -14,6 +16,9 @@ internal sealed record ReceiptEntry(Guid Id, long EndsAt, ReceiptKind Kind, long
 
     /// <summary>The instant of the grant that a refund has named, in ticks; 0 for none.</summary>
     public long GrantedAt { get; init; }
+
+    /// <summary>Whether a <see cref="Ops.ReturnOp"/> left this receipt. It is stored as a brief refund without a call.</summary>
+    public bool IsOfReturn => Kind == ReceiptKind.Refund && Call == 0 && EndsAt - Effect.At < Ticks.PerDay;
 
     /// <summary>Whether a grant at this instant is too late to be the one that was refunded.</summary>
     public bool Precedes(long grantedAt) => grantedAt > Math.Max(Effect.At, GrantedAt);

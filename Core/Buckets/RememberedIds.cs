@@ -38,6 +38,7 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         Open,
         Ended,
         Transfers,
+        Returns,
         Refunds,
         Resets,
         Count,
@@ -194,6 +195,7 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         RequestEntry { State: RequestState.Open } => GroupName.Open,
         RequestEntry => GroupName.Ended,
         ReceiptEntry { Kind: ReceiptKind.Transfer } => GroupName.Transfers,
+        ReceiptEntry { IsOfReturn: true } => GroupName.Returns,
         ReceiptEntry { Kind: ReceiptKind.Refund } => GroupName.Refunds,
         _ => GroupName.Resets,
     };
@@ -207,7 +209,7 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     {
         GroupName.Open => IsCrowded ? RequestId.MaxPerBucket : MaxOpen,
         GroupName.Ended => RequestId.MaxPerBucket,
-        GroupName.Refunds or GroupName.Resets => Limits.MaxCreditIds,
+        GroupName.Returns or GroupName.Refunds or GroupName.Resets => Limits.MaxCreditIds,
         _ => int.MaxValue,
     };
 

@@ -23,7 +23,7 @@ internal static class PackedAdditions
 
         if (op.ReceiptId != default)
         {
-            pack.Add(op.Call);
+            pack.Add(op.ReceiptTicks);
             pack.Add(op.ReceiptId);
         }
     }
@@ -36,7 +36,7 @@ internal static class PackedAdditions
         }
 
         op = op with { IsOfBalance = flag != 0 };
-        return pack.TryNumber(out var call) ? op with { Call = call, ReceiptId = pack.Guid() } : op;
+        return pack.TryNumber(out var ticks) ? op with { ReceiptTicks = Math.Max(0, ticks), ReceiptId = pack.Guid() } : op;
     }
 
     public static void AddMore(this PackWriter pack, AcquireOnceOp op)

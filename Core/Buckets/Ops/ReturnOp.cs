@@ -9,9 +9,6 @@ namespace Throttle.Core.Buckets.Ops;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
 {
-    /// <summary>The time for which a sender may repeat a return with a receipt.</summary>
-    internal static readonly TimeSpan RepeatedFor = TimeSpan.FromHours(1);
-
     /// <summary>Ending a lease twice does no harm. Other permits could be returned twice, unless they have a receipt.</summary>
     public bool IsRepeatable => Grant.LeaseId != default || ReceiptId != default;
 
@@ -21,11 +18,11 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     /// <summary>Whether these are credits that no caller knows of. They never refill, and nobody else can return them.</summary>
     internal bool IsOwed { get; private init; }
 
-    /// <summary>The receipt that keeps owed credits from coming back twice; empty for none. A later return may use it again.</summary>
+    /// <summary>The receipt that keeps owed credits from coming back twice; empty for none.</summary>
     internal Guid ReceiptId { get; init; }
 
-    /// <summary>Tells the returns of one receipt apart; see <see cref="RequestNote.Call"/>.</summary>
-    internal long Call { get; init; }
+    /// <summary>The longest time for which the receipt lasts from now on. A return of no permits only shortens it.</summary>
+    internal long ReceiptTicks { get; init; }
 
     /// <summary>Returns the grant of an answer that does not reach its caller.</summary>
     internal static ReturnOp OfUnseen(in LimiterDecision granted)
@@ -42,14 +39,14 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     public ReturnResult Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct
     {
+        if (ReceiptId != default)
+        {
+            return new(bucket.ReturnOnce(Grant, ReceiptId, ReceiptTicks), bucket.Peek(0));
+        }
+
         if (IsOfBalance == true && bucket.IsBalanceNew())
         {
             return new(false, bucket.Peek(0));
-        }
-
-        if (ReceiptId != default)
-        {
-            return new(bucket.ReturnOnce(Grant, ReceiptId, Call), bucket.Peek(0));
         }
 
         var isReturned = IsOfBalance is { } isOfBalance ? bucket.Return(Grant, isOfBalance) : bucket.Return(Grant);
@@ -60,7 +57,7 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     public OpEffect EffectOf(ReturnResult result)
     {
         // A repeat waits for storage, too, because the write of the first message may have failed.
-        if (ReceiptId != default)
+        if (ReceiptId != default && Grant.Permits > 0)
         {
             return OpEffect.SaveExactlyFirst;
         }

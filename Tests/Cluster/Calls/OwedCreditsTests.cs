@@ -27,6 +27,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     private volatile bool _isSilent;
     private volatile bool _isOwnerOld;
     private volatile int _failedWithdrawals;
+    private int _releasedReceipts;
     private Action _beforeReturn = () => { };
     private Action _afterReturn = () => { };
     private Action _beforeWithdrawal = () => { };
@@ -195,20 +196,34 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Acquire_RefusedAgainAndAgain_LeavesOneReceipt()
+    public async Task Acquire_RefusedForNewKeys_LeavesNoRecord()
     {
-        var throttle = Services.GetRequiredService<IThrottle>();
         _mayAnswer.SetResult();
-        await throttle.AcquireAsync(OnlyCredits);
+        var throttle = Services.GetRequiredService<IThrottle>();
 
-        for (var i = 0; i < 50; i++)
-        {
-            await throttle.AcquireAsync(Refused);
-        }
+        var asking = Enumerable.Range(0, 50).Select(i => throttle.AcquireAsync(new([("user", $"{i / 2}"), ("small", "1")], 30)).AsTask());
+        await Task.WhenAll(asking);
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref _releasedReceipts) == 50, "all receipts are released");
+        await _cluster.EndBucketsAsync();
+
+        Assert.DoesNotContain(_cluster.Storage.Grains, IsOfWallet);
+    }
+
+    [Fact]
+    public async Task Acquire_WhoseFirstRefundArrivesAfterItsRepeat_GetsItsCreditsBackOnce()
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        await _cluster.Throttle.AcquireAsync(OnlyCredits);
+        _nextReturn = _ => throw new TimeoutException();
+        _mayAnswer.SetResult();
+        await asking;
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref _releasedReceipts) == 1, "the receipt is released");
+
+        await _cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+        var late = OpWire.From(_returns.First());
+        await _cluster.Bucket("wallet", "1").RunAsync(late, _cluster.Rules.Current.Version, null, CancellationToken.None);
 
         Assert.Equal(70, await ReadBalanceAsync());
-        Assert.Equal(50, _returns.Count);
-        Assert.Single(_returns.Select(op => op.ReceiptId).Distinct());
     }
 
     [Fact]
@@ -337,6 +352,8 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         Assert.Equal(100, await ReadBalanceAsync());
     }
 
+    private static bool IsOfWallet(GrainId grain) => $"{grain.Key}".Contains("wallet", StringComparison.Ordinal);
+
     private static bool IsOfCharge(string line) => line.Contains("30 credits of wallet may stay charged", StringComparison.Ordinal);
 
     /// <summary>Returns the call once its credits are spent. Its answer is held back.</summary>
@@ -398,6 +415,13 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     private async Task ReturnAsync(IOutgoingGrainCallContext call)
     {
         var op = ((OpWire)call.Request.GetArgument(0)!).ToOp().Op;
+        if (op is ReturnOp { Grant.Permits: 0 })
+        {
+            await call.Invoke();
+            Interlocked.Increment(ref _releasedReceipts);
+            return;
+        }
+
         if (op is WithdrawOp)
         {
             _beforeWithdrawal();
@@ -438,7 +462,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         }
 
         await call.Invoke();
-        if (call.Result is BucketReply reply && $"{call.TargetId.Key}".Contains("wallet", StringComparison.Ordinal))
+        if (call.Result is BucketReply reply && IsOfWallet(call.TargetId))
         {
             _ownerThatGranted.TrySetResult(reply.Owner);
             await _mayAnswer.Task;

@@ -126,7 +126,7 @@ public sealed class PackedOperationTests
             $"request {PackedId} -1 -1 9",
             (new(RequestState.Open, Id, 7, true) { PassedOnAt = 8 }, $"1 0 {PackedId} 7 1 8")),
         Of(
-            new ReturnOp(Granted) { IsOfBalance = true, Call = 6, ReceiptId = Id },
+            new ReturnOp(Granted) { IsOfBalance = true, ReceiptTicks = 6, ReceiptId = Id },
             $"return {PackedGrant} 1 6 {PackedId}",
             (new(true, Allowed), $"1 {PackedAllowed}")),
         Of(
