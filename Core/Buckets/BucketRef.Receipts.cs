@@ -53,7 +53,11 @@ public ref partial struct BucketRef<TState>
         var endsAt = Ticks.Add(Now, receiptTicks);
         if (FindReceipt(receiptId) is { } known)
         {
-            Remember(known with { EndsAt = Math.Min(known.EndsAt, endsAt) });
+            if (endsAt < known.EndsAt)
+            {
+                Remember(known with { EndsAt = endsAt });
+            }
+
             return false;
         }
 

@@ -21,7 +21,7 @@ internal static class PackedAdditions
             pack.Add(isOfBalance);
         }
 
-        if (op.ReceiptId != default)
+        if (op.HasReceipt)
         {
             pack.Add(op.ReceiptTicks);
             pack.Add(op.ReceiptId);

@@ -10,7 +10,7 @@ namespace Throttle.Core.Buckets.Ops;
 public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
 {
     /// <summary>Ending a lease twice does no harm. Other permits could be returned twice, unless they have a receipt.</summary>
-    public bool IsRepeatable => Grant.LeaseId != default || ReceiptId != default;
+    public bool IsRepeatable => Grant.LeaseId != default || HasReceipt;
 
     /// <summary>Whether the permits came from the key's balance; null if they came from the limit that the key has now.</summary>
     internal bool? IsOfBalance { get; init; }
@@ -20,6 +20,8 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
 
     /// <summary>The receipt that keeps owed credits from coming back twice; empty for none.</summary>
     internal Guid ReceiptId { get; init; }
+
+    internal bool HasReceipt => ReceiptId != default;
 
     /// <summary>The longest time for which the receipt lasts from now on. A return of no permits only shortens it.</summary>
     internal long ReceiptTicks { get; init; }
@@ -39,7 +41,7 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     public ReturnResult Run<TState>(ref BucketRef<TState> bucket)
         where TState : struct
     {
-        if (ReceiptId != default)
+        if (HasReceipt)
         {
             return new(bucket.ReturnOnce(Grant, ReceiptId, ReceiptTicks), bucket.Peek(0));
         }
@@ -57,9 +59,9 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     public OpEffect EffectOf(ReturnResult result)
     {
         // A repeat waits for storage, too, because the write of the first message may have failed.
-        if (ReceiptId != default && Grant.Permits > 0)
+        if (HasReceipt && Grant.Permits > 0)
         {
-            return OpEffect.SaveExactlyFirst;
+            return OpEffect.SaveFirst;
         }
 
         return result.IsReturned && Grant.LeaseId == default ? OpEffect.SaveFirst : OpEffect.SaveLater;

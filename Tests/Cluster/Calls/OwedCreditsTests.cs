@@ -159,6 +159,25 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Acquire_WhoseRefundIsAnsweredTooLate_IsConfirmedWithoutAnotherWrite()
+    {
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        var wallet = _cluster.Storage.Grains.Single(IsOfWallet);
+        var writes = _cluster.Storage.WritesOf(wallet);
+        _nextReturn = async call =>
+        {
+            await call.Invoke();
+            throw new TimeoutException();
+        };
+
+        _mayAnswer.SetResult();
+        await asking;
+
+        Assert.Equal(2, _returns.Count);
+        Assert.Equal(writes + 1, _cluster.Storage.WritesOf(wallet));
+    }
+
+    [Fact]
     public async Task Acquire_WhoseRefundWasNotStoredWhenItsBucketLeft_GetsItsCreditsBackOnce()
     {
         var asking = await SpendAsync(Refused, CancellationToken.None);
@@ -193,6 +212,27 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         await asking;
 
         Assert.Equal(70, await ReadBalanceAsync());
+    }
+
+    [Fact]
+    public async Task Acquire_WhoseRefundFollowsAChangeOfPlan_KeepsTheNewPlan()
+    {
+        var rules = Services.GetRequiredService<IRules>();
+        var pro = LimitBy.FixedWindow("wallet", 5_000, "1d", "user").Limit;
+        await rules.ReplaceAsync([rules.Current.Rules[0] with { Plans = new("plan", [new("pro", pro)]) }, .. rules.Current.Rules.Skip(1)]);
+        var asking = await SpendAsync(Refused, CancellationToken.None);
+        _nextReturn = async call =>
+        {
+            await Services.GetRequiredService<IThrottle>().AcquireAsync([("user", "1"), ("plan", "pro")]);
+            await call.Invoke();
+        };
+
+        _mayAnswer.SetResult();
+        await asking;
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref _releasedReceipts) == 1, "the receipt is released");
+
+        Assert.Equal(5_000, (await _cluster.Throttle.InspectAsync("wallet", "1"))!.Value.Limiter.Limit);
+        Assert.Equal(70, (await _cluster.Throttle.AcquireAsync(OnlyCredits)).Remaining);
     }
 
     [Fact]
@@ -436,7 +476,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
                 return;
             }
 
-            if (_isOwnerOld && back.ReceiptId != default)
+            if (_isOwnerOld && back.HasReceipt)
             {
                 throw new FormatException("The pack has 3 numbers and 0 texts that this version of Throttle does not know.");
             }
