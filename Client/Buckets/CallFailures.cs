@@ -28,7 +28,7 @@ namespace Throttle.Client.Buckets;
 /// <item>
 /// <term><see cref="SiloUnavailableException"/>, <see cref="ObjectDisposedException"/></term>
 /// <description>As above. Permits that the lost silo granted are lost with it, so the call may be retried, unless it gives permits back
-/// or spends a balance without an id. A
+/// without a receipt, or spends a balance without an id. A
 /// silo that ends before its grains answers with the second exception. A disposed client throws the second one, too, and does not
 /// retry.</description>
 /// </item>

@@ -3,7 +3,7 @@ namespace Throttle.Client.Buckets;
 /// <summary>When a call that may have reached its bucket can be sent again.</summary>
 internal enum CallRepeat
 {
-    /// <summary>Never: it gives permits back, or spends a balance.</summary>
+    /// <summary>Never: it gives permits back without a receipt, or spends a balance.</summary>
     Never,
 
     /// <summary>

@@ -9,7 +9,7 @@ using Throttle.Grains.Interfaces.Operations;
 namespace Throttle.Client.Buckets;
 
 /// <summary>The attempts of one return of credits, which must count only once.</summary>
-/// <remarks>A silo of 0.4.0 refuses the receipt. It gets the return without one, and never after a message that may have run.</remarks>
+/// <remarks>A silo of 0.4.0 refuses receipts. The return is then sent without one, unless an earlier message may have run.</remarks>
 internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCall call, ReturnOp op)
 {
     private bool _mayHaveRun;
@@ -44,7 +44,7 @@ internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCal
         return Accept(reply, error) || _mayHaveRun;
     }
 
-    /// <summary>Creates the return of no permits that ends the receipt after the answer; null if there is no receipt.</summary>
+    /// <summary>Creates the message that ends the receipt; null if there is no receipt. Send it after the answer.</summary>
     public OwedReturn? CreateRelease()
     {
         if (_isOwnerOld)

@@ -4,8 +4,8 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>
-/// Gives permits back, to the request that it names or without a proof that they were taken. Its caller repeats it after a failure, unlike a
-/// <see cref="ReturnOp"/>. So it is stored exactly, or undone.
+/// Gives permits back, to the request that it names or without a proof that they were taken. Its caller repeats it after a failure.
+/// So it is stored exactly, or undone.
 /// </summary>
 /// <param name="Grant">The permits, and the instant at which they were granted.</param>
 /// <param name="Id">The id of the receipt; empty for none.</param>

@@ -23,7 +23,7 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
 
     internal bool HasReceipt => ReceiptId != default;
 
-    /// <summary>The longest time for which the receipt lasts from now on. A return of no permits only shortens it.</summary>
+    /// <summary>How much longer the receipt may last, in ticks. A return of 0 permits only shortens that time.</summary>
     internal long ReceiptTicks { get; init; }
 
     /// <summary>Returns the grant of an answer that does not reach its caller.</summary>
