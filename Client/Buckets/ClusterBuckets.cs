@@ -30,14 +30,19 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
 
     async ValueTask<bool> IBuckets.AnswerAsync(BucketRequests all, Range[] requests, CancellationToken cancellationToken)
     {
-        var batch = new CallBatch(dispatcher, all.Answers) { IsSingle = all.Requests.Length == 1 };
+        if (BalancesLast.IsNeeded(all, requests))
+        {
+            await new BalancesLast(all, asked => AskAsync(all, asked, cancellationToken)).AnswerAsync(requests).ConfigureAwait(false);
+            return false;
+        }
+
+        var batch = CreateBatch(all);
         foreach (var request in requests)
         {
             Add(batch, all, request);
         }
 
-        await CancellablyAsync(
-            batch.SendAsync(), () => new AllOrNone(this, clock).ReturnAsync(all, all.PlacesOf(Range.All)), cancellationToken).ConfigureAwait(false);
+        await SendAsync(batch, all, cancellationToken).ConfigureAwait(false);
         return false;
     }
 
@@ -112,6 +117,24 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
             ? dispatcher.RunAsync(call, op, cancellationToken)
             : new(new Answer<TResult>(Bucket.Create(call.Rule.Limit, clock.Now).Run(op, clock.Now)));
 
+    private CallBatch CreateBatch(BucketRequests all) => new(dispatcher, all.Answers) { IsSingle = all.Requests.Length == 1 };
+
+    /// <summary>Sends a batch. A cancellation gives back all permits of the requests.</summary>
+    private Task SendAsync(CallBatch batch, BucketRequests all, CancellationToken cancellationToken) => CancellablyAsync(
+        batch.SendAsync(), () => new AllOrNone(this, clock).ReturnAsync(all, all.PlacesOf(Range.All)), cancellationToken);
+
+    private Task AskAsync(BucketRequests all, List<(int Place, long Permits)> asked, CancellationToken cancellationToken)
+    {
+        var batch = CreateBatch(all);
+        foreach (var (place, permits) in asked)
+        {
+            all.Sources?[place] = default;
+            Add(batch, all, place, all.Calls[place] with { Permits = permits });
+        }
+
+        return SendAsync(batch, all, cancellationToken);
+    }
+
     /// <summary>Answers the calls of one request without a message if possible, and adds the others to a batch.</summary>
     private void Add(CallBatch batch, BucketRequests all, Range request)
     {
@@ -131,17 +154,18 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
 
         for (var i = start; i < start + count; i++)
         {
-            // A call that has failed in an earlier round may have taken permits, and has used its time.
-            if (all.Answers[i].Error is null)
-            {
-                Add(batch, all, i);
-            }
+            Add(batch, all, i, all.Calls[i]);
         }
     }
 
-    private void Add(CallBatch batch, BucketRequests all, int place)
+    private void Add(CallBatch batch, BucketRequests all, int place, in BucketCall call)
     {
-        var call = all.Calls[place];
+        // A call that has failed in an earlier round may have taken permits, and has used its time.
+        if (all.Answers[place].Error is not null)
+        {
+            return;
+        }
+
         var name = dispatcher.Grains.NameOf(call);
         var isFree = all.MaxWaitTicks == 0 && !batch.Has(name);
         if (TryAnswerWithoutBucket(call, out var decision) || (isFree && owned?.TryAcquire(call, out decision) == true))

@@ -13,7 +13,7 @@ using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Calls;
 
-/// <summary>A request has spent credits, and is then cancelled or refused, or its answer is late.</summary>
+/// <summary>A request has spent credits, and is then cancelled or refused by a second balance, or its answer is late.</summary>
 [Trait("Category", "Exhaustive")]
 public sealed class OwedCreditsTests : IAsyncLifetime
 {
@@ -41,7 +41,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         Rules =
         [
             LimitBy.Credits("wallet", 1_000, 100, "user"),
-            LimitBy.TokenBucket("small", 1, "1/s", "small"),
+            LimitBy.Credits("small", 1, 1, "small"),
             LimitBy.TokenBucket("large", 100, "100/s", "large"),
         ],
         Services = services => new CallFilter(InvokeAsync).AddTo(services),

@@ -51,6 +51,49 @@ public abstract partial class EngineContract
         Assert.Equal(TimeSpan.FromSeconds(2), answers[6].RetryAfter);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task ReserveEach_UnderABalanceAndARate_AnswersAsOneAfterTheOther(int seed)
+    {
+        await using var engine = await StartAsync(LimitBy.Credits("wallet", 99, 30, "user"), LimitBy.TokenBucket("rate", 12, "1/h", "ip"));
+        var random = new Random(seed);
+        var calls = Enumerable.Range(0, 40).Select(_ => (User: random.Next(3), Address: random.Next(5), Cost: random.Next(1, 9))).ToArray();
+        var expected = new List<string>();
+        foreach (var request in RequestsOf("single"))
+        {
+            expected.Add(Describe(await engine.Throttle.ReserveAsync(request)));
+        }
+
+        var answers = await engine.Throttle.ReserveEachAsync(RequestsOf("batch"));
+
+        Assert.Equal(expected, answers.Select(Describe));
+
+        // The user 0 has no balance, and the address 0 has no rate.
+        ThrottleRequest[] RequestsOf(string way) => Array.ConvertAll(calls, call => new ThrottleRequest(
+            [(call.User > 0 ? "user" : "guest", $"{way}{call.User}"), (call.Address > 0 ? "ip" : "socket", $"{way}{call.Address}")], call.Cost));
+
+        static string Describe(Decision decision) =>
+            string.Join(", ", decision.Rules.Select(rule => $"{rule.Rule.Id} {rule.IsAllowed} {rule.Limiter.Remaining}"));
+    }
+
+    [Theory]
+    [InlineData(5, false)]
+    [InlineData(6, true)]
+    public async Task Refusal_ByARateBesideABalance_TellsWhetherAWaitHelps(long cost, bool neverFits)
+    {
+        await using var engine = await StartAsync(LimitBy.Credits("wallet", 99, 15, "user"), LimitBy.TokenBucket("rate", 10, "1/h", "user"));
+        await engine.Throttle.AcquireAsync([("user", "1")], cost: 10);
+
+        var refused = await engine.Throttle.AcquireAsync([("user", "1")], cost);
+
+        Assert.False(refused.IsAllowed);
+        Assert.Equal(neverFits, refused.NeverFits);
+        Assert.Equal(5, refused.Rules[0].Limiter.Remaining);
+    }
+
     [Fact]
     public async Task ReserveEach_LeaseToWaitFor_HoldsNoOtherUpAndCompletesWithIt()
     {
