@@ -51,7 +51,8 @@ internal static class KeyLimit
 
     /// <summary>Returns the caller that a bucket follows for an operation. Only a request sets the plan of a key.</summary>
     public static string? CallerToFollow(object? op, string? caller, Plans? plans) =>
-        plans is not null && op is CreditOp or DebitOp or RefundOp or StandingOp or FindReceiptOp or ReturnOp { HasReceipt: true }
+        plans is not null
+        && op is CreditOp or DebitOp or RefundOp or ReturnOp or WithdrawOp or SettleOp or StandingOp or FindReceiptOp or FindRequestOp
             ? CallerText.Of(plan: null, CallerText.CycleOf(caller))
             : caller;
 

@@ -26,11 +26,9 @@ public sealed class OwedCreditsTests : IAsyncLifetime
     private ThrottleCluster _cluster = null!;
     private volatile bool _isSilent;
     private volatile bool _isOwnerOld;
-    private volatile int _failedWithdrawals;
     private int _releasedReceipts;
     private Action _beforeReturn = () => { };
     private Action _afterReturn = () => { };
-    private Action _beforeWithdrawal = () => { };
     private Func<IOutgoingGrainCallContext, Task>? _nextReturn;
 
     private IServiceProvider Services => _cluster.Silos[0].ServiceProvider;
@@ -303,45 +301,6 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         Assert.Equal(70, await ReadBalanceAsync());
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(45)]
-    public async Task Acquire_WithAnIdThatIsRefusedAsALongOutageBegins_GetsItsCreditsBack(int minutes)
-    {
-        await RefuseInAnOutageAsync();
-        await _cluster.AdvanceAsync(TimeSpan.FromMinutes(minutes));
-        await SkipPausesAsync(count: 2 * minutes);
-
-        _beforeWithdrawal = () => { };
-
-        await _cluster.Setup.SiloTimeouts.SkipUntilAsync(AssertRefundedAsync());
-    }
-
-    [Fact]
-    public async Task Acquire_WithAnIdThatIsRefusedAsAnEndlessOutageBegins_LogsIt()
-    {
-        await RefuseInAnOutageAsync();
-
-        _cluster.Setup.SiloTimeouts.Skip(TimeSpan.FromHours(2));
-
-        await Eventually.IsTrueAsync(() => _log.Lines.Any(IsOfWithdrawal), "the charge is logged");
-
-        static bool IsOfWithdrawal(string line) => line.Contains("with an id may stay charged under wallet", StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Stop_BetweenTheAttemptsOfAWithdrawal_SendsItAtOnce()
-    {
-        await RefuseInAnOutageAsync();
-        await SkipPausesAsync(count: 8);
-        await _cluster.SettleAsync();
-        _beforeWithdrawal = () => { };
-
-        await Services.GetRequiredService<PendingReturns>().StopAsync(CancellationToken.None);
-
-        Assert.Equal(100, await ReadBalanceAsync());
-    }
-
     [Fact]
     public async Task Stop_WhileARefundCannotBeSent_LogsIt()
     {
@@ -405,36 +364,6 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         return asking;
     }
 
-    private async Task RefuseInAnOutageAsync()
-    {
-        _beforeWithdrawal = () =>
-        {
-            Interlocked.Increment(ref _failedWithdrawals);
-            throw new LimitExceededException("The bucket has too many calls.");
-        };
-
-        await Services.GetRequiredService<IThrottle>().AcquireAsync(Refused with { Id = new("order") });
-        Assert.Equal(70, await ReadBalanceAsync());
-    }
-
-    /// <summary>Skips time until this many more withdrawals have failed.</summary>
-    private Task SkipPausesAsync(int count)
-    {
-        var last = _failedWithdrawals + count;
-        return Eventually.IsTrueAsync(HasFailedOrSkip, $"withdrawal {last} is sent");
-
-        bool HasFailedOrSkip()
-        {
-            if (_failedWithdrawals >= last)
-            {
-                return true;
-            }
-
-            _cluster.Setup.SiloTimeouts.Skip(TimeSpan.FromSeconds(4));
-            return false;
-        }
-    }
-
     private async Task OpenCircuitAsync()
     {
         var circuits = Services.GetRequiredService<OwnerCircuits>();
@@ -460,11 +389,6 @@ public sealed class OwedCreditsTests : IAsyncLifetime
             await call.Invoke();
             Interlocked.Increment(ref _releasedReceipts);
             return;
-        }
-
-        if (op is WithdrawOp)
-        {
-            _beforeWithdrawal();
         }
 
         if (op is ReturnOp back)

@@ -217,6 +217,47 @@ public abstract partial class EngineContract
         Assert.Equal((3L, 20L), (byKey.Remaining, byKey.Limit));
     }
 
+    [Theory]
+    [InlineData("return")]
+    [InlineData("return with an id")]
+    [InlineData("settlement")]
+    [InlineData("cancelled hold")]
+    public async Task Plan_OfARequestThatEndsAfterAnUpgrade_DoesNotComeBack(string ending)
+    {
+        await using var engine = await StartAsync(ByPlan with { OnChange = OnChange.Reset });
+        var request = new ThrottleRequest(CallerOf("free"), 2);
+        var early = await engine.Throttle.AcquireAsync(ending is "return" ? request : request with { Id = new("order") });
+        await using var hold = await engine.Throttle.HoldAsync(request);
+        await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 20);
+
+        await (ending switch
+        {
+            "settlement" => hold.SettleAsync(1).AsTask(),
+            "cancelled hold" => hold.DisposeAsync().AsTask(),
+            _ => engine.Throttle.ReturnAsync(early).AsTask(),
+        });
+
+        Assert.Equal(20, (await engine.Throttle.InspectAsync("api", "1"))?.Limiter.Limit);
+        Assert.False((await engine.Throttle.AcquireAsync(CallerOf("pro"), cost: 3)).IsAllowed);
+    }
+
+    [Fact]
+    public async Task Plan_OfAWaitingCallerThatLeavesAfterAnUpgrade_DoesNotComeBack()
+    {
+        await using var engine = await StartAsync(ByPlan with { OnChange = OnChange.KeepUse });
+        using var cancel = new CancellationTokenSource();
+        await engine.Throttle.AcquireAsync(CallerOf("free"), cost: 5);
+        var waiting = engine.Throttle.AcquireAsync(new(CallerOf("free")) { MaxWait = TimeSpan.FromHours(1) }, cancel.Token).AsTask();
+        await engine.SettleAsync();
+        await engine.Throttle.AcquireAsync(CallerOf("pro"));
+
+        await cancel.CancelAsync();
+        await Task.WhenAny(waiting);
+        await engine.SettleAsync();
+
+        Assert.Equal(20, (await engine.Throttle.InspectAsync("api", "1"))?.Limiter.Limit);
+    }
+
     [Fact]
     public async Task Plan_AmongOtherRules_TakesFromAllOrNone()
     {
