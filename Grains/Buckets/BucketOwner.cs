@@ -88,7 +88,13 @@ internal sealed class BucketOwner
         var rules = Context.Silo.Rules;
         if (!rules.Ready.IsCompletedSuccessfully)
         {
+            using var patience = Context.Silo.StorageDeadlines.Next(CancellationToken.None);
             await Context.Silo.WaitForRulesAsync(cancellationToken);
+            if (patience.Token.IsCancellationRequested && access is { IsRequest: true, RulesVersion: > 0 })
+            {
+                // On-error may have answered the request long ago. A caller that still waits asks again.
+                return (default, BucketReply.Stale(rules.Current.Version));
+            }
         }
 
         if (access.RulesVersion > rules.Current.Version)
