@@ -18,6 +18,9 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     // The back-off of all deliveries after a failure of storage, or while the silo has lost its cluster.
     private const long BackOffTicks = Ticks.PerSecond;
 
+    // A silo that was declared dead has stopped well within this time.
+    private const long SecondOwnerTicks = 10 * Ticks.PerSecond;
+
     private readonly SiloContext _silo = owner.Context.Silo;
 
     // It stays when the rule moves the work to memory, because it may still be clearing the record when the rule moves the work back.
@@ -325,6 +328,22 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
         }
 
         return error;
+    }
+
+    /// <summary>
+    /// Writes a record that was read soon after a silo's loss. That silo may still deliver and store its results, so the write either
+    /// stops it, or shows that the record is outdated.
+    /// </summary>
+    /// <returns>The reason for a failure, or null.</returns>
+    public async ValueTask<Failure?> ClaimAsync()
+    {
+        if (Storage is not { UnclaimedSince: { } readAt } storage || readAt - owner.Context.Losses.LatestLoss > SecondOwnerTicks)
+        {
+            return null;
+        }
+
+        storage.Touch();
+        return await SaveAsync();
     }
 
     /// <summary>Returns the page of the first dead letter, if that must be read to return or to be dropped; otherwise null.</summary>

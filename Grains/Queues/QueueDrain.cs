@@ -170,7 +170,9 @@ internal sealed class QueueDrain(BucketOwner owner, DurableWork work, WorkSlots 
     {
         _preparing = new();
         var token = _preparing.Token;
-        if (await slots.EnsureStoredAsync(queue.Slots.Used) is not null)
+        var error = await slots.EnsureStoredAsync(queue.Slots.Used);
+        error ??= await work.ClaimAsync();
+        if (error is not null)
         {
             work.BackOff();
             return null;

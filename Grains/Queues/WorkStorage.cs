@@ -26,6 +26,9 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
     /// <summary>Whether storage has a record that holds only the ids of finished work.</summary>
     public bool HoldsOnlyIds => Record.HasRecord && _mayExpire;
 
+    /// <summary>The instant at which the record was read, until this activation has written it; null after that.</summary>
+    public long? UnclaimedSince { get; private set; }
+
     /// <summary>The older dead letters.</summary>
     public LetterPages Letters => field ??= new(_pages.Store, OnLostLetters);
 
@@ -51,6 +54,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         _mayExpire = record?.HoldsOnlyIds() == true;
         _sequence = record?.Sequence ?? 0;
         _inherited = (record?.Stamp, _sequence, record?.WrittenAt ?? 0, Silo.Clock.Now);
+        UnclaimedSince = _inherited.ReadAt;
         await Letters.OpenAsync(record ?? new());
         if (record is null)
         {
@@ -168,6 +172,7 @@ internal sealed partial class WorkStorage(SiloContext silo, IStoredWork owner)
         {
             var record = RecordOf(work, now);
             await Record.WriteAsync(record);
+            UnclaimedSince = null;
             _mayExpire = record.HoldsOnlyIds();
             Letters.NoteNamed();
         }
