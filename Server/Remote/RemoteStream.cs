@@ -24,6 +24,9 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
     // The stream itself is one of them.
     private int _unfinished = 1;
 
+    // A request that is answered at once leaves its source to the next one.
+    private CancellationTokenSource? _unused;
+
     /// <summary>Completes when the client has sent its last request, and all are answered.</summary>
     public async Task RunAsync(IAsyncStreamReader<Wire.AcquireEachRequest> requests, IServerStreamWriter<Wire.AcquireEachResponse> responses)
     {
@@ -44,6 +47,7 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
         }
         finally
         {
+            _unused?.Dispose();
             Finish();
             await sending.ConfigureAwait(false);
         }
@@ -57,26 +61,26 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
             return;
         }
 
-        // Only requests that wait can be cancelled. All others are answered at once.
-        var cancelling = request.Requests.Any(one => one.Wait is not null) ? CancellationTokenSource.CreateLinkedTokenSource(aborted) : null;
-        if (_unfinished > maxRequests || (cancelling is not null && !_open.TryAdd(request.Number, cancelling)))
+        var isInUse = request.Requests.Any(one => one.Wait is not null) && _open.ContainsKey(request.Number);
+        if (_unfinished > maxRequests || isInUse)
         {
-            cancelling?.Dispose();
             await SendAsync(Refusal(request.Number)).ConfigureAwait(false);
             return;
         }
 
         // The request reaches its buckets before this returns, so that a later one cannot overtake it.
-        var deciding = answers.DecideAsync(context, request, cancelling?.Token ?? aborted);
+        var cancelling = _unused ??= CancellationTokenSource.CreateLinkedTokenSource(aborted);
+        var deciding = answers.DecideAsync(context, request, cancelling.Token);
         if (deciding.IsCompletedSuccessfully)
         {
-            Close(request.Number);
             await SendAsync(deciding.Result).ConfigureAwait(false);
             return;
         }
 
+        _unused = null;
+        _open.TryAdd(request.Number, cancelling);
         Interlocked.Increment(ref _unfinished);
-        _ = SendLaterAsync(deciding);
+        _ = SendLaterAsync(deciding, cancelling);
     }
 
     private async ValueTask CancelAsync(ulong number)
@@ -91,20 +95,13 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
         }
     }
 
-    private async Task SendLaterAsync(ValueTask<Wire.AcquireEachResponse> deciding)
+    private async Task SendLaterAsync(ValueTask<Wire.AcquireEachResponse> deciding, CancellationTokenSource cancelling)
     {
         var answer = await deciding.ConfigureAwait(false);
-        Close(answer.Number);
+        _open.TryRemove(new(answer.Number, cancelling));
+        cancelling.Dispose();
         await SendAsync(answer).ConfigureAwait(false);
         Finish();
-    }
-
-    private void Close(ulong number)
-    {
-        if (_open.TryRemove(number, out var cancelling))
-        {
-            cancelling.Dispose();
-        }
     }
 
     private void Finish()

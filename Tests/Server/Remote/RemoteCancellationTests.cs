@@ -1,0 +1,66 @@
+using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Core;
+using Throttle.Core.Local;
+using Throttle.Core.Rules;
+using Throttle.Server;
+using Throttle.Server.Redis;
+using Throttle.Tests.Server.Grpc;
+using Wire = Throttle.Remote.Protocol;
+
+namespace Throttle.Tests.Server.Remote;
+
+/// <summary>A client gives up requests that allow no wait, because their server is slow.</summary>
+public sealed class RemoteCancellationTests
+{
+    [Fact]
+    public async Task Stream_CancelledRequestWithoutAWait_CostsNothingAndEndsNoOther()
+    {
+        var rules = new LocalRules([LimitBy.Credits("wallet", 100, 100, "user")]);
+        await using var local = new LocalThrottle(rules);
+        var slow = new SlowThrottle(local);
+        var builder = new ServerBuilder(new TestEngine(rules, host => host.Services.AddSingleton<IThrottle>(slow)));
+        builder.Options.Urls = ["http://127.0.0.1:0"];
+        builder.Get<RedisOptions>().Port = "0";
+        GrpcCaller.Listen(builder);
+        await using var server = await builder.StartAsync();
+        using var caller = new GrpcCaller(server);
+        var method = GrpcCaller.MethodOf<Wire.AcquireEachRequest, Wire.AcquireEachResponse>(
+            "throttle.v1.Throttle/AcquireEach", MethodType.DuplexStreaming);
+        using var call = caller.Invoker.AsyncDuplexStreamingCall(method, null, default);
+
+        await call.RequestStream.WriteAsync(Ask(number: 1, cost: 10));
+        await call.RequestStream.WriteAsync(Ask(number: 2, cost: 20));
+        await call.RequestStream.WriteAsync(new() { Number = 1, Cancel = true });
+        await call.RequestStream.WriteAsync(Ask(number: 3, cost: 40));
+        await Eventually.IsTrueAsync(() => slow.Asked == 3, "the server has read the cancellation");
+        slow.MayAnswer.SetResult();
+        await call.RequestStream.CompleteAsync();
+
+        var answers = await call.ResponseStream.ReadAllAsync().OrderBy(answer => answer.Number).ToListAsync();
+        Assert.Equal(40, (await local.InspectAsync("wallet", "1"))?.Limiter.Remaining);
+        Assert.Equal((int)StatusCode.Cancelled, Assert.Single(answers[0].Errors).Code);
+        Assert.All(answers[1..], answer => Assert.True(Assert.Single(answer.Decisions).Allowed));
+    }
+
+    private static Wire.AcquireEachRequest Ask(ulong number, long cost) =>
+        new() { Number = number, Requests = { new Wire.AcquireRequest { Attributes = { ["user"] = "1" }, Cost = cost } } };
+
+    private sealed class SlowThrottle(IThrottle inner) : DelegatingThrottle
+    {
+        private int _asked;
+
+        public TaskCompletionSource MayAnswer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public int Asked => Volatile.Read(ref _asked);
+
+        protected override IThrottle Inner => inner;
+
+        public override async ValueTask<Decision> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken = default)
+        {
+            Interlocked.Increment(ref _asked);
+            await MayAnswer.Task.WaitAsync(cancellationToken);
+            return await inner.ReserveAsync(request, cancellationToken);
+        }
+    }
+}
