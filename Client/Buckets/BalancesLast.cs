@@ -4,7 +4,7 @@ using Throttle.Core.Rules;
 
 namespace Throttle.Client.Buckets;
 
-/// <summary>Asks the balances of requests after their other rules, and charges only the requests that those rules allow.</summary>
+/// <summary>Charges the balances of requests after their other rules have allowed them.</summary>
 /// <remarks>A charge without an id cannot be taken back if its answer is lost. Other permits refill.</remarks>
 /// <param name="all">The requests, which receive the answers.</param>
 /// <param name="ask">Sends the calls at some indexes together, with these permits. Each bucket gets its calls in order.</param>
@@ -33,19 +33,34 @@ internal sealed class BalancesLast(BucketRequests all, Func<List<(int Place, lon
 
     public async Task AnswerAsync(Range[] requests)
     {
-        var others = requests.SelectMany(all.PlacesOf).Where(place => !IsBalance(place));
-        await ask([.. others.Select(place => (place, all.Calls[place].Permits))]).ConfigureAwait(false);
+        // The balances first show their levels, so that a request without credits soon gives its other permits back.
+        var placesOfRequests = Array.ConvertAll(requests, all.PlacesOf);
+        var every = placesOfRequests.SelectMany(places => places);
+        await AskAsync([.. every.Select(place => (place, IsBalance(place) ? 0 : all.Calls[place].Permits))]).ConfigureAwait(false);
+        if (Array.TrueForAll(placesOfRequests, places => places.Exists(all.Stops)))
+        {
+            return;
+        }
 
-        // The balance of a refused request is asked for no permits, so it shows its level and follows the request's plan.
+        // A refused request in a list looks again, to show what the requests before it have left.
         var balances = new List<(int Place, long Permits)>();
-        foreach (var places in requests.Select(all.PlacesOf))
+        foreach (var places in placesOfRequests)
         {
             var isRefused = places.Exists(place => !IsBalance(place) && all.Stops(place));
             balances.AddRange(places.Where(IsBalance).Select(place => (place, isRefused ? 0 : all.Calls[place].Permits)));
         }
 
-        await ask(balances).ConfigureAwait(false);
-        foreach (var (place, permits) in balances)
+        await AskAsync(balances).ConfigureAwait(false);
+    }
+
+    private static bool IsBalance(in BucketCall call) => call.Rule is { Limit: CreditsSpec, Mode: RuleMode.Enforce };
+
+    private bool IsBalance(int place) => IsBalance(all.Calls[place]);
+
+    private async Task AskAsync(List<(int Place, long Permits)> calls)
+    {
+        await ask(calls).ConfigureAwait(false);
+        foreach (var (place, permits) in calls)
         {
             if (permits == 0)
             {
@@ -54,11 +69,7 @@ internal sealed class BalancesLast(BucketRequests all, Func<List<(int Place, lon
         }
     }
 
-    private static bool IsBalance(in BucketCall call) => call.Rule is { Limit: CreditsSpec, Mode: RuleMode.Enforce };
-
-    private bool IsBalance(int place) => IsBalance(all.Calls[place]);
-
-    /// <summary>Lets a balance refuse, too, if it could not have paid. The caller then knows that no wait helps.</summary>
+    /// <summary>Turns the level of a balance into a refusal if it could not have paid.</summary>
     private void ShowShortage(int place)
     {
         var level = all.Answers[place].Value;

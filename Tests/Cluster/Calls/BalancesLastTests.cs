@@ -71,6 +71,30 @@ public sealed class BalancesLastTests : IAsyncLifetime
         Assert.True(concurrent?.IsAllowed);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Refusal_ByTheBalance_HoldsTheRateForOneRoundTrip(int requests)
+    {
+        await Throttle.AcquireAsync(new([("user", "1")], 100));
+        var walletAnswers = 0;
+        var bothAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _afterRate = () => bothAsked.Task;
+        _afterWallet = () =>
+        {
+            Interlocked.Increment(ref walletAnswers);
+            bothAsked.TrySetResult();
+            return Task.CompletedTask;
+        };
+        await _cluster.EndBucketsAsync();
+
+        var decisions = await Throttle.ReserveEachAsync([.. Enumerable.Repeat(InLimit, requests)]);
+
+        Assert.All(decisions, decision => Assert.True(decision.NeverFits));
+        Assert.Equal(1, walletAnswers);
+        Assert.Equal(50, await ReadAsync("rate", "a"));
+    }
+
     [Fact]
     public async Task Request_WhoseRateFailsOpen_IsCharged()
     {
@@ -84,9 +108,10 @@ public sealed class BalancesLastTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("rate")]
-    [InlineData("wallet")]
-    public async Task Request_CancelledAtOneRule_CostsNothingUnderEither(string rule)
+    [InlineData("rate", 1)]
+    [InlineData("wallet", 1)]
+    [InlineData("wallet", 2)]
+    public async Task Request_CancelledAtOneAnswer_CostsNothingUnderEitherRule(string rule, int answer)
     {
         using var cancel = new CancellationTokenSource();
         var mayAnswer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -103,7 +128,7 @@ public sealed class BalancesLastTests : IAsyncLifetime
 
         async Task CancelAtAsync(string answering)
         {
-            if (answering == rule)
+            if (answering == rule && --answer == 0)
             {
                 await cancel.CancelAsync();
                 await mayAnswer.Task;

@@ -426,7 +426,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
         }
 
         await call.Invoke();
-        if (call.Result is BucketReply reply && IsOfWallet(call.TargetId))
+        if (call.Result is BucketReply { Permits: > 0 } reply && IsOfWallet(call.TargetId))
         {
             _ownerThatGranted.TrySetResult(reply.Owner);
             await _mayAnswer.Task;
