@@ -138,7 +138,8 @@ public sealed class BalancesLastTests : IAsyncLifetime
 
     private static bool IsOf(GrainId grain, string rule) => $"{grain.Key}".Contains(rule, StringComparison.Ordinal);
 
-    private async Task<long> ReadAsync(string rule, string key) => (await _cluster.Throttle.InspectAsync(rule, key))!.Value.Limiter.Remaining;
+    private async Task<long> ReadAsync(string rule, string key) =>
+        (await _cluster.Throttle.InspectAsync(rule, key))!.Value.Limiter.Remaining;
 
     private async Task InvokeAsync(IOutgoingGrainCallContext call)
     {

@@ -73,7 +73,8 @@ public abstract partial class EngineContract
 
         // The user 0 has no balance, and the address 0 has no rate.
         ThrottleRequest[] RequestsOf(string way) => Array.ConvertAll(calls, call => new ThrottleRequest(
-            [(call.User > 0 ? "user" : "guest", $"{way}{call.User}"), (call.Address > 0 ? "ip" : "socket", $"{way}{call.Address}")], call.Cost));
+            [(call.User > 0 ? "user" : "guest", $"{way}{call.User}"), (call.Address > 0 ? "ip" : "socket", $"{way}{call.Address}")],
+            call.Cost));
 
         static string Describe(Decision decision) =>
             string.Join(", ", decision.Rules.Select(rule => $"{rule.Rule.Id} {rule.IsAllowed} {rule.Limiter.Remaining}"));
@@ -84,7 +85,8 @@ public abstract partial class EngineContract
     [InlineData(6, true)]
     public async Task Refusal_ByARateBesideABalance_TellsWhetherAWaitHelps(long cost, bool neverFits)
     {
-        await using var engine = await StartAsync(LimitBy.Credits("wallet", 99, 15, "user"), LimitBy.TokenBucket("rate", 10, "1/h", "user"));
+        await using var engine = await StartAsync(
+            LimitBy.Credits("wallet", 99, 15, "user"), LimitBy.TokenBucket("rate", 10, "1/h", "user"));
         await engine.Throttle.AcquireAsync([("user", "1")], cost: 10);
 
         var refused = await engine.Throttle.AcquireAsync([("user", "1")], cost);
