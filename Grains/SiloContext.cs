@@ -50,11 +50,14 @@ internal sealed partial class SiloContext(
 
     /// <summary>Lets a call wait for the first rules. A call that outlasted the silo's drain would keep its grain from ending.</summary>
     /// <exception cref="SiloUnavailableException">The silo stops. The caller asks again.</exception>
-    public async Task WaitForRulesAsync(CancellationToken cancellationToken)
+    /// <returns>Whether they came within the time that callers wait for storage.</returns>
+    public async Task<bool> WaitForRulesAsync(CancellationToken cancellationToken)
     {
+        using var patience = StorageDeadlines.Next(CancellationToken.None);
         try
         {
             await Rules.Ready.WaitAsync(Draining).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return !patience.Token.IsCancellationRequested;
         }
         catch (OperationCanceledException) when (Draining.IsCancellationRequested)
         {

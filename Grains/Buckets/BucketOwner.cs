@@ -86,15 +86,11 @@ internal sealed class BucketOwner
         BucketAccess access, TArgument argument, Func<BucketTransaction, TArgument, TResult> operation, CancellationToken cancellationToken)
     {
         var rules = Context.Silo.Rules;
-        if (!rules.Ready.IsCompletedSuccessfully)
+        var isInTime = rules.Ready.IsCompletedSuccessfully || await Context.Silo.WaitForRulesAsync(cancellationToken);
+        if (!isInTime && access is { IsRequest: true, RulesVersion: > 0 })
         {
-            using var patience = Context.Silo.StorageDeadlines.Next(CancellationToken.None);
-            await Context.Silo.WaitForRulesAsync(cancellationToken);
-            if (patience.Token.IsCancellationRequested && access is { IsRequest: true, RulesVersion: > 0 })
-            {
-                // On-error may have answered the request long ago. A caller that still waits asks again.
-                return (default, BucketReply.Stale(rules.Current.Version));
-            }
+            // On-error may have answered the request long ago. A caller that still waits asks again.
+            return (default, BucketReply.Stale(rules.Current.Version));
         }
 
         if (access.RulesVersion > rules.Current.Version)
