@@ -34,17 +34,16 @@ internal sealed class BalancesLast(BucketRequests all, Func<List<(int Place, lon
     public async Task AnswerAsync(Range[] requests)
     {
         // The balances first show their levels, so that a request without credits soon gives its other permits back.
-        var placesOfRequests = Array.ConvertAll(requests, all.PlacesOf);
-        var every = placesOfRequests.SelectMany(places => places);
-        await AskAsync([.. every.Select(place => (place, IsBalance(place) ? 0 : all.Calls[place].Permits))]).ConfigureAwait(false);
-        if (Array.TrueForAll(placesOfRequests, places => places.Exists(all.Stops)))
+        var first = requests.SelectMany(all.PlacesOf).Select(place => (place, IsBalance(place) ? 0 : all.Calls[place].Permits));
+        await AskAsync([.. first]).ConfigureAwait(false);
+        if (Array.TrueForAll(requests, all.IsRefused))
         {
             return;
         }
 
-        // A refused request in a list looks again, to show what the requests before it have left.
+        // The balance of a refused request is read again, to show what the requests before it have left.
         var balances = new List<(int Place, long Permits)>();
-        foreach (var places in placesOfRequests)
+        foreach (var places in requests.Select(all.PlacesOf))
         {
             var isRefused = places.Exists(place => !IsBalance(place) && all.Stops(place));
             balances.AddRange(places.Where(IsBalance).Select(place => (place, isRefused ? 0 : all.Calls[place].Permits)));

@@ -1,10 +1,7 @@
 using Grpc.Core;
-using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
-using Throttle.Server;
-using Throttle.Server.Redis;
 using Throttle.Tests.Server.Grpc;
 using Wire = Throttle.Remote.Protocol;
 
@@ -19,11 +16,7 @@ public sealed class RemoteCancellationTests
         var rules = new LocalRules([LimitBy.Credits("wallet", 100, 100, "user")]);
         await using var local = new LocalThrottle(rules);
         var slow = new SlowThrottle(local);
-        var builder = new ServerBuilder(new TestEngine(rules, host => host.Services.AddSingleton<IThrottle>(slow)));
-        builder.Options.Urls = ["http://127.0.0.1:0"];
-        builder.Get<RedisOptions>().Port = "0";
-        GrpcCaller.Listen(builder);
-        await using var server = await builder.StartAsync();
+        await using var server = await RemoteHarness.StartServerAsync(rules, slow);
         using var caller = new GrpcCaller(server);
         var method = GrpcCaller.MethodOf<Wire.AcquireEachRequest, Wire.AcquireEachResponse>(
             "throttle.v1.Throttle/AcquireEach", MethodType.DuplexStreaming);

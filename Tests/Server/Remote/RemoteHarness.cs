@@ -37,11 +37,17 @@ internal sealed class RemoteHarness : EngineHarness
     {
         var (store, time) = (new LocalRules(rules), new VirtualTimeProvider(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero)));
         var local = new LocalThrottle(store, new LocalThrottleOptions { TimeProvider = time });
-        var server = new ServerBuilder(new TestEngine(store, builder => builder.Services.AddSingleton<IThrottle>(local)));
+        return new(store, time, local, await StartServerAsync(store, local));
+    }
+
+    /// <summary>Starts a server that offers a throttle over gRPC.</summary>
+    public static async Task<ThrottleServer> StartServerAsync(LocalRules rules, IThrottle throttle)
+    {
+        var server = new ServerBuilder(new TestEngine(rules, builder => builder.Services.AddSingleton(throttle)));
         server.Options.Urls = ["http://127.0.0.1:0"];
         server.Get<RedisOptions>().Port = "0";
         GrpcCaller.Listen(server);
-        return new(store, time, local, await server.StartAsync());
+        return await server.StartAsync();
     }
 
     /// <summary>The address of a server for gRPC.</summary>
