@@ -50,7 +50,7 @@ internal sealed partial class SiloContext(
 
     /// <summary>Lets a call wait for the first rules. A call that outlasted the silo's drain would keep its grain from ending.</summary>
     /// <exception cref="SiloUnavailableException">The silo stops. The caller asks again.</exception>
-    /// <returns>Whether they came within the time that callers wait for storage.</returns>
+    /// <returns>Whether the rules came within <see cref="BucketGrainOptions.StorageTimeout"/>.</returns>
     public async Task<bool> WaitForRulesAsync(CancellationToken cancellationToken)
     {
         using var patience = StorageDeadlines.Next(CancellationToken.None);

@@ -8,7 +8,7 @@ namespace Throttle.Core.Engine;
 /// <summary>Gives each request the permits of all its rules or of none, as if one request came after the other.</summary>
 /// <remarks>
 /// Buckets in one process do that themselves, under their locks. Other buckets are asked at once, and the grants of a refused request go back. A
-/// request with an id, or one that waits for a lease, asks its buckets in turn.
+/// cluster charges a balance after the other rules. A request with an id, or one that waits for a lease, asks its buckets in turn.
 /// </remarks>
 internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
 {

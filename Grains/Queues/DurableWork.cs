@@ -331,8 +331,8 @@ internal sealed partial class DurableWork(BucketOwner owner, QueueContext queues
     }
 
     /// <summary>
-    /// Writes a record that was read soon after a silo's loss. That silo may still deliver and store its results, so the write either
-    /// stops it, or shows that the record is outdated.
+    /// Writes the record once if it was read soon after a silo's loss, because that silo may still store results. If it has, this write
+    /// fails. Otherwise that silo's next write fails, which stops its deliveries.
     /// </summary>
     /// <returns>The reason for a failure, or null.</returns>
     public async ValueTask<Failure?> ClaimAsync()

@@ -24,7 +24,7 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
     // The stream itself is one of them.
     private int _unfinished = 1;
 
-    // A request that is answered at once leaves its source to the next one.
+    // The source for the next request. It is reused until a request is not answered at once.
     private CancellationTokenSource? _unused;
 
     /// <summary>Completes when the client has sent its last request, and all are answered.</summary>
