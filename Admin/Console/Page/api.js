@@ -85,7 +85,7 @@ export async function listen(path, query, signal, onEvent, onState = () => {}) {
       onState(null);
       for await (const { event, data } of events(answer.body.pipeThrough(new TextDecoderStream()).getReader())) {
         pause = 500;
-        onEvent(event, JSON.parse(data));
+        await onEvent(event, JSON.parse(data));
       }
       onState('The connection ended.');
     } catch (error) {
@@ -111,20 +111,25 @@ export async function upload(path, form, signal, onEvent) {
 
 async function* events(reader) {
   let rest = '';
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) {
-      return;
-    }
-    const blocks = (rest + value).replaceAll('\r\n', '\n').split('\n\n');
-    rest = blocks.pop();
-    for (const block of blocks) {
-      const fields = block.split('\n').map(line => /^(event|data): ?(.*)$/.exec(line)).filter(Boolean);
-      const data = fields.filter(field => field[1] === 'data').map(field => field[2]).join('\n');
-      if (data) {
-        yield { event: fields.find(field => field[1] === 'event')?.[2] ?? 'message', data };
+  try {
+    for (;;) {
+      const { done, value } = await reader.read();
+      if (done) {
+        return;
+      }
+      const blocks = (rest + value).replaceAll('\r\n', '\n').split('\n\n');
+      rest = blocks.pop();
+      for (const block of blocks) {
+        const fields = block.split('\n').map(line => /^(event|data): ?(.*)$/.exec(line)).filter(Boolean);
+        const data = fields.filter(field => field[1] === 'data').map(field => field[2]).join('\n');
+        if (data) {
+          yield { event: fields.find(field => field[1] === 'event')?.[2] ?? 'message', data };
+        }
       }
     }
+  } finally {
+    // A listener that has failed connects again, so this connection must end.
+    reader.cancel().catch(() => {});
   }
 }
 

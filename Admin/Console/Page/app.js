@@ -38,11 +38,13 @@ function show() {
   const health = watchHealth(signal);
   fill(main, health.element, title === 'Rules' && session.rulesReadOnly &&
     h('p', { class: 'note effect' }, 'The rules are read-only here, because a file is their source. Change them in that file. Overrides still work.'));
-  Promise.resolve(screen(main, path, { signal, session, may, health, editsRules: may('edit') && !session.rulesReadOnly })).catch(error => {
+  const report = error => {
     if (!signal.aborted) {
       main.append(h('p', { class: error.code === 'not-available' ? 'note effect' : 'note error', role: 'alert' }, error.message));
     }
-  });
+  };
+  const editsRules = may('edit') && !session.rulesReadOnly;
+  Promise.resolve(screen(main, path, { signal, session, may, health, editsRules, report })).catch(report);
 }
 
 function header(current, wanted) {

@@ -10,10 +10,10 @@ const actions = {
   'retry-failed': 'retried all failed work', 'remove-failed': 'deleted all failed work', 'clear-queue': 'cleared the queue',
 };
 
-export async function audit(main, _, { signal }) {
+export async function audit(main, _, { signal, report }) {
   const search = h('input', { type: 'search', placeholder: 'Name, key or reason', 'aria-label': 'Find a change', oninput: () => show() });
   const list = h('div');
-  const more = h('button', { type: 'button', onclick: () => load() }, 'Earlier changes');
+  const more = h('button', { type: 'button', onclick: () => load().catch(report) }, 'Earlier changes');
   main.append(h('div', { class: 'title' }, h('h1', null, 'Audit'), search), list, more);
   const entries = [];
   let next = null;

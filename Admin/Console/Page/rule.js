@@ -44,8 +44,7 @@ export async function rule(main, [id], { signal, editsRules, session }) {
     topKeys(lists, id, own.mode === 'shadow' ? ['shadowRefused', 'Would be refused most'] : ['refused', 'Refused most'], signal);
   }
   main.append(lists, text);
-  overrides(lists, id, signal);
-  await definition(text, id, editsRules);
+  await Promise.all([overrides(lists, id, signal), definition(text, id, editsRules)]);
 }
 
 function series(main, own, signal) {
