@@ -197,6 +197,17 @@ public sealed partial class Decision
     /// <summary>The request, if it had an id.</summary>
     internal RequestNote? Request => _ofId?.Request;
 
+    /// <summary>Whether the caller never gets this decision. If it has only repeated a request, returning it leaves that request alone.</summary>
+    internal bool IsUnseen => _ofId is { IsUnseen: true };
+
+    /// <summary>Returns a copy that <see cref="IsUnseen"/>.</summary>
+    internal Decision AsUnseen()
+    {
+        var copy = (Decision)MemberwiseClone();
+        copy._ofId = (_ofId ?? new(null, null, false)) with { IsUnseen = true };
+        return copy;
+    }
+
     /// <summary>Adds what the buckets said about the request's id. Call it before anybody else has the decision.</summary>
     /// <param name="hold">See <see cref="Hold"/>; null if it follows from the id.</param>
     /// <param name="isRepeated">See <see cref="IsRepeated"/>.</param>
@@ -279,6 +290,8 @@ public sealed partial class Decision
         public string? Hold { get; set; }
 
         public bool IsReturned { get; init; }
+
+        public bool IsUnseen { get; init; }
 
         public TimeSpan? RetryHint { get; init; }
     }

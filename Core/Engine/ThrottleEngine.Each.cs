@@ -31,7 +31,7 @@ public sealed partial class ThrottleEngine
             // The caller gets no decision, so none may keep its permits.
             foreach (var taken in decisions.OfType<Decision>().Reverse())
             {
-                await ReturnAsync(taken, isUnseen: true, CancellationToken.None).ConfigureAwait(false);
+                await ReturnAsync(taken.AsUnseen(), CancellationToken.None).ConfigureAwait(false);
             }
 
             throw;

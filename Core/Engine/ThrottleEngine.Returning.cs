@@ -10,11 +10,7 @@ namespace Throttle.Core.Engine;
 public sealed partial class ThrottleEngine
 {
     /// <inheritdoc/>
-    public ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default) =>
-        ReturnAsync(decision, isUnseen: false, cancellationToken);
-
-    /// <summary>Returns the permits of a decision. If its caller never gets it, and it has only repeated a request, that request stays.</summary>
-    private async ValueTask<bool> ReturnAsync(Decision decision, bool isUnseen, CancellationToken cancellationToken)
+    public async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
     {
         if (!decision.IsAllowed)
         {
@@ -33,7 +29,7 @@ public sealed partial class ThrottleEngine
             isKnown |= answered.PaidBy is not null && decision.Request is not null;
             if ((!isFree || isKnown) && CallToReturn(answered) is { } call)
             {
-                var answer = await ReturnAsync(call, answered.Limiter, decision, isUnseen, cancellationToken).ConfigureAwait(false);
+                var answer = await ReturnAsync(call, answered.Limiter, decision, cancellationToken).ConfigureAwait(false);
                 isReturned &= isFree || answer.Value || (call.IsToResting && answer.Error is null);
             }
         }
@@ -174,16 +170,16 @@ public sealed partial class ThrottleEngine
     /// <summary>Returns a grant, or cancels the request that has it. Leases are not counted, because they always come back.</summary>
     /// <returns>Whether the permits came back.</returns>
     private async ValueTask<Answer<bool>> ReturnAsync(
-        BucketCall call, LimiterDecision granted, Decision decision, bool isUnseen, CancellationToken cancellationToken)
+        BucketCall call, LimiterDecision granted, Decision decision, CancellationToken cancellationToken)
     {
-        if (decision.Request is { } request && !isUnseen)
+        if (decision.Request is { } request && !decision.IsUnseen)
         {
             var settled = await _buckets.RunAsync(call, new SettleOp(request.Id, Units: 0), cancellationToken).ConfigureAwait(false);
             Count(call, settled.Value.Returned);
             return settled.IsAnswered ? new(settled.Value.Settlement is { IsReturned: true }) : settled.Without<bool>();
         }
 
-        var op = isUnseen ? ReturnOp.OfUnseen(granted) : ReturnOp.Of(granted);
+        var op = decision.IsUnseen ? ReturnOp.OfUnseen(granted) : ReturnOp.Of(granted);
         var answer = decision.Request is { } unseen
             ? new(new(await new OnceRequest(_buckets, unseen, decision.Granted).WithdrawAsync(call, WithdrawCause.Refused).ConfigureAwait(false) > 0, default))
             : await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);

@@ -143,16 +143,17 @@ internal sealed partial class AskConnection : IDisposable
             }
 
             // Only the server knows whether permits were taken, so a cancelled caller waits for its word, within its time.
-            var left = e is TimeoutException ? TimeSpan.Zero : AtLeastZero(patience - _settings.Time.GetElapsedTime(sentAt));
-            stream.Cancel(ask.Request.Number);
-            try
+            if (e is OperationCanceledException)
             {
-                return await ask.Task.WaitAsync(left < _settings.Timeout ? left : _settings.Timeout, _settings.Time, CancellationToken.None).ConfigureAwait(false);
+                stream.Cancel(ask.Request.Number);
+                var left = AtLeastZero(patience - _settings.Time.GetElapsedTime(sentAt));
+                var longest = left < _settings.Timeout ? left : _settings.Timeout;
+                Task waiting = ask.Task.WaitAsync(longest, _settings.Time, CancellationToken.None);
+                await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            finally
-            {
-                stream.Forget(ask.Request.Number);
-            }
+
+            stream.Abandon(ask, e as TimeoutException ?? new());
+            return await ask.Task.ConfigureAwait(false);
         }
     }
 

@@ -16,8 +16,8 @@ internal sealed class AskStream : IDisposable
     // To a proxy, a stream is one request body, and nginx allows 1 MiB by default. The rest is for pings during the longest wait.
     private const int MaxBytes = 896 * 1024;
 
-    // The frame and the number of a message, and a second message that may cancel it.
-    private const int OverheadBytes = 20;
+    // The frame and the numbers of a message, and two more messages that may cancel and abandon it.
+    private const int OverheadBytes = 40;
 
     private readonly AsyncDuplexStreamingCall<AcquireEachRequest, AcquireEachResponse> _call;
     private readonly AskSettings _settings;
@@ -27,9 +27,11 @@ internal sealed class AskStream : IDisposable
     private readonly SilenceWatch _silence;
     private readonly ITimer _keepAlive;
     private ulong _last;
+    private ulong _oldestOpen = 1;
     private long _bytes;
     private bool _isUsed;
     private volatile bool _isClosing;
+    private volatile bool _hasAbandoned;
 
     /// <summary>Opens a stream, and pings its server.</summary>
     /// <param name="server">The server.</param>
@@ -39,7 +41,7 @@ internal sealed class AskStream : IDisposable
     public AskStream(ServerChannel server, AskSettings settings, Action<AskStream> onSilent, CancellationToken disposed)
     {
         (Server, _settings, _call) = (server, settings, server.Client.AcquireEach(settings.Headers(), cancellationToken: disposed));
-        _silence = new(settings, Ping, () => onSilent(this), () => End(new RpcException(new(StatusCode.DeadlineExceeded, "The server does not answer."))));
+        _silence = new(settings, Ping, () => onSilent(this), GiveUp);
         _keepAlive = settings.Time.CreateTimer(_ => Ping(), null, settings.KeepAliveInterval, settings.KeepAliveInterval);
         TrySend(_greeting);
         _ = SendAsync();
@@ -77,11 +79,21 @@ internal sealed class AskStream : IDisposable
     /// <summary>Asks the server to give up a request. It answers what has become of it.</summary>
     public void Cancel(ulong number) => _unsent.Writer.TryWrite(new() { Number = number, Cancel = true });
 
-    /// <summary>Forgets a request. The last one ends a stream that takes no more.</summary>
-    public void Forget(ulong number)
+    /// <summary>Fails a request, unless it has its answer. The server takes back whatever it grants.</summary>
+    public void Abandon(PendingAsk ask, Exception reason)
     {
-        _open.TryRemove(number, out _);
-        EndIfDone();
+        if (!ask.TrySetException(reason))
+        {
+            return;
+        }
+
+        if (ask.Request.Requests.Count > 0)
+        {
+            _hasAbandoned = true;
+            _unsent.Writer.TryWrite(new() { Number = ask.Request.Number, Cancel = true, Abandon = true });
+        }
+
+        Forget(ask.Request.Number);
     }
 
     /// <summary>Takes no more requests, and ends the stream after the last answer.</summary>
@@ -101,12 +113,30 @@ internal sealed class AskStream : IDisposable
     {
         var number = ask.Request.Number = Interlocked.Increment(ref _last);
         _open[number] = ask;
+        ask.Request.OldestOpen = FindOldestOpen(number);
         _silence.Expect();
 
         // If the request is no longer there, the end of the stream has failed it.
         var isTaken = _unsent.Writer.TryWrite(ask.Request) || !_open.TryRemove(number, out _);
         ask.Stream = isTaken ? this : null;
         return isTaken;
+    }
+
+    private ulong FindOldestOpen(ulong newest)
+    {
+        while (_oldestOpen < newest && !_open.ContainsKey(_oldestOpen))
+        {
+            _oldestOpen++;
+        }
+
+        return _oldestOpen;
+    }
+
+    /// <summary>Forgets a request. The last one ends a stream that takes no more.</summary>
+    private void Forget(ulong number)
+    {
+        _open.TryRemove(number, out _);
+        EndIfDone();
     }
 
     /// <summary>Sends an empty request. A ping of HTTP/2 would end at a proxy, and would not count as activity of the stream.</summary>
@@ -171,10 +201,31 @@ internal sealed class AskStream : IDisposable
             IsServerStopping = true;
             Retire();
         }
-        else if (_open.TryRemove(answer.Number, out var asked))
+        else if (_open.TryGetValue(answer.Number, out var asked) && asked.TrySetResult(answer))
         {
-            asked.TrySetResult(answer);
-            EndIfDone();
+            Forget(answer.Number);
+        }
+    }
+
+    /// <summary>Fails all requests to a silent server.</summary>
+    private void GiveUp()
+    {
+        var reason = new RpcException(new(StatusCode.DeadlineExceeded, "The server does not answer."));
+        Retire();
+        foreach (var ask in _open.Values)
+        {
+            Abandon(ask, reason);
+        }
+
+        // A server that wakes must still read what was abandoned. It then ends the stream, unless the connection has ended first.
+        if (_hasAbandoned)
+        {
+            _silence.Dispose();
+            _keepAlive.Dispose();
+        }
+        else
+        {
+            End(reason);
         }
     }
 

@@ -64,7 +64,12 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
     }
 
     /// <summary>Decides the requests of one message. It never throws: every error is part of the answer.</summary>
-    public async ValueTask<Wire.AcquireEachResponse> DecideAsync(HttpContext context, Wire.AcquireEachRequest message, CancellationToken cancellationToken)
+    /// <param name="context">The stream.</param>
+    /// <param name="message">The requests.</param>
+    /// <param name="unconfirmed">Receives the decisions; null if the client cannot abandon them.</param>
+    /// <param name="cancellationToken">Cancels the requests.</param>
+    public async ValueTask<Wire.AcquireEachResponse> DecideAsync(
+        HttpContext context, Wire.AcquireEachRequest message, UnconfirmedAnswer? unconfirmed, CancellationToken cancellationToken)
     {
         var answer = new Wire.AcquireEachResponse { Number = message.Number };
         try
@@ -72,6 +77,13 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
             var asked = requests.Read(context, message.Requests);
             var decisions = asked is [var only] ? [await DecideAsync(only, message, cancellationToken).ConfigureAwait(false)]
                 : await waiting.ReserveEachAsync(asked, cancellationToken).ConfigureAwait(false);
+            if (unconfirmed?.TryKeep(decisions) == false)
+            {
+                await TakeBackAsync(context, decisions).ConfigureAwait(false);
+                answer.Errors.Add(Cancellation());
+                return answer;
+            }
+
             for (var i = 0; i < decisions.Count; i++)
             {
                 answer.Decisions.Add(Write(decisions[i], message.Requests[i].WithGrants, asked[i].Id?.Text, message.Peek));
@@ -87,7 +99,7 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            answer.Errors.Add(new Wire.Error { Code = (int)StatusCode.Cancelled, Message = "The request was cancelled." });
+            answer.Errors.Add(Cancellation());
         }
         catch (Exception e)
         {
@@ -96,6 +108,21 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
         }
 
         return answer;
+    }
+
+    /// <summary>Returns the permits of decisions that the client has abandoned. It never throws.</summary>
+    public async Task TakeBackAsync(HttpContext context, IReadOnlyList<Decision> decisions)
+    {
+        try
+        {
+            var returning = decisions.Reverse().Select(decision => throttle.ReturnAsync(decision.AsUnseen(), CancellationToken.None).AsTask());
+            await Task.WhenAll(returning).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            // This logs the failure. Nobody waits for an answer.
+            problems.ProblemOf(context.Request, e);
+        }
     }
 
     /// <summary>Writes a problem.</summary>
@@ -109,6 +136,8 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
         message.Peek ? throttle.PeekAsync(request, cancellationToken)
         : message.WhenDue ? waiting.AcquireAsync(request, cancellationToken)
         : waiting.ReserveAsync(request, cancellationToken);
+
+    private static Wire.Error Cancellation() => new() { Code = (int)StatusCode.Cancelled, Message = "The request was cancelled." };
 
     private static Wire.Error ErrorOf(ArgumentException e, int index)
     {

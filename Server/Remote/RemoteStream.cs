@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Throttle.Core;
 using Wire = Throttle.Remote.Protocol;
 
 namespace Throttle.Server.Remote;
@@ -19,6 +20,7 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
     private static readonly Wire.AcquireEachResponse StopNotice = new();
 
     private readonly ConcurrentDictionary<ulong, CancellationTokenSource> _open = new();
+    private readonly UnconfirmedAnswers _unconfirmed = new(maxRequests);
     private readonly Channel<Wire.AcquireEachResponse> _answered = Channel.CreateBounded<Wire.AcquireEachResponse>(MaxUnsent);
 
     // The stream itself is one of them.
@@ -58,6 +60,12 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
         if (request.Cancel)
         {
             await CancelAsync(request.Number).ConfigureAwait(false);
+            if (request.Abandon && _unconfirmed.Abandon(request.Number) is { } decisions)
+            {
+                Interlocked.Increment(ref _unfinished);
+                _ = TakeBackAsync(decisions);
+            }
+
             return;
         }
 
@@ -70,7 +78,7 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
 
         // The request reaches its buckets before this returns, so that a later one cannot overtake it.
         var cancelling = _unused ??= CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        var deciding = answers.DecideAsync(context, request, cancelling.Token);
+        var deciding = answers.DecideAsync(context, request, _unconfirmed.Add(request), cancelling.Token);
         if (deciding.IsCompletedSuccessfully)
         {
             await SendAsync(deciding.Result).ConfigureAwait(false);
@@ -101,6 +109,12 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
         _open.TryRemove(new(answer.Number, cancelling));
         cancelling.Dispose();
         await SendAsync(answer).ConfigureAwait(false);
+        Finish();
+    }
+
+    private async Task TakeBackAsync(IReadOnlyList<Decision> decisions)
+    {
+        await answers.TakeBackAsync(context, decisions).ConfigureAwait(false);
         Finish();
     }
 

@@ -13,6 +13,7 @@ internal sealed class FaultyLink : IAsyncDisposable
     private readonly ConcurrentQueue<string> _chunks = new();
     private readonly Task _accepting;
     private volatile TaskCompletionSource? _frozen;
+    private volatile bool _passesRequests;
 
     public FaultyLink(Uri server)
     {
@@ -28,6 +29,13 @@ internal sealed class FaultyLink : IAsyncDisposable
 
     /// <summary>Accepts connections, but passes nothing on.</summary>
     public void Freeze() => _frozen = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Passes on requests, but no answers.</summary>
+    public void FreezeAnswers()
+    {
+        _passesRequests = true;
+        Freeze();
+    }
 
     public void Thaw() => _frozen?.SetResult();
 
@@ -61,16 +69,18 @@ internal sealed class FaultyLink : IAsyncDisposable
     {
         using TcpClient client = accepted, server = new();
         await server.ConnectAsync(IPAddress.Loopback, port, _cut.Token);
-        await Task.WhenAny(CopyAsync(client.GetStream(), server.GetStream()), CopyAsync(server.GetStream(), client.GetStream()));
+        var requests = CopyAsync(client.GetStream(), server.GetStream(), () => _passesRequests ? null : _frozen);
+        var answers = CopyAsync(server.GetStream(), client.GetStream(), () => _frozen);
+        await Task.WhenAny(requests, answers);
     }
 
-    private async Task CopyAsync(NetworkStream from, NetworkStream to)
+    private async Task CopyAsync(NetworkStream from, NetworkStream to, Func<TaskCompletionSource?> frozen)
     {
         var buffer = new byte[16 * 1024];
         while (await from.ReadAsync(buffer, _cut.Token) is > 0 and var read)
         {
             _chunks.Enqueue(Encoding.Latin1.GetString(buffer, 0, read));
-            await (_frozen?.Task ?? Task.CompletedTask).WaitAsync(_cut.Token);
+            await (frozen()?.Task ?? Task.CompletedTask).WaitAsync(_cut.Token);
             await to.WriteAsync(buffer.AsMemory(0, read), _cut.Token);
         }
     }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Throttle.Core;
@@ -97,9 +96,7 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
     {
         await using FaultyLink first = new(Server), second = new(Server);
         var clock = new SkippingClock();
-        var options = new RemoteThrottleOptions();
-        SetRealTime(options, clock);
-        using var throttle = RemoteThrottle.Create($"{first.Address},{second.Address}", options);
+        using var throttle = RemoteThrottle.Create($"{first.Address},{second.Address}", RemoteHarness.OptionsOn(clock));
         await AnswersAsync();
 
         first.Freeze();
@@ -198,10 +195,6 @@ public sealed class RemoteFailoverTests : IAsyncLifetime
         Assert.True(await throttle.ReturnAsync(held));
         Assert.NotNull((await waiting).Lease);
     }
-
-    // Throttle.Remote cannot show its internal types to this suite, because the server has generated types with the same names.
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_RealTime")]
-    private static extern void SetRealTime(RemoteThrottleOptions options, TimeProvider time);
 
     private static IHost HostWith(string? connectionString)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Local;
@@ -54,6 +55,14 @@ internal sealed class RemoteHarness : EngineHarness
     public static Uri AddressOf(ThrottleServer server) =>
         new($"http://{server.Listeners.Single(listener => listener.IsHttp2).EndPoint}");
 
+    /// <summary>The default options, with another clock for the time-outs.</summary>
+    public static RemoteThrottleOptions OptionsOn(TimeProvider timeouts)
+    {
+        var options = new RemoteThrottleOptions();
+        SetRealTime(options, timeouts);
+        return options;
+    }
+
     public override async Task AdvanceAsync(TimeSpan duration)
     {
         await SettleAsync();
@@ -70,4 +79,8 @@ internal sealed class RemoteHarness : EngineHarness
         await _server.DisposeAsync();
         await _local.DisposeAsync();
     }
+
+    // Throttle.Remote cannot show its internal types to this suite, because the server has generated types with the same names.
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_RealTime")]
+    private static extern void SetRealTime(RemoteThrottleOptions options, TimeProvider time);
 }
