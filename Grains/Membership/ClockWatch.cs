@@ -94,9 +94,10 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
     public SiloTime Read() => new(_clock.Now, _time.GetUtcNow().UtcTicks);
 
     /// <summary>Catches up with the time at which an active silo has sent a call, if this one is clearly behind.</summary>
-    public void Hear(long callersNowTicks)
+    /// <remarks>A silo that was declared dead may not know it yet. No bucket moves from it, so its time would only refill buckets.</remarks>
+    public void Hear(long callersNowTicks, int caller)
     {
-        if (callersNowTicks - _clock.Now <= PauseTicks)
+        if (callersNowTicks - _clock.Now <= PauseTicks || _agents.IsDead(caller))
         {
             return;
         }
@@ -152,7 +153,8 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
         if (place >= 0 && silos.Length > 1)
         {
             var next = silos[(place + 1) % silos.Length];
-            _agents.AskAsync<SiloTime>([next], agent => agent.GetTimeAsync(_clock.Now)!, _loops.Stopping).Ignore();
+            var self = _self.SiloAddress.GetConsistentHashCode();
+            _agents.AskAsync<SiloTime>([next], agent => agent.GetTimeAsync(_clock.Now, self)!, _loops.Stopping).Ignore();
         }
     }
 
@@ -231,7 +233,7 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
             async agent =>
             {
                 var before = Read();
-                var there = await agent.GetTimeAsync(callersNowTicks: 0).ConfigureAwait(false);
+                var there = await agent.GetTimeAsync(callersNowTicks: 0, caller: 0).ConfigureAwait(false);
 
                 // The answer was given at some moment in between. The middle is the best guess, and a difference that this can explain is none.
                 var half = (_clock.Now - before.NowTicks + 1) / 2;

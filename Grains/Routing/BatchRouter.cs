@@ -65,5 +65,5 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Shar
         : new(answers.TryAsync(silo, batch, batch.Keys.Length, () => ForwardAsync(silo, batch, patience), patience));
 
     private ValueTask<BucketReply[]> ForwardAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) =>
-        agents.AskEachAsync(silo, batch, TimeShares.Forwarded(patience), owned.Clock.Now);
+        agents.AskEachAsync(silo, batch, TimeShares.Forwarded(patience), owned.Clock.Now, _owner);
 }

@@ -77,8 +77,9 @@ internal interface ISiloAgent : IGrainService
     /// <param name="callersNowTicks">
     /// The time of an active caller, with which this silo catches up; otherwise 0. Version 0.4.0 omits and ignores it.
     /// </param>
+    /// <param name="caller">The consistent hash code of the caller's address, if it sends its time.</param>
     [Alias("GetTime")]
-    Task<SiloTime> GetTimeAsync(long callersNowTicks);
+    Task<SiloTime> GetTimeAsync(long callersNowTicks, int caller);
 
     /// <summary>Returns the version of the rules that this silo applies.</summary>
     [Alias("GetRulesVersion")]
@@ -103,7 +104,7 @@ internal interface ISiloAgent : IGrainService
     /// <summary>Asks buckets that are expected on this silo; see <see cref="IBatchGrain.AskEachAsync"/>.</summary>
     /// <remarks>The caller's time works as in <see cref="GetTimeAsync"/>.</remarks>
     [Alias("AskEach")]
-    ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience, long callersNowTicks);
+    ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience, long callersNowTicks, int caller);
 
     /// <summary>Tells how this silo works.</summary>
     [Alias("GetDetails")]

@@ -41,9 +41,13 @@ internal sealed class SiloAgents(
         return [.. members.Where(member => member.Status == status).Select(member => member.SiloAddress).Order()];
     }
 
+    /// <summary>Whether the cluster has declared the silo with this consistent hash code dead.</summary>
+    public bool IsDead(int silo) => membership.CurrentSnapshot.Members.Values
+        .Any(member => member.Status == SiloStatus.Dead && member.SiloAddress.GetConsistentHashCode() == silo);
+
     /// <summary>Asks buckets of one silo; see <see cref="ISiloAgent.AskEachAsync"/>.</summary>
-    public ValueTask<BucketReply[]> AskEachAsync(SiloAddress silo, BatchWire batch, TimeSpan patience, long nowTicks) =>
-        find(silo).AskEachAsync(batch, patience, nowTicks);
+    public ValueTask<BucketReply[]> AskEachAsync(SiloAddress silo, BatchWire batch, TimeSpan patience, long nowTicks, int caller) =>
+        find(silo).AskEachAsync(batch, patience, nowTicks, caller);
 
     /// <summary>Asks all of these silos at once.</summary>
     /// <returns>The answers in the order of the silos; null for a silo that failed or took longer than a second, and after a cancellation.</returns>

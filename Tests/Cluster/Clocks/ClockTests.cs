@@ -197,7 +197,7 @@ public sealed class ClockTests
         held.Value = told.Task;
 
         var comparing = watch.CompareAsync(CancellationToken.None);
-        watch.Hear(now);
+        watch.Hear(now, caller: 0);
         var heard = clock.Now;
         told.SetResult();
         await comparing;
@@ -358,6 +358,23 @@ public sealed class ClockTests
             Assert.True((await cluster.Throttle.AcquireAsync([("user", silo.Name)])).IsAllowed);
             Assert.False(await cluster.Throttle.EndLeaseAsync(held.Lease!));
         }
+    }
+
+    [Fact]
+    public async Task Time_OfASiloThatWasDeclaredDead_RefillsNothing()
+    {
+        await using var cluster = await StartAsync(secondsAhead: 0, silos: 3);
+        var (listener, living, dead) = (cluster.Silos[0], cluster.Silos[1], cluster.Silos[2]);
+        await cluster.KillAsync(dead);
+        var watch = listener.ServiceProvider.GetRequiredService<ClockWatch>();
+        var before = NowOf(listener);
+        var later = before + (5 * Ticks.PerSecond);
+
+        watch.Hear(later, dead.SiloAddress.GetConsistentHashCode());
+        Assert.Equal(before, NowOf(listener));
+
+        watch.Hear(later, living.SiloAddress.GetConsistentHashCode());
+        Assert.Equal(later, NowOf(listener));
     }
 
     /// <summary>Starts silos of which the first has another clock, and returns once they have agreed on the time.</summary>

@@ -59,9 +59,9 @@ internal sealed class Agent(
 
     public Task<LossReport> GetLossesAsync() => Task.FromResult(memory.Report());
 
-    public Task<SiloTime> GetTimeAsync(long callersNowTicks)
+    public Task<SiloTime> GetTimeAsync(long callersNowTicks, int caller)
     {
-        clock.Hear(callersNowTicks);
+        clock.Hear(callersNowTicks, caller);
         return Task.FromResult(clock.Read());
     }
 
@@ -77,9 +77,9 @@ internal sealed class Agent(
 
     public Task<string[]> ListDeadLetterKeysAsync(string ruleId, string? after) => Task.FromResult(queues.ListDeadLetterKeys(ruleId, after));
 
-    public ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience, long callersNowTicks)
+    public ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience, long callersNowTicks, int caller)
     {
-        clock.Hear(callersNowTicks);
+        clock.Hear(callersNowTicks, caller);
         return answers.AskAsync(batch, patience);
     }
 
