@@ -95,6 +95,7 @@ public static class ThrottleClientServices
         services.TryAddSingleton<PendingReturns>();
         services.TryAddSingleton<OwedCredits>();
         services.TryAddSingleton<OpCalls>();
+        services.TryAddSingleton<LateGrants>();
         services.TryAddSingleton<Dispatcher>();
         services.TryAddSingleton<ClusterCircuit>();
         services.TryAddSingleton<ClusterThrottle>();

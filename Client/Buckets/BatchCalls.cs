@@ -21,8 +21,8 @@ internal sealed class BatchCalls(IGrainFactory grains, GrainCalls calls, ILocalS
     {
         var (replies, error) = await calls.CallAsync(
             asks[0].Whose,
-            (Calls: this, Batch: RemoteCall.ToWire(asks) with { IsImmediate = isImmediate, Silo = owner }),
-            static (asked, token) => new ValueTask<BucketReply[]>(asked.Calls.SendAsync(asked.Batch).AsTask().WaitAsync(token)),
+            (Calls: this, Asks: asks, Batch: RemoteCall.ToWire(asks) with { IsImmediate = isImmediate, Silo = owner }),
+            static (asked, token) => asked.Calls.AttemptAsync(asked.Asks, asked.Batch, token),
             asks[0].Repeat,
             deadline,
             CancellationToken.None).ConfigureAwait(false);
@@ -30,6 +30,13 @@ internal sealed class BatchCalls(IGrainFactory grains, GrainCalls calls, ILocalS
     }
 
     public static BucketReply[] Failed(Failure error, int count) => [.. Enumerable.Repeat(BucketReply.Failed(error, rulesVersion: 0), count)];
+
+    private ValueTask<BucketReply[]> AttemptAsync(RemoteCall[] asks, BatchWire batch, CancellationToken deadline)
+    {
+        var message = SendAsync(batch).AsTask();
+        RemoteCall.NoteMessage(asks, message);
+        return new(message.WaitAsync(deadline));
+    }
 
     private ValueTask<BucketReply[]> SendAsync(BatchWire batch)
     {

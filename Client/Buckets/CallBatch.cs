@@ -18,6 +18,9 @@ internal sealed class CallBatch(Dispatcher dispatcher, Answer<LimiterDecision>[]
     /// <summary>Whether the calls are those of one request, which takes no <see cref="BulkTurns"/>.</summary>
     public bool IsSingle { get; init; }
 
+    /// <summary>The calls that have failed; null if there are none.</summary>
+    public List<RemoteCall>? Failed { get; private set; }
+
     /// <summary>Whether a call to the bucket is collected. Later calls must then follow it.</summary>
     public bool Has(in GrainCache.Name bucket) => _lasts?.ContainsKey(bucket) == true;
 
@@ -49,6 +52,10 @@ internal sealed class CallBatch(Dispatcher dispatcher, Answer<LimiterDecision>[]
             for (var ask = first; ask is not null; ask = ask.Next)
             {
                 answers[ask.Place] = ask.Answer!.Value;
+                if (answers[ask.Place].Error is not null)
+                {
+                    (Failed ??= []).Add(ask);
+                }
             }
         }
     }

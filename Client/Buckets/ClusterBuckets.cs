@@ -12,8 +12,8 @@ namespace Throttle.Client.Buckets;
 /// Buckets that are grains of a cluster. A call takes the first step that can answer it: a direct call if the bucket is in this process, prefetched
 /// permits, or a message, which the <see cref="Dispatcher"/> sends. Safe for concurrent use.
 /// </summary>
-internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls calls, Prefetcher prefetcher, IOwnedBuckets? owned, MonotonicClock clock)
-    : IBuckets
+internal sealed partial class ClusterBuckets(
+    Dispatcher dispatcher, GrainCalls calls, Prefetcher prefetcher, IOwnedBuckets? owned, MonotonicClock clock) : IBuckets
 {
     private int _waiterCount;
 
@@ -32,7 +32,7 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
     {
         if (BalancesLast.IsNeeded(all, requests))
         {
-            await new BalancesLast(all, asked => AskAsync(all, asked, cancellationToken)).AnswerAsync(requests).ConfigureAwait(false);
+            await AnswerWithBalancesLastAsync(all, requests, cancellationToken).ConfigureAwait(false);
             return false;
         }
 
@@ -43,6 +43,7 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
         }
 
         await SendAsync(batch, all, cancellationToken).ConfigureAwait(false);
+        ReturnLateIfRefused(batch.Failed, all, requests);
         return false;
     }
 
@@ -108,8 +109,9 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
             return dispatcher.Fair.PassAsync(waiting, dispatcher.Grains.Find(call));
         }
 
-        var asking = dispatcher.AskAsync(new RemoteCall(dispatcher.Grains.Find(call), call) { MaxWaitTicks = maxWaitTicks });
-        return cancellationToken.CanBeCanceled ? CancellablyAsync(call, asking.AsTask(), cancellationToken) : asking;
+        var ask = new RemoteCall(dispatcher.Grains.Find(call), call) { MaxWaitTicks = maxWaitTicks };
+        var asking = dispatcher.AskAsync(ask);
+        return cancellationToken.CanBeCanceled ? CancellablyAsync(ask, asking.AsTask(), cancellationToken) : asking;
     }
 
     public ValueTask<Answer<TResult>> RunAsync<TResult>(BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) =>
@@ -120,19 +122,55 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
     private CallBatch CreateBatch(BucketRequests all) => new(dispatcher, all.Answers) { IsSingle = all.Requests.Length == 1 };
 
     /// <summary>Sends a batch. A cancellation gives back all permits of the requests.</summary>
-    private Task SendAsync(CallBatch batch, BucketRequests all, CancellationToken cancellationToken) => CancellablyAsync(
-        batch.SendAsync(), () => new AllOrNone(this, clock).ReturnAsync(all, all.PlacesOf(Range.All)), cancellationToken);
-
-    private Task AskAsync(BucketRequests all, List<(int Place, long Permits)> asked, CancellationToken cancellationToken)
+    private Task SendAsync(CallBatch batch, BucketRequests all, CancellationToken cancellationToken)
     {
-        var batch = CreateBatch(all);
-        foreach (var (place, permits) in asked)
+        return CancellablyAsync(batch.SendAsync(), ReturnAsync, cancellationToken);
+
+        Task ReturnAsync()
         {
-            all.Sources?[place] = default;
-            Add(batch, all, place, all.Calls[place] with { Permits = permits });
+            batch.Failed?.ForEach(dispatcher.Late.Return);
+            return new AllOrNone(this, clock).ReturnAsync(all, all.PlacesOf(Range.All));
+        }
+    }
+
+    private async Task AnswerWithBalancesLastAsync(BucketRequests all, Range[] requests, CancellationToken cancellationToken)
+    {
+        var failed = new List<RemoteCall>();
+        try
+        {
+            await new BalancesLast(all, AskAsync).AnswerAsync(requests).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            failed.ForEach(dispatcher.Late.Return);
+            throw;
         }
 
-        return SendAsync(batch, all, cancellationToken);
+        ReturnLateIfRefused(failed, all, requests);
+
+        async Task AskAsync(List<(int Place, long Permits)> asked)
+        {
+            var batch = CreateBatch(all);
+            foreach (var (place, permits) in asked)
+            {
+                all.Sources?[place] = default;
+                Add(batch, all, place, all.Calls[place] with { Permits = permits });
+            }
+
+            await SendAsync(batch, all, cancellationToken).ConfigureAwait(false);
+            failed.AddRange(batch.Failed ?? []);
+        }
+    }
+
+    private void ReturnLateIfRefused(List<RemoteCall>? failed, BucketRequests all, Range[] requests)
+    {
+        if (failed is null or [])
+        {
+            return;
+        }
+
+        var refused = requests.Where(all.IsRefused).SelectMany(all.PlacesOf).ToHashSet();
+        failed.FindAll(ask => refused.Contains(ask.Place)).ForEach(dispatcher.Late.Return);
     }
 
     /// <summary>Answers the calls of one request without a message if possible, and adds the others to a batch.</summary>
@@ -210,16 +248,21 @@ internal sealed partial class ClusterBuckets(Dispatcher dispatcher, GrainCalls c
     }
 
     private async ValueTask<Answer<LimiterDecision>> CancellablyAsync(
-        BucketCall call, Task<Answer<LimiterDecision>> asking, CancellationToken cancellationToken)
+        RemoteCall ask, Task<Answer<LimiterDecision>> asking, CancellationToken cancellationToken)
     {
         await CancellablyAsync(asking, ReturnAsync, cancellationToken).ConfigureAwait(false);
         return await asking.ConfigureAwait(false);
 
         async Task ReturnAsync()
         {
-            if (await asking.ConfigureAwait(false) is { Value: { Grant.Permits: > 0 } granted })
+            var answer = await asking.ConfigureAwait(false);
+            if (answer.Error is not null)
             {
-                await RunAsync(call, ReturnOp.OfUnseen(granted), CancellationToken.None).ConfigureAwait(false);
+                dispatcher.Late.Return(ask);
+            }
+            else if (answer.Value.Grant.Permits > 0)
+            {
+                await RunAsync(ask.Call, ReturnOp.OfUnseen(answer.Value), CancellationToken.None).ConfigureAwait(false);
             }
         }
     }

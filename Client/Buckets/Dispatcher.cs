@@ -22,6 +22,7 @@ internal sealed class Dispatcher(
     GrainCalls calls,
     BatchCalls batches,
     Prefetcher prefetcher,
+    LateGrants late,
     ILocalSilo? silo = null)
 {
     public const int UnknownSilo = 0;
@@ -30,6 +31,8 @@ internal sealed class Dispatcher(
     private BulkTurns? _turns;
 
     public OpCalls Ops => ops;
+
+    public LateGrants Late => late;
 
     public GrainCache Grains { get; } = new(factory, options.Value.MaxCachedGrains, silo);
 
@@ -56,7 +59,13 @@ internal sealed class Dispatcher(
     private async ValueTask<Answer<LimiterDecision>> AskOneAsync(RemoteCall ask)
     {
         await AskSiloAsync(ask.Bucket.Owner, [ask]).ConfigureAwait(false);
-        return ask.Answer!.Value;
+        var answer = ask.Answer!.Value;
+        if (answer.Error is not null && ask.Inline is null && answer.Stops(ask.Call.Rule))
+        {
+            late.Return(ask);
+        }
+
+        return answer;
     }
 
     private Task AskSilosAsync(List<RemoteCall> firsts) =>
@@ -246,13 +255,15 @@ internal sealed class Dispatcher(
     {
         deadline.ThrowIfCancellationRequested();
         var asking = silo?.TryAskWithoutGrainAsync(asks) ?? RemoteCall.SendToGrainAsync(asks);
+        RemoteCall.NoteMessage(asks, asking);
         await ((Task)asking.WaitAsync(deadline)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!asking.IsCompleted)
         {
             asking.Ignore();
             if (asks[0].MaySpendBalance)
             {
-                ops.Pending.Add(ReturnLateAsync(asks[0], asking));
+                // Credits never refill, so they go back even if the request fails open.
+                Array.ForEach(asks, late.Return);
             }
 
             throw new OperationCanceledException(deadline);
@@ -271,15 +282,6 @@ internal sealed class Dispatcher(
         }
 
         return true;
-    }
-
-    /// <summary>Returns the permits of a balance that are granted after the deadline, because they never refill.</summary>
-    private async Task ReturnLateAsync(RemoteCall ask, Task<BucketReply[]> asking)
-    {
-        var replies = await asking.ConfigureAwait(false);
-        var returns = replies.Where(reply => reply.Permits > 0).Select(reply => ReturnOp.OfUnseen(reply.ToAnswer().Value));
-        await Task.WhenAll(returns.Select(op => ops.RunAsync(ask.Bucket, ask.Call, op, CancellationToken.None).AsTask()))
-            .ConfigureAwait(false);
     }
 
     /// <summary>Takes the replies to a batch. The grains are asked for those that are missing.</summary>

@@ -14,6 +14,8 @@ namespace Throttle.Client.Buckets;
 /// <param name="call">The call under a rule. A call with its own limit has only the key.</param>
 internal sealed class RemoteCall(KnownBucket bucket, in BucketCall call)
 {
+    private Task<BucketReply[]>? _message;
+
     public KnownBucket Bucket => bucket;
 
     public BucketCall Call { get; } = call;
@@ -35,6 +37,9 @@ internal sealed class RemoteCall(KnownBucket bucket, in BucketCall call)
 
     /// <summary>The answer; null while there is none.</summary>
     public Answer<LimiterDecision>? Answer { get; set; }
+
+    /// <summary>The index of the call's reply among those to its last message.</summary>
+    public int PlaceInMessage { get; private set; }
 
     /// <summary>The first call to the bucket from this one on that has no answer.</summary>
     public RemoteCall? FirstOpen
@@ -67,6 +72,19 @@ internal sealed class RemoteCall(KnownBucket bucket, in BucketCall call)
     /// <summary>Whether the owner can usually answer without the bucket's grain.</summary>
     public bool MayBeImmediate => Return is null && FitsBatch
         && (Inline is { } inline ? inline.Wire.Action is null : !Call.Rule.AcrossRegions && !CallerText.HasCycle(Call.Caller));
+
+    /// <summary>Notes the message that carries some calls, in this order. Its replies may come after their deadline.</summary>
+    public static void NoteMessage(RemoteCall[] asks, Task<BucketReply[]> message)
+    {
+        for (var i = 0; i < asks.Length; i++)
+        {
+            asks[i].PlaceInMessage = i;
+            Volatile.Write(ref asks[i]._message, message);
+        }
+    }
+
+    /// <summary>Returns the last message of the call only once, so that its permits cannot go back twice.</summary>
+    public Task<BucketReply[]>? TakeMessage() => Interlocked.Exchange(ref _message, null);
 
     /// <summary>Returns the unanswered calls that pass a test, for each bucket up to the first that does not.</summary>
     public static RemoteCall[] OpenOf(RemoteCall[] firsts, Predicate<RemoteCall> fits)

@@ -21,6 +21,7 @@ internal sealed partial class BatchAnswers(
     ClusterRules rules,
     IGrainFactory grains,
     ILocalSiloDetails self,
+    LateBatchGrants late,
     [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time,
     ILogger<BatchAnswers> log)
 {
@@ -113,7 +114,7 @@ internal sealed partial class BatchAnswers(
     }
 
     private Task<BucketReply[]> ExplainAsync(BatchWire batch, int[] calls, Task<BucketReply[]> failedOrLate) =>
-        TryAsync(batch.Owners[batch.OwnerOf[calls[0]]], batch, calls.Length, () => new(failedOrLate), TimeSpan.Zero);
+        TryAsync(batch.Owners[batch.OwnerOf[calls[0]]], batch.Only(calls), () => new(failedOrLate), TimeSpan.Zero);
 
     /// <summary>Returns the calls of each message, in order. Most batches that need grains have each key once.</summary>
     private static List<int[]> GroupByMessage(BatchWire batch, List<int> places)
@@ -137,20 +138,25 @@ internal sealed partial class BatchAnswers(
 
     /// <summary>Makes several calls, and turns a failure into an answer for each of them.</summary>
     /// <param name="whose">The callee's name for the log.</param>
-    /// <param name="batch">The batch that the calls belong to.</param>
-    /// <param name="count">The number of calls.</param>
+    /// <param name="batch">The calls.</param>
     /// <param name="ask">Makes the calls.</param>
     /// <param name="patience">The longest time that the calls may take, in real time.</param>
-    public async Task<BucketReply[]> TryAsync(object whose, BatchWire batch, int count, Func<ValueTask<BucketReply[]>> ask, TimeSpan patience)
+    public async Task<BucketReply[]> TryAsync(object whose, BatchWire batch, Func<ValueTask<BucketReply[]>> ask, TimeSpan patience)
     {
         BucketReply reply;
+        Task<BucketReply[]>? asking = null;
         try
         {
-            return await ask().AsTask().WaitAsync(patience, time).ConfigureAwait(false);
+            asking = ask().AsTask();
+            return await asking.WaitAsync(patience, time).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
-            // The bucket may have taken the permits. In this case they are lost, but never granted twice.
+            if (asking is not null)
+            {
+                late.Return(batch, asking);
+            }
+
             reply = BucketReply.Failed(_failures.Tell(FailureReason.NoAnswer, $"{whose}", e), rulesVersion: 0);
         }
         catch (Exception e) when (batch.Returns is not null && CallFailures.Of(e) != CallFailure.NotDelivered)
@@ -164,7 +170,7 @@ internal sealed partial class BatchAnswers(
             reply = new() { Status = BucketStatus.Unasked };
         }
 
-        return [.. Enumerable.Repeat(reply, count)];
+        return [.. Enumerable.Repeat(reply, batch.Keys.Length)];
     }
 
     /// <summary>Returns a function that asks for the call at an index directly, if the bucket can answer directly.</summary>

@@ -41,7 +41,8 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Shar
         var silos = agents.ActiveSilos is { Length: > 0 } active ? active : [self.SiloAddress];
         if (Array.Find(silos, silo => silos.Length == 1 || silo.GetConsistentHashCode() == batch.Silo) is { } named)
         {
-            return await AskSiloAsync(named, batch, patience).ConfigureAwait(false);
+            // No other answer waits for this one. The caller has its own deadline, and may need to return what is granted after it.
+            return await AskSiloAsync(named, batch, patience, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
         }
 
         // If the silo of a shard is not known, this one asks the bucket's grain.
@@ -51,7 +52,7 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Shar
         await Task.WhenAll(parts.Select(async part =>
         {
             int[] places = [.. part];
-            var theirs = await AskSiloAsync(part.Key, batch.Only(places), patience).ConfigureAwait(false);
+            var theirs = await AskSiloAsync(part.Key, batch.Only(places), patience, patience).ConfigureAwait(false);
             for (var i = 0; i < places.Length; i++)
             {
                 replies[places[i]] = theirs[i];
@@ -60,9 +61,10 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Shar
         return replies;
     }
 
-    private ValueTask<BucketReply[]> AskSiloAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) => silo.Equals(self.SiloAddress)
-        ? answers.AskAsync(batch, patience)
-        : new(answers.TryAsync(silo, batch, batch.Keys.Length, () => ForwardAsync(silo, batch, patience), patience));
+    private ValueTask<BucketReply[]> AskSiloAsync(SiloAddress silo, BatchWire batch, TimeSpan patience, TimeSpan longestWait) =>
+        silo.Equals(self.SiloAddress)
+            ? answers.AskAsync(batch, patience)
+            : new(answers.TryAsync(silo, batch, () => ForwardAsync(silo, batch, patience), longestWait));
 
     private ValueTask<BucketReply[]> ForwardAsync(SiloAddress silo, BatchWire batch, TimeSpan patience) =>
         agents.AskEachAsync(silo, batch, TimeShares.Forwarded(patience), owned.Clock.Now, _owner);

@@ -1,0 +1,51 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
+using Throttle.Grains.Interfaces;
+using Throttle.Grains.Interfaces.Operations;
+
+namespace Throttle.Client.Buckets;
+
+/// <summary>Returns the permits that a bucket grants after the deadline of their call. Safe for concurrent use.</summary>
+/// <remarks>A request that fails open has used its permits. Returning them would keep a flood from ever spending its quota.</remarks>
+internal sealed class LateGrants(OpCalls ops, GrainCalls calls)
+{
+    /// <summary>Whether a call may take permits that stay away for long. A short limit has refilled before a late answer comes.</summary>
+    public static bool IsWorthReturning(in BucketCall call) =>
+        call.Rule.AllLimits.Any(static limit => limit is CreditsSpec or ConcurrencySpec || KeyLimit.IsQuota(limit));
+
+    /// <summary>Returns what a failed call is granted, as soon as its answer comes. Only the first use for a call counts.</summary>
+    public void Return(RemoteCall ask)
+    {
+        if (ask is { Inline: null, Return: null } && IsWorthReturning(ask.Call) && ask.TakeMessage() is { } message)
+        {
+            ops.Pending.Add(ReturnAsync(ask, message));
+        }
+    }
+
+    private async Task ReturnAsync(RemoteCall ask, Task<BucketReply[]> message)
+    {
+        var replies = await message.ConfigureAwait(false);
+        var reply = replies[ask.PlaceInMessage];
+        if (reply.Permits == 0)
+        {
+            return;
+        }
+
+        var op = ReturnOp.OfUnseen(reply.ToAnswer().Value);
+        if (op.IsOwed)
+        {
+            await ops.RunAsync(ask.Bucket, ask.Call, op, CancellationToken.None).ConfigureAwait(false);
+            return;
+        }
+
+        // The silo has just answered, although its circuit may still be open.
+        var deadline = calls.Deadline(CancellationToken.None).Token;
+        await calls.CallAsync(ask.Whose, op, SendAsync, CallRepeat.Never, deadline, CancellationToken.None).ConfigureAwait(false);
+        ask.Bucket.Prefetch?.ForgetRefusal();
+
+        ValueTask<OpReply> SendAsync(ReturnOp sent, CancellationToken _) =>
+            ask.Bucket.Grain.RunAsync(OpWire.From(sent), ask.Call.Set.Version, ask.Call.Caller, CancellationToken.None);
+    }
+}
