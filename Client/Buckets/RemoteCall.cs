@@ -63,15 +63,17 @@ internal sealed class RemoteCall(KnownBucket bucket, in BucketCall call)
         && (Call.Rule.Limit is CreditsSpec || (Call.KeepsLimit && Call.Rule.AllLimits.Any(static limit => limit is CreditsSpec)));
 
     public CallRepeat Repeat =>
-        MaySpendBalance || Return is not null || Inline?.Wire.Action == nameof(InlineAction.GiveBack) ? CallRepeat.Never : CallRepeat.AfterLoss;
+        (MaySpendBalance && Call.Permits > 0) || Return is not null || IsInlineReturn ? CallRepeat.Never : CallRepeat.AfterLoss;
 
     /// <summary>Whether the call may travel with others. A batch that takes permits is sent again after the loss of a silo.</summary>
     public bool FitsBatch =>
-        MaxWaitTicks == 0 && (Return is not null || Repeat != CallRepeat.Never) && (Inline is not null || Call.Rule.Limit is not QueueSpec);
+        MaxWaitTicks == 0 && !MaySpendBalance && !IsInlineReturn && (Inline is not null || Call.Rule.Limit is not QueueSpec);
 
     /// <summary>Whether the owner can usually answer without the bucket's grain.</summary>
     public bool MayBeImmediate => Return is null && FitsBatch
         && (Inline is { } inline ? inline.Wire.Action is null : !Call.Rule.AcrossRegions && !CallerText.HasCycle(Call.Caller));
+
+    private bool IsInlineReturn => Inline?.Wire.Action == nameof(InlineAction.GiveBack);
 
     /// <summary>Notes the message that carries some calls, in this order. Its replies may come after their deadline.</summary>
     public static void NoteMessage(RemoteCall[] asks, Task<BucketReply[]> message)

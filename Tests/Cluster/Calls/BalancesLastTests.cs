@@ -33,7 +33,7 @@ public sealed class BalancesLastTests : IAsyncLifetime
     [InlineData("batch")]
     public async Task Refusal_WhileTheAnswersOfTheBalanceAreLost_CostsNothing(string way)
     {
-        _afterWallet = () => throw new SiloUnavailableException();
+        _afterWallet = () => throw new TimeoutException();
 
         IReadOnlyList<Decision> decisions = way switch
         {
@@ -93,6 +93,18 @@ public sealed class BalancesLastTests : IAsyncLifetime
         Assert.All(decisions, decision => Assert.True(decision.NeverFits));
         Assert.Equal(1, walletAnswers);
         Assert.Equal(50, await ReadAsync("rate", "a"));
+    }
+
+    [Fact]
+    public async Task Request_WhoseLookAtTheBalanceIsLost_LooksAgainAndPays()
+    {
+        var answers = 0;
+        _afterWallet = () => ++answers == 1 ? throw new SiloUnavailableException() : Task.CompletedTask;
+
+        var decision = await Throttle.AcquireAsync(InLimit);
+
+        Assert.All(decision.Rules, rule => Assert.Null(rule.Error));
+        Assert.Equal(90, await ReadAsync("wallet", "1"));
     }
 
     [Fact]
