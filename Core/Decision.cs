@@ -197,7 +197,7 @@ public sealed partial class Decision
     /// <summary>The request, if it had an id.</summary>
     internal RequestNote? Request => _ofId?.Request;
 
-    /// <summary>Whether the caller never gets this decision. If it has only repeated a request, returning it leaves that request alone.</summary>
+    /// <summary>Whether the caller never gets this decision. Returning an unseen repeat leaves the first request alone.</summary>
     internal bool IsUnseen => _ofId is { IsUnseen: true };
 
     /// <summary>Returns a copy that <see cref="IsUnseen"/>.</summary>

@@ -94,7 +94,7 @@ internal sealed partial class ClockWatch : IMachineClock, IDisposable
     public SiloTime Read() => new(_clock.Now, _time.GetUtcNow().UtcTicks);
 
     /// <summary>Catches up with the time at which an active silo has sent a call, if this one is clearly behind.</summary>
-    /// <remarks>A silo that was declared dead may not know it yet. No bucket moves from it, so its time would only refill buckets.</remarks>
+    /// <remarks>A silo may not know yet that it is dead. No bucket moves from it, so its time would only refill buckets.</remarks>
     public void Hear(long callersNowTicks, int caller)
     {
         if (callersNowTicks - _clock.Now <= PauseTicks || _agents.IsDead(caller))

@@ -20,7 +20,8 @@ internal sealed record AskSettings(
     Action<Wire.FailClosedRules> TakeRules)
 {
     /// <summary>
-    /// The silence after which a stream is given up. It is longer than a time-out, so that a pause of the server costs no waiting caller its place.
+    /// The silence after which a stream is given up. It is longer than a time-out, so that a pause of the server costs no waiting
+    /// caller its place.
     /// </summary>
     public TimeSpan Patience => Timeout + TimeSpan.FromSeconds(5);
 }

@@ -115,7 +115,8 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
     {
         try
         {
-            var returning = decisions.Reverse().Select(decision => throttle.ReturnAsync(decision.AsUnseen(), CancellationToken.None).AsTask());
+            var unseen = decisions.Reverse().Select(decision => decision.AsUnseen());
+            var returning = unseen.Select(decision => throttle.ReturnAsync(decision, CancellationToken.None).AsTask());
             await Task.WhenAll(returning).ConfigureAwait(false);
         }
         catch (Exception e)

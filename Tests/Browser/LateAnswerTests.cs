@@ -47,7 +47,8 @@ public sealed class LateAnswerTests(Chromium chromium) : BrowserTest(chromium)
         await using var server = await ConsoleServer.StartAsync(silos: 0);
         var page = await EnterAsync(server);
         var later = TimeProvider.System.GetUtcNow().AddHours(1).ToUnixTimeSeconds();
-        var frame = new RouteFulfillOptions { ContentType = "text/event-stream", Body = $$"""data: {"at":{{later}},"rules":[]}""" + "\n\n" };
+        var data = $$"""{"at":{{later}},"rules":[]}""";
+        var frame = new RouteFulfillOptions { ContentType = "text/event-stream", Body = $"data: {data}\n\n" };
         await ConsoleServer.ShowAsync(page, "Audit");
         await Expect(page.GetByText("Nobody has changed anything.")).ToBeVisibleAsync();
         await page.RouteAsync("**/v1/live*", async live =>
