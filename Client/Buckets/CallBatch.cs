@@ -54,7 +54,9 @@ internal sealed class CallBatch(Dispatcher dispatcher, Answer<LimiterDecision>[]
                 answers[ask.Place] = ask.Answer!.Value;
                 if (answers[ask.Place].Error is not null)
                 {
-                    (Failed ??= []).Add(ask);
+                    dispatcher.Late.NoteFailure(ask);
+                    Failed ??= [];
+                    Failed.Add(ask);
                 }
             }
         }

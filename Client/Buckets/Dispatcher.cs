@@ -60,9 +60,9 @@ internal sealed class Dispatcher(
     {
         await AskSiloAsync(ask.Bucket.Owner, [ask]).ConfigureAwait(false);
         var answer = ask.Answer!.Value;
-        if (answer.Error is not null && ask.Inline is null && answer.Stops(ask.Call.Rule))
+        if (answer.Error is not null)
         {
-            late.Return(ask);
+            late.NoteFailure(ask);
         }
 
         return answer;
@@ -260,12 +260,6 @@ internal sealed class Dispatcher(
         if (!asking.IsCompleted)
         {
             asking.Ignore();
-            if (asks[0].MaySpendBalance)
-            {
-                // Credits never refill, so they go back even if the request fails open.
-                Array.ForEach(asks, late.Return);
-            }
-
             throw new OperationCanceledException(deadline);
         }
 

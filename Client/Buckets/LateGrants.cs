@@ -2,6 +2,7 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 
@@ -14,6 +15,18 @@ internal sealed class LateGrants(OpCalls ops, GrainCalls calls)
     /// <summary>Whether a call may take permits that stay away for long. A short limit has refilled before a late answer comes.</summary>
     public static bool IsWorthReturning(in BucketCall call) =>
         call.Rule.AllLimits.Any(static limit => limit is CreditsSpec or ConcurrencySpec || KeyLimit.IsQuota(limit));
+
+    /// <summary>Whether the other rules of a request do not matter: it fails closed, or its caller could never end the lease.</summary>
+    public static bool IsAlwaysReturned(Rule rule) => rule.OnError == OnError.Deny || rule.Limit is ConcurrencySpec;
+
+    /// <summary>Handles a failed call whose request may yet fail open. Credits never refill, so they go back even then.</summary>
+    public void NoteFailure(RemoteCall ask)
+    {
+        if (ask.Inline is null && (ask.MaySpendBalance || IsAlwaysReturned(ask.Call.Rule)))
+        {
+            Return(ask);
+        }
+    }
 
     /// <summary>Returns what a failed call is granted, as soon as its answer comes. Only the first use for a call counts.</summary>
     public void Return(RemoteCall ask)

@@ -2,7 +2,6 @@ using Throttle.Client.Buckets;
 using Throttle.Client.Rules;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
-using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 using Throttle.Grains.Ownership;
@@ -10,7 +9,7 @@ using Throttle.Grains.Ownership;
 namespace Throttle.Grains.Routing;
 
 /// <summary>Does the work of <see cref="LateGrants"/> for the calls of a batch that this silo has reported as failed.</summary>
-/// <remarks>Their caller never hears of a grant. This silo only knows that a request was refused if its rule fails closed.</remarks>
+/// <remarks>Their caller never hears of a grant. This silo knows neither the other rules of a request nor its cancellation.</remarks>
 internal sealed class LateBatchGrants(IGrainFactory grains, ClusterRules rules, OwnedBuckets owned, PendingReturns pending)
 {
     private readonly TokenBucketReferences _references = new(grains);
@@ -22,10 +21,10 @@ internal sealed class LateBatchGrants(IGrainFactory grains, ClusterRules rules, 
             return;
         }
 
-        var refused = Enumerable.Range(0, batch.Keys.Length).Where(place => IsOwed(batch, place)).ToList();
-        if (refused.Count > 0)
+        var owed = Enumerable.Range(0, batch.Keys.Length).Where(place => IsOwed(batch, place)).ToList();
+        if (owed.Count > 0)
         {
-            pending.Add(ReturnAsync(batch, refused, asking));
+            pending.Add(ReturnAsync(batch, owed, asking));
         }
     }
 
@@ -39,7 +38,7 @@ internal sealed class LateBatchGrants(IGrainFactory grains, ClusterRules rules, 
         }
 
         var call = new BucketCall(set, index, batch.Keys[place], batch.Permits[place]).By(batch.CallerOf(place));
-        return call.Rule.OnError == OnError.Deny && LateGrants.IsWorthReturning(call.With(rules.Overrides, owned.Clock));
+        return LateGrants.IsAlwaysReturned(call.Rule) && LateGrants.IsWorthReturning(call.With(rules.Overrides, owned.Clock));
     }
 
     private async Task ReturnAsync(BatchWire batch, List<int> places, Task<BucketReply[]> asking)

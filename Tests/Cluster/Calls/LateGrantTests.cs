@@ -27,6 +27,7 @@ public sealed class LateGrantTests : IAsyncLifetime
             LimitBy.FixedWindow("open", 100, "1d", "open") with { Durability = Durability.Memory },
             LimitBy.FixedWindow("closed", 100, "1d", "closed") with { OnError = OnError.Deny },
             LimitBy.Concurrency("jobs", 100, "10m", "jobs") with { OnError = OnError.Deny, Durability = Durability.Persisted },
+            LimitBy.Concurrency("slots", 100, "1m", "slots"),
             LimitBy.TokenBucket("large", 500, "100/s", "large"),
             LimitBy.Credits("wallet", 1, 1, "wallet") with { OnError = OnError.Deny },
             LimitBy.FixedWindow("small", 1, "1d", "small") with { OnError = OnError.Deny },
@@ -86,6 +87,19 @@ public sealed class LateGrantTests : IAsyncLifetime
 
         Assert.All(decisions, decision => Assert.True(decision.IsAllowed));
         Assert.Equal(99 - (30 * count), await AnswerAndReadAsync("open"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Request_ThatFailsOpen_LeavesNoLease(int count)
+    {
+        await StallAsync("slots");
+
+        var decisions = await TimeOutAsync(AskAsync([("slots", "1")], count, CancellationToken.None));
+
+        Assert.All(decisions, decision => Assert.True(decision.IsAllowed));
+        Assert.Equal(99, await AnswerAndReadAsync("slots"));
     }
 
     [Theory]
