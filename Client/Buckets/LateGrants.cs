@@ -37,28 +37,32 @@ internal sealed class LateGrants(OpCalls ops, GrainCalls calls)
         }
     }
 
-    private async Task ReturnAsync(RemoteCall ask, Task<BucketReply[]> message)
+    /// <summary>Returns a grant that has just come.</summary>
+    public async Task ReturnAsync(KnownBucket bucket, BucketCall call, LimiterDecision granted)
     {
-        var replies = await message.ConfigureAwait(false);
-        var reply = replies[ask.PlaceInMessage];
-        if (reply.Permits == 0)
-        {
-            return;
-        }
-
-        var op = ReturnOp.OfUnseen(reply.ToAnswer().Value);
+        var op = ReturnOp.OfUnseen(granted);
         if (op.IsOwed)
         {
-            await ops.RunAsync(ask.Bucket, ask.Call, op, CancellationToken.None).ConfigureAwait(false);
+            await ops.RunAsync(bucket, call, op, CancellationToken.None).ConfigureAwait(false);
             return;
         }
 
         // The silo has just answered, although its circuit may still be open.
         var deadline = calls.Deadline(CancellationToken.None).Token;
-        await calls.CallAsync(ask.Whose, op, SendAsync, CallRepeat.Never, deadline, CancellationToken.None).ConfigureAwait(false);
-        ask.Bucket.Prefetch?.ForgetRefusal();
+        await calls.CallAsync(call.Rule.Id, op, SendAsync, CallRepeat.Never, deadline, CancellationToken.None).ConfigureAwait(false);
+        bucket.Prefetch?.ForgetRefusal();
 
         ValueTask<OpReply> SendAsync(ReturnOp sent, CancellationToken _) =>
-            ask.Bucket.Grain.RunAsync(OpWire.From(sent), ask.Call.Set.Version, ask.Call.Caller, CancellationToken.None);
+            bucket.Grain.RunAsync(OpWire.From(sent), call.Set.Version, call.Caller, CancellationToken.None);
+    }
+
+    private async Task ReturnAsync(RemoteCall ask, Task<BucketReply[]> message)
+    {
+        var replies = await message.ConfigureAwait(false);
+        var reply = replies[ask.PlaceInMessage];
+        if (reply.Permits > 0)
+        {
+            await ReturnAsync(ask.Bucket, ask.Call, reply.ToAnswer().Value).ConfigureAwait(false);
+        }
     }
 }

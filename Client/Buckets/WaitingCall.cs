@@ -16,7 +16,7 @@ internal sealed class WaitingCall(Dispatcher dispatcher, GrainCalls calls, Monot
     // A grain keeps a waiting call open for ten seconds at most.
     private static readonly TimeSpan LongestCall = TimeSpan.FromSeconds(10);
 
-    private readonly Guid _ticket = Guid.NewGuid();
+    private readonly WaitReplies _replies = new(dispatcher, call);
     private bool _isJoined;
     private LimiterDecision? _told;
     private long _toldAt;
@@ -30,6 +30,24 @@ internal sealed class WaitingCall(Dispatcher dispatcher, GrainCalls calls, Monot
     private IBucketGrain Grain => Bucket.Grain;
 
     public async Task<Answer<LimiterDecision>> RunAsync(CancellationToken cancellationToken)
+    {
+        Answer<LimiterDecision> answer;
+        try
+        {
+            answer = await WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _replies.ReturnOthers(kept: default, failsOpen: false);
+            throw;
+        }
+
+        var failsOpen = answer.Error is not null && !LateGrants.IsAlwaysReturned(call.Rule);
+        _replies.ReturnOthers(answer.Value.Grant, failsOpen);
+        return answer;
+    }
+
+    private async Task<Answer<LimiterDecision>> WaitAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -56,10 +74,11 @@ internal sealed class WaitingCall(Dispatcher dispatcher, GrainCalls calls, Monot
         var left = new TimeSpan(Math.Max(0, (_told is null ? endsAt : _toldAt) - Now));
         var longest = left < LongestCall ? left : LongestCall;
         var asking = _isJoined
-            ? Grain.AwaitAsync(_ticket, CancellationToken.None)
-            : Grain.WaitAsync(_ticket, call.Permits, left, call.Set.Version, call.Caller, CancellationToken.None);
-        return await asking.AsTask()
-            .WaitAsync(longest + calls.Shares.Call, calls.Time, CancellationToken.None).ConfigureAwait(false);
+            ? Grain.AwaitAsync(_replies.Ticket, CancellationToken.None)
+            : Grain.WaitAsync(_replies.Ticket, call.Permits, left, call.Set.Version, call.Caller, CancellationToken.None);
+        var reply = asking.AsTask();
+        _replies.Add(reply);
+        return await reply.WaitAsync(longest + calls.Shares.Call, calls.Time, CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <returns>The final answer, or null to continue waiting.</returns>
@@ -193,7 +212,7 @@ internal sealed class WaitingCall(Dispatcher dispatcher, GrainCalls calls, Monot
     {
         try
         {
-            return await Grain.LeaveAsync(_ticket, deadline).ConfigureAwait(false);
+            return await Grain.LeaveAsync(_replies.Ticket, deadline).ConfigureAwait(false);
         }
         catch (Exception e)
         {

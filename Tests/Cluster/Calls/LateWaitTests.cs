@@ -1,0 +1,109 @@
+using Microsoft.Extensions.DependencyInjection;
+using Throttle.Client.Buckets;
+using Throttle.Core;
+using Throttle.Core.Rules;
+using Throttle.Grains.Interfaces;
+using Throttle.Tests.Cluster.Harness;
+
+namespace Throttle.Tests.Cluster.Calls;
+
+/// <summary>A bucket grants the permits of a caller that would wait, but the answer is late. The caller then asks again.</summary>
+[Trait("Category", "Exhaustive")]
+public sealed class LateWaitTests : IAsyncLifetime
+{
+    private readonly TaskCompletionSource _mayAnswer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ThrottleCluster _cluster = null!;
+    private int _lateAnswers;
+    private int _answers;
+
+    private IServiceProvider Services => _cluster.Silos[0].ServiceProvider;
+
+    private SkippingClock Timeouts => _cluster.Setup.SiloTimeouts;
+
+    public async Task InitializeAsync() => _cluster = await ThrottleCluster.StartAsync(new()
+    {
+        Silos = 1,
+        Rules =
+        [
+            LimitBy.FixedWindow("open", 100, "1d", "open"),
+            LimitBy.FixedWindow("closed", 100, "1d", "closed") with { OnError = OnError.Deny },
+            LimitBy.Concurrency("jobs", 100, "10m", "jobs"),
+        ],
+        Services = services => new CallFilter(InvokeAsync).AddTo(services),
+    });
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData("open")]
+    [InlineData("closed")]
+    [InlineData("jobs")]
+    public async Task Wait_WhoseSecondCallIsAnswered_PaysOnce(string rule)
+    {
+        var asking = await AskAsync(rule, lateAnswers: 1, CancellationToken.None);
+
+        Timeouts.Skip(2 * Patience.OfCall);
+
+        Assert.Null((await Timeouts.SkipUntilAsync(asking)).Error);
+        Assert.Equal(70, await AnswerAndReadAsync(rule));
+    }
+
+    [Theory]
+    [InlineData("open", 70)]
+    [InlineData("closed", 100)]
+    [InlineData("jobs", 100)]
+    public async Task Wait_WithoutAnyAnswer_PaysOnlyAQuotaThatFailsOpen(string rule, long remaining)
+    {
+        var asking = await AskAsync(rule, lateAnswers: 2, CancellationToken.None);
+
+        Timeouts.Skip(2 * Patience.OfCall);
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref _answers) == 2, "the second call has its permits");
+        Timeouts.Skip(2 * Patience.OfCall);
+
+        Assert.NotNull((await Timeouts.SkipUntilAsync(asking)).Error);
+        Assert.Equal(remaining, await AnswerAndReadAsync(rule));
+    }
+
+    [Theory]
+    [InlineData("open")]
+    [InlineData("jobs")]
+    public async Task Wait_ThatIsCancelled_PaysNothing(string rule)
+    {
+        using var cancel = new CancellationTokenSource();
+        var asking = await AskAsync(rule, lateAnswers: int.MaxValue, cancel.Token);
+
+        await cancel.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Timeouts.SkipUntilAsync(asking));
+        Assert.Equal(100, await AnswerAndReadAsync(rule));
+    }
+
+    /// <summary>Returns when the first call has its permits, and the wait is over. Later grants have another instant.</summary>
+    private async Task<Task<Decision>> AskAsync(string rule, int lateAnswers, CancellationToken cancellationToken)
+    {
+        _lateAnswers = lateAnswers;
+        var request = new ThrottleRequest([(rule, "1")], 30, MaxWait: TimeSpan.FromSeconds(1));
+        var asking = Services.GetRequiredService<IThrottle>().AcquireAsync(request, cancellationToken).AsTask();
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref _answers) == 1, "the first call has its permits");
+        _cluster.Time.Advance(request.MaxWait);
+        return asking;
+    }
+
+    private async Task<long> AnswerAndReadAsync(string rule)
+    {
+        _mayAnswer.SetResult();
+        await Services.GetRequiredService<PendingReturns>().StopAsync(CancellationToken.None);
+        return await ReadAsync(rule);
+    }
+
+    private async Task<long> ReadAsync(string rule) => (await _cluster.Throttle.InspectAsync(rule, "1"))!.Value.Limiter.Remaining;
+
+    private async Task InvokeAsync(IOutgoingGrainCallContext call)
+    {
+        await call.Invoke();
+        if (call.MethodName is nameof(IBucketGrain.WaitAsync) && Interlocked.Increment(ref _answers) <= _lateAnswers)
+        {
+            await _mayAnswer.Task;
+        }
+    }
+}
