@@ -79,7 +79,7 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
                 : await waiting.ReserveEachAsync(asked, cancellationToken).ConfigureAwait(false);
             if (unconfirmed?.TryKeep(decisions) == false)
             {
-                await TakeBackAsync(context, decisions).ConfigureAwait(false);
+                await TakeBackAsync(decisions).ConfigureAwait(false);
                 answer.Errors.Add(Cancellation());
                 return answer;
             }
@@ -110,20 +110,14 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
         return answer;
     }
 
-    /// <summary>Returns the permits of decisions that the client has abandoned. It never throws.</summary>
-    public async Task TakeBackAsync(HttpContext context, IReadOnlyList<Decision> decisions)
+    /// <summary>Returns the permits of decisions that the client never gets. It never throws; the engine logs failures.</summary>
+    public async Task TakeBackAsync(IReadOnlyList<Decision> decisions)
     {
-        try
-        {
-            var unseen = decisions.Reverse().Select(decision => decision.AsUnseen());
-            var returning = unseen.Select(decision => throttle.ReturnAsync(decision, CancellationToken.None).AsTask());
-            await Task.WhenAll(returning).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            // This logs the failure. Nobody waits for an answer.
-            problems.ProblemOf(context.Request, e);
-        }
+        var returning = decisions.Reverse().Select(ReturnAsync);
+        await Task.WhenAll(returning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task ReturnAsync(Decision decision) =>
+            await throttle.ReturnAsync(decision.AsUnseen(), CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>Writes a problem.</summary>

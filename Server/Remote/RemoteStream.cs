@@ -57,7 +57,7 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
 
     private async ValueTask StartAsync(Wire.AcquireEachRequest request)
     {
-        if (request.Cancel)
+        if (request.Cancel || request.Abandon)
         {
             await CancelAsync(request.Number).ConfigureAwait(false);
             if (request.Abandon && _unconfirmed.Abandon(request.Number) is { } decisions)
@@ -78,17 +78,18 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
 
         // The request reaches its buckets before this returns, so that a later one cannot overtake it.
         var cancelling = _unused ??= CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        var deciding = answers.DecideAsync(context, request, _unconfirmed.Add(request), cancelling.Token);
+        var unconfirmed = _unconfirmed.Add(request);
+        var deciding = answers.DecideAsync(context, request, unconfirmed, cancelling.Token);
         if (deciding.IsCompletedSuccessfully)
         {
-            await SendAsync(deciding.Result).ConfigureAwait(false);
+            await AnswerAsync(deciding.Result, unconfirmed).ConfigureAwait(false);
             return;
         }
 
         _unused = null;
         _open.TryAdd(request.Number, cancelling);
         Interlocked.Increment(ref _unfinished);
-        _ = SendLaterAsync(deciding, cancelling);
+        _ = SendLaterAsync(deciding, unconfirmed, cancelling);
     }
 
     private async ValueTask CancelAsync(ulong number)
@@ -103,18 +104,25 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
         }
     }
 
-    private async Task SendLaterAsync(ValueTask<Wire.AcquireEachResponse> deciding, CancellationTokenSource cancelling)
+    private async Task SendLaterAsync(
+        ValueTask<Wire.AcquireEachResponse> deciding, UnconfirmedAnswer? unconfirmed, CancellationTokenSource cancelling)
     {
         var answer = await deciding.ConfigureAwait(false);
         _open.TryRemove(new(answer.Number, cancelling));
         cancelling.Dispose();
-        await SendAsync(answer).ConfigureAwait(false);
+        await AnswerAsync(answer, unconfirmed).ConfigureAwait(false);
         Finish();
     }
 
+    /// <summary>Sends an answer, or takes it back if the client has gone.</summary>
+    private ValueTask AnswerAsync(Wire.AcquireEachResponse answer, UnconfirmedAnswer? unconfirmed) =>
+        aborted.IsCancellationRequested && unconfirmed?.Abandon() is { } decisions
+            ? new(answers.TakeBackAsync(decisions))
+            : SendAsync(answer);
+
     private async Task TakeBackAsync(IReadOnlyList<Decision> decisions)
     {
-        await answers.TakeBackAsync(context, decisions).ConfigureAwait(false);
+        await answers.TakeBackAsync(decisions).ConfigureAwait(false);
         Finish();
     }
 

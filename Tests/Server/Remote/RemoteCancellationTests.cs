@@ -2,6 +2,7 @@ using Grpc.Core;
 using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
+using Throttle.Remote;
 using Throttle.Tests.Server.Grpc;
 using Wire = Throttle.Remote.Protocol;
 
@@ -36,8 +37,41 @@ public sealed class RemoteCancellationTests
         Assert.All(answers[1..], answer => Assert.True(Assert.Single(answer.Decisions).Allowed));
     }
 
+    [Fact]
+    public async Task Stream_ThatEndsBeforeItsAnswer_CostsNothing()
+    {
+        var rules = new LocalRules([LimitBy.Credits("wallet", 100, 100, "user")]);
+        await using var local = new LocalThrottle(rules);
+        var late = new LateThrottle(local);
+        await using var server = await RemoteHarness.StartServerAsync(rules, late);
+        var remote = new RemoteThrottle(RemoteHarness.AddressOf(server));
+        var asking = remote.ReserveAsync(new([("user", "1")], 30));
+        await LeavesAsync(70);
+
+        remote.Dispose();
+
+        Assert.NotNull((await asking).Error);
+        await LeavesAsync(100);
+
+        Task LeavesAsync(long credits) => Eventually.IsTrueAsync(
+            async () => (await local.InspectAsync("wallet", "1"))?.Limiter.Remaining == credits, $"{credits} credits are left");
+    }
+
     private static Wire.AcquireEachRequest Ask(ulong number, long cost) =>
         new() { Number = number, Requests = { new Wire.AcquireRequest { Attributes = { ["user"] = "1" }, Cost = cost } } };
+
+    /// <summary>Takes the permits at once, and answers only after a cancellation.</summary>
+    private sealed class LateThrottle(IThrottle inner) : DelegatingThrottle
+    {
+        protected override IThrottle Inner => inner;
+
+        public override async ValueTask<Decision> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken = default)
+        {
+            var decision = await inner.ReserveAsync(request, CancellationToken.None);
+            await new TaskCompletionSource().Task.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return decision;
+        }
+    }
 
     private sealed class SlowThrottle(IThrottle inner) : DelegatingThrottle
     {
