@@ -9,6 +9,9 @@ namespace Throttle.Remote;
 /// <content>Gives permits back, settles holds, and ends and renews leases. The caller's work is done by then, so an outage causes no exception.</content>
 public sealed partial class RemoteThrottle
 {
+    private static readonly TimeSpan LeasePause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestLeaseOutage = TimeSpan.FromHours(1);
+
     /// <inheritdoc/>
     /// <remarks>If the request had neither an id nor a lease, this needs a token with the scope <c>refund</c>.</remarks>
     public async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
@@ -35,6 +38,11 @@ public sealed partial class RemoteThrottle
         // Ending a lease twice does no harm. Other permits could be returned twice.
         var isRepeatable = granted.Rules.All(rule => !rule.Grant.Lease.IsEmpty);
         var (answer, _) = await TryCallAsync((server, call) => server.ReturnAsync(new() { Granted = granted }, call), isRepeatable, cancellationToken).ConfigureAwait(false);
+        if (answer is null && decision.Lease is { } lease)
+        {
+            _ = EndLeaseLaterAsync(lease);
+        }
+
         ForgetRefusals(granted.Rules.Select(rule => (rule.Rule, rule.Key)));
         return answer is { Returned: true };
     }
@@ -104,7 +112,12 @@ public sealed partial class RemoteThrottle
     {
         ArgumentNullException.ThrowIfNull(lease);
         LeaseText.Parse(lease);
-        var (answer, _) = await TryCallAsync((server, call) => server.ReturnAsync(new() { Lease = lease }, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
+        var answer = await TryEndLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
+        if (answer is null)
+        {
+            _ = EndLeaseLaterAsync(lease);
+        }
+
         return answer is { Returned: true };
     }
 
@@ -115,5 +128,36 @@ public sealed partial class RemoteThrottle
         LeaseText.Parse(lease);
         var (answer, _) = await TryCallAsync((server, call) => server.RenewAsync(new() { Lease = lease }, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
         return answer?.ExpiresAt is { } expiresAt ? MessageTime.Read(expiresAt) : null;
+    }
+
+    private async ValueTask<Wire.ReturnResponse?> TryEndLeaseAsync(string lease, CancellationToken cancellationToken)
+    {
+        var message = new Wire.ReturnRequest { Lease = lease };
+        var ending = TryCallAsync((server, call) => server.ReturnAsync(message, call), isRepeatable: true, cancellationToken);
+        var (answer, _) = await ending.ConfigureAwait(false);
+        return answer;
+    }
+
+    /// <summary>Otherwise the lease would keep its place until it expires. In an outage, an attempt sends nothing.</summary>
+    private async Task EndLeaseLaterAsync(string lease)
+    {
+        var time = _options.RealTime;
+        var startedAt = time.GetTimestamp();
+        try
+        {
+            while (time.GetElapsedTime(startedAt) < LongestLeaseOutage)
+            {
+                await Task.Delay(LeasePause, time, _asking.Closing).ConfigureAwait(false);
+                if (await TryEndLeaseAsync(lease, _asking.Closing).ConfigureAwait(false) is not null)
+                {
+                    return;
+                }
+            }
+        }
+        catch (Exception e)
+            when (e is OperationCanceledException or ObjectDisposedException or UnauthorizedAccessException or ArgumentException)
+        {
+            // This throttle is disposed, or the server will never take the call.
+        }
     }
 }

@@ -19,6 +19,7 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         {
             WithdrawOp withdrawal => (ValueTask<Answer<TResult>>)(object)WithdrawAsync(bucket, call, withdrawal),
             ReturnOp { IsOwed: true } owed => (ValueTask<Answer<TResult>>)(object)credits.ReturnAsync(bucket, call, owed),
+            ReturnOp { IsOfLease: true } end => (ValueTask<Answer<TResult>>)(object)EndLeaseAsync(bucket, call, end, cancellationToken),
             _ => SendAsync(bucket, call, op, cancellationToken),
         };
 
@@ -45,6 +46,18 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         if (answer.Error is not null && call.Rule.IsPersisted())
         {
             credits.WithdrawLater(bucket, call, op);
+        }
+
+        return answer;
+    }
+
+    private async ValueTask<Answer<ReturnResult>> EndLeaseAsync(
+        KnownBucket bucket, BucketCall call, ReturnOp op, CancellationToken cancellationToken)
+    {
+        var answer = await SendAsync(bucket, call, op, cancellationToken).ConfigureAwait(false);
+        if (answer.Error is not null)
+        {
+            credits.EndLeaseLater(bucket, call, op);
         }
 
         return answer;

@@ -8,7 +8,7 @@ using Throttle.Grains.Interfaces.Operations;
 
 namespace Throttle.Client.Buckets;
 
-/// <summary>Takes back charges that no caller knows of, through overloads and outages. Safe for concurrent use.</summary>
+/// <summary>Takes back charges and leases that no caller has, through overloads and outages. Safe for concurrent use.</summary>
 /// <remarks>A request with an id is withdrawn. Any other return leaves a receipt. So both can be repeated.</remarks>
 internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pending, ILogger<OwedCredits> log)
 {
@@ -58,6 +58,9 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
         pending.Add(SendWithdrawalAsync(bucket, call, op with { Cause = WithdrawCause.Failed }));
     }
 
+    /// <summary>Repeats the end of a lease that has failed. A stop does not wait for that, because the lease also expires.</summary>
+    public void EndLeaseLater(KnownBucket bucket, BucketCall call, ReturnOp op) => SendLaterAsync(bucket, call, OpWire.From(op)).Ignore();
+
     private async Task<Answer<ReturnResult>> SendReturnAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
     {
         var owed = new OwedReturn(calls, bucket, call, op with { ReceiptId = Guid.NewGuid(), ReceiptTicks = 2 * LongestOutage.Ticks });
@@ -80,7 +83,7 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
         Interlocked.Increment(ref _withdrawals);
         try
         {
-            if (!await RepeatAsync(bucket, TrySendAsync, quickAttempts: 0).ConfigureAwait(false))
+            if (!await SendLaterAsync(bucket, call, OpWire.From(op)).ConfigureAwait(false))
             {
                 _notWithdrawn.Tell(FailureReason.OwnerUnreachable, call.Rule.Id, TooLong);
             }
@@ -89,10 +92,17 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
         {
             Interlocked.Decrement(ref _withdrawals);
         }
+    }
+
+    /// <summary>Repeats an operation that may run twice.</summary>
+    /// <returns>Whether it has run.</returns>
+    private Task<bool> SendLaterAsync(KnownBucket bucket, BucketCall call, OpWire op)
+    {
+        return RepeatAsync(bucket, TrySendAsync, quickAttempts: 0);
 
         async ValueTask<bool> TrySendAsync(CancellationToken _)
         {
-            var sending = calls.CallAsync(bucket, call.Rule.Id, OpWire.From(op), SendAsync, CallRepeat.Always, CancellationToken.None);
+            var sending = calls.CallAsync(bucket, call.Rule.Id, op, SendAsync, CallRepeat.Always, CancellationToken.None);
             var (reply, error) = await sending.ConfigureAwait(false);
             return error is null && OwedReturn.IsFinal(reply, call);
         }

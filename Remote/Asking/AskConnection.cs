@@ -27,6 +27,9 @@ internal sealed partial class AskConnection : IDisposable
     /// <summary>Whether no server can be reached, not even one that refuses the token.</summary>
     public bool IsUnreachable => Outage is not null && _servers.Refusing is null;
 
+    /// <summary>Is cancelled by <see cref="Close"/>.</summary>
+    public CancellationToken Closing => _closing.Token;
+
     /// <summary>Sends a request, and returns the answer.</summary>
     /// <param name="request">The request.</param>
     /// <param name="bytes">Its size.</param>

@@ -21,6 +21,8 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     /// <summary>The receipt that keeps owed credits from coming back twice; empty for none.</summary>
     internal Guid ReceiptId { get; init; }
 
+    internal bool IsOfLease => Grant.LeaseId != default;
+
     internal bool HasReceipt => ReceiptId != default;
 
     /// <summary>How much longer the receipt may last, in ticks. A return of 0 permits only shortens that time.</summary>

@@ -15,6 +15,7 @@ public sealed class LateWaitTests : IAsyncLifetime
     private ThrottleCluster _cluster = null!;
     private int _lateAnswers;
     private int _answers;
+    private volatile bool _isOverloaded;
 
     private IServiceProvider Services => _cluster.Silos[0].ServiceProvider;
 
@@ -78,6 +79,18 @@ public sealed class LateWaitTests : IAsyncLifetime
         Assert.Equal(100, await AnswerAndReadAsync(rule));
     }
 
+    [Fact]
+    public async Task Lease_WhoseEndFails_IsEndedLater()
+    {
+        var lease = await Services.GetRequiredService<IThrottle>().LeaseAsync([("jobs", "1")]);
+        _isOverloaded = true;
+        await lease.DisposeAsync();
+
+        _isOverloaded = false;
+
+        await Timeouts.SkipUntilAsync(Eventually.IsTrueAsync(async () => await ReadAsync("jobs") == 100, "the lease has ended"));
+    }
+
     /// <summary>Returns when the first call has its permits, and the wait is over. Later grants have another instant.</summary>
     private async Task<Task<Decision>> AskAsync(string rule, int lateAnswers, CancellationToken cancellationToken)
     {
@@ -100,6 +113,11 @@ public sealed class LateWaitTests : IAsyncLifetime
 
     private async Task InvokeAsync(IOutgoingGrainCallContext call)
     {
+        if (_isOverloaded && call.MethodName is nameof(IBucketGrain.RunAsync))
+        {
+            throw new LimitExceededException("The bucket has too many calls.");
+        }
+
         await call.Invoke();
         if (call.MethodName is nameof(IBucketGrain.WaitAsync) && Interlocked.Increment(ref _answers) <= _lateAnswers)
         {

@@ -116,6 +116,24 @@ public sealed class AbandonedRequestTests : IAsyncLifetime
         await LeavesAsync("wallet", 100);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Lease_ThatEndsInAnOutage_IsEndedAfterIt(bool byDecision)
+    {
+        var held = await _remote.AcquireAsync([("job", "1")]);
+        _link.Freeze();
+        var noticing = Eventually.IsTrueAsync(
+            async () => _remote.CheckHealthAsync() is var asking && (asking.IsCompleted, await asking) is (true, not null),
+            "calls fail at once");
+        await _timeouts.SkipUntilAsync(noticing);
+
+        Assert.False(byDecision ? await _remote.ReturnAsync(held) : await _remote.EndLeaseAsync(held.Lease!));
+        _link.Thaw();
+
+        await _timeouts.SkipUntilAsync(LeavesAsync("jobs", 100));
+    }
+
     [Fact]
     public async Task Stream_TakesBackOnlyAnOpenRequestAndOnlyOnce()
     {
