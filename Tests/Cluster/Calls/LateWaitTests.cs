@@ -15,6 +15,7 @@ public sealed class LateWaitTests : IAsyncLifetime
     private ThrottleCluster _cluster = null!;
     private int _lateAnswers;
     private int _answers;
+    private Task? _beforeNextWait;
     private volatile bool _isOverloaded;
 
     private IServiceProvider Services => _cluster.Silos[0].ServiceProvider;
@@ -28,6 +29,7 @@ public sealed class LateWaitTests : IAsyncLifetime
         [
             LimitBy.FixedWindow("open", 100, "1d", "open"),
             LimitBy.FixedWindow("closed", 100, "1d", "closed") with { OnError = OnError.Deny },
+            LimitBy.TokenBucket("slow", 100, "100/h", "slow"),
             LimitBy.Concurrency("jobs", 100, "10m", "jobs"),
         ],
         Services = services => new CallFilter(InvokeAsync).AddTo(services),
@@ -80,6 +82,26 @@ public sealed class LateWaitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Wait_WhoseTwoCallsBringOneGrant_KeepsIt()
+    {
+        var throttle = Services.GetRequiredService<IThrottle>();
+        await throttle.AcquireAsync(new([("slow", "1")], 100));
+        var mayArrive = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _beforeNextWait = mayArrive.Task;
+        var asking = throttle.AcquireAsync(new([("slow", "1")], 50, MaxWait: TimeSpan.FromHours(1))).AsTask();
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref _beforeNextWait) is null, "the first call is held up");
+        Timeouts.Skip(2 * Patience.OfCall);
+        await Eventually.IsTrueAsync(() => _cluster.Calls.HeldInBuckets == 1, "the second call waits");
+        mayArrive.SetResult();
+        await Eventually.IsTrueAsync(() => _cluster.Calls.HeldInBuckets == 2, "both calls wait");
+
+        _cluster.Time.Advance(TimeSpan.FromMinutes(30));
+
+        Assert.True((await asking).IsAllowed);
+        Assert.Equal(0, await AnswerAndReadAsync("slow"));
+    }
+
+    [Fact]
     public async Task Lease_WhoseEndFails_IsEndedLater()
     {
         var lease = await Services.GetRequiredService<IThrottle>().LeaseAsync([("jobs", "1")]);
@@ -116,6 +138,11 @@ public sealed class LateWaitTests : IAsyncLifetime
         if (_isOverloaded && call.MethodName is nameof(IBucketGrain.RunAsync))
         {
             throw new LimitExceededException("The bucket has too many calls.");
+        }
+
+        if (call.MethodName is nameof(IBucketGrain.WaitAsync) && Interlocked.Exchange(ref _beforeNextWait, null) is { } delay)
+        {
+            await delay;
         }
 
         await call.Invoke();
