@@ -17,8 +17,8 @@ public sealed class ThrottleClientOptions
 
     /// <summary>
     /// The longest wait for a bucket's answer: 10 ms to 1 minute, 2 seconds by default. A call may end an eighth earlier. After that the
-    /// rule's <c>on-error</c> decides. Permits that the bucket may have granted are lost, and never granted twice. If the request accepts
-    /// to wait, that time is added.
+    /// rule's <c>on-error</c> decides. If it refuses, a quota that is granted later goes back. If the request accepts to wait, that time
+    /// is added.
     /// </summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(2);
 

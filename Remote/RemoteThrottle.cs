@@ -17,8 +17,9 @@ namespace Throttle.Remote;
 /// Safe from any number of threads.
 /// </summary>
 /// <remarks>
-/// <para>If the server does not answer, <see cref="RemoteThrottleOptions.OnError"/> decides, and <see cref="Decision.Error"/> tells why. Permits that
-/// the server may have granted are lost, and never granted twice. A request with an id is sent a second time.</para>
+/// <para>If the server does not answer, <see cref="RemoteThrottleOptions.OnError"/> decides, and <see cref="Decision.Error"/> tells why.
+/// The server takes back what it grants too late. If the connection breaks, permits may be lost, and a request with an id is
+/// sent a second time.</para>
 /// <para>The server waits on behalf of its callers, for one hour at most. Longer waits count as one hour.</para>
 /// <para>In an outage, the methods that return, settle or renew permits report the failure in their result, as those of a cluster client do.
 /// <see cref="InspectAsync"/> throws a <see cref="FailureException"/>. Methods without a decision throw an <see cref="UnauthorizedAccessException"/> if

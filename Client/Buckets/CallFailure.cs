@@ -14,7 +14,7 @@ public enum CallFailure
     /// <summary>The bucket refused the call, because too many others wait there. It took no permits.</summary>
     Overloaded,
 
-    /// <summary>No answer came in time. The bucket may have taken the permits; in this case they are lost.</summary>
+    /// <summary>No answer came in time. The bucket may have taken the permits.</summary>
     NoAnswer,
 
     /// <summary>This process is not connected to the cluster. The bucket took no permits.</summary>

@@ -16,7 +16,7 @@ namespace Throttle.Client.Buckets;
 /// </item>
 /// <item>
 /// <term><see cref="OperationCanceledException"/> of the deadline, <see cref="TimeoutException"/></term>
-/// <description><c>on-error</c>. The bucket may have taken the permits; in this case they are lost, but never granted twice. A call that does no
+/// <description><c>on-error</c>. The bucket may have taken the permits; see <see cref="LateGrants"/>. A call that does no
 /// harm twice, such as a request with an id, has three attempts until the deadline.</description>
 /// </item>
 /// <item>
