@@ -16,10 +16,10 @@ internal sealed class LateGrants(OpCalls ops, GrainCalls calls)
     public static bool IsWorthReturning(in BucketCall call) =>
         call.Rule.AllLimits.Any(static limit => limit is CreditsSpec or ConcurrencySpec || KeyLimit.IsQuota(limit));
 
-    /// <summary>Whether the other rules of a request do not matter: it fails closed, or its caller could never end the lease.</summary>
+    /// <summary>Whether late permits go back in any case: the rule refuses on error, or nobody else could end the lease.</summary>
     public static bool IsAlwaysReturned(Rule rule) => rule.OnError == OnError.Deny || rule.Limit is ConcurrencySpec;
 
-    /// <summary>Handles a failed call whose request may yet fail open. Credits never refill, so they go back even then.</summary>
+    /// <summary>Returns those late permits that go back even if the request fails open. Credits are among them.</summary>
     public void NoteFailure(RemoteCall ask)
     {
         if (ask.Inline is null && (ask.MaySpendBalance || IsAlwaysReturned(ask.Call.Rule)))

@@ -9,7 +9,7 @@ using Throttle.Grains.Interfaces.Operations;
 namespace Throttle.Client.Buckets;
 
 /// <summary>Takes back charges and leases that no caller has, through overloads and outages. Safe for concurrent use.</summary>
-/// <remarks>A request with an id is withdrawn. Any other return leaves a receipt. So both can be repeated.</remarks>
+/// <remarks>A request with an id is withdrawn. Other credits leave a receipt, and a lease has its id. So all can be repeated.</remarks>
 internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pending, ILogger<OwedCredits> log)
 {
     // After this many attempts, the bucket has an outage, not a burst.
@@ -58,7 +58,7 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
         pending.Add(SendWithdrawalAsync(bucket, call, op with { Cause = WithdrawCause.Failed }));
     }
 
-    /// <summary>Repeats the end of a lease that has failed. A stop does not wait for that, because the lease also expires.</summary>
+    /// <summary>Tries again to end a lease. A stop does not wait for that, because the lease also expires.</summary>
     public void EndLeaseLater(KnownBucket bucket, BucketCall call, ReturnOp op) => SendLaterAsync(bucket, call, OpWire.From(op)).Ignore();
 
     private async Task<Answer<ReturnResult>> SendReturnAsync(KnownBucket bucket, BucketCall call, ReturnOp op)

@@ -16,28 +16,32 @@ internal sealed class WaitReplies(Dispatcher dispatcher, BucketCall call)
 
     public void Add(Task<WaitReply> reply)
     {
-        _replies.RemoveAll(known => known.IsCompleted && GrantedBy(known) is null);
+        _replies.RemoveAll(BroughtNothing);
         _replies.Add(reply);
         reply.Ignore();
     }
 
     /// <summary>Returns all other grants, as their replies come. Call it once, at the end of the wait.</summary>
     /// <param name="kept">The grant that the caller has; empty for none.</param>
-    /// <param name="failsOpen">Whether the caller goes without a grant, so that the first one stays counted.</param>
+    /// <param name="failsOpen">Whether the caller goes without a grant. The first late grant then stays counted.</param>
     public void ReturnOthers(Grant kept, bool failsOpen)
     {
-        // A caller that knew its instant can go without its last reply. That reply may bring the same permits for an earlier instant.
-        if (kept.Permits > 0 && !_replies.Exists(reply => GrantedBy(reply)?.Grant == kept))
+        var keptReplies = _replies.RemoveAll(reply => GrantedBy(reply)?.Grant == kept);
+
+        // A caller with a reservation can go before its last reply comes. That reply may bring the same permits with another instant.
+        if (kept.Permits > 0 && keptReplies == 0)
         {
             return;
         }
 
-        _replies.RemoveAll(reply => reply.IsCompleted && (GrantedBy(reply)?.Grant ?? kept) == kept);
+        _replies.RemoveAll(BroughtNothing);
         if (_replies.Count > 0 && LateGrants.IsWorthReturning(call))
         {
             dispatcher.Ops.Pending.Add(ReturnOthersAsync(kept, failsOpen));
         }
     }
+
+    private static bool BroughtNothing(Task<WaitReply> reply) => reply.IsCompleted && GrantedBy(reply) is null;
 
     private static LimiterDecision? GrantedBy(Task<WaitReply> reply) =>
         reply is { IsCompletedSuccessfully: true, Result: { Status: WaitStatus.Answered, Reply.Permits: > 0 } waited }

@@ -21,14 +21,14 @@ internal sealed class LateBatchGrants(IGrainFactory grains, ClusterRules rules, 
             return;
         }
 
-        var owed = Enumerable.Range(0, batch.Keys.Length).Where(place => IsOwed(batch, place)).ToList();
-        if (owed.Count > 0)
+        var places = Enumerable.Range(0, batch.Keys.Length).Where(place => ShouldReturn(batch, place)).ToList();
+        if (places.Count > 0)
         {
-            pending.Add(ReturnAsync(batch, owed, asking));
+            pending.Add(ReturnAsync(batch, places, asking));
         }
     }
 
-    private bool IsOwed(BatchWire batch, int place)
+    private bool ShouldReturn(BatchWire batch, int place)
     {
         var set = rules.Current;
         var index = set.IndexOfBuckets(batch.Owners[batch.OwnerOf[place]]);

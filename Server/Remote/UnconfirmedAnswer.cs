@@ -3,8 +3,8 @@ using Throttle.Core;
 namespace Throttle.Server.Remote;
 
 /// <summary>
-/// The decisions for one message, which its client may still abandon. Whichever comes second, the decisions or their abandonment, must take
-/// the permits back. Safe for concurrent use.
+/// The decisions for one message, which its client may still abandon. The client can do that before or after they are made.
+/// Either way, only one caller learns that it must take the permits back. Safe for concurrent use.
 /// </summary>
 internal sealed class UnconfirmedAnswer(ulong number, int requests)
 {

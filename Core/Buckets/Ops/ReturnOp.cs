@@ -10,7 +10,7 @@ namespace Throttle.Core.Buckets.Ops;
 public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
 {
     /// <summary>Ending a lease twice does no harm. Other permits could be returned twice, unless they have a receipt.</summary>
-    public bool IsRepeatable => Grant.LeaseId != default || HasReceipt;
+    public bool IsRepeatable => IsOfLease || HasReceipt;
 
     /// <summary>Whether the permits came from the key's balance; null if they came from the limit that the key has now.</summary>
     internal bool? IsOfBalance { get; init; }
@@ -66,7 +66,7 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
             return OpEffect.SaveFirst;
         }
 
-        return result.IsReturned && Grant.LeaseId == default ? OpEffect.SaveFirst : OpEffect.SaveLater;
+        return result.IsReturned && !IsOfLease ? OpEffect.SaveFirst : OpEffect.SaveLater;
     }
 
     /// <inheritdoc/>
