@@ -138,7 +138,7 @@ public sealed partial class RemoteThrottle
         return answer;
     }
 
-    /// <summary>Tries again to end a lease, so that its place comes back before it expires. In an outage, an attempt sends nothing.</summary>
+    /// <summary>Tries again to end a lease, which would keep its place otherwise. In an outage, an attempt sends nothing.</summary>
     private async Task EndLeaseLaterAsync(string lease)
     {
         var time = _options.RealTime;
