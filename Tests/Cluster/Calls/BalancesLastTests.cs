@@ -23,6 +23,7 @@ public sealed class BalancesLastTests : IAsyncLifetime
         Silos = 1,
         Rules = [LimitBy.Credits("wallet", 1_000, 100, "user"), LimitBy.TokenBucket("rate", 50, "50/h", "address")],
         Services = services => new CallFilter(InvokeAsync).AddTo(services),
+        Silo = silo => silo.OutlastSkips(),
     });
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();

@@ -33,6 +33,7 @@ public sealed class LateGrantTests : IAsyncLifetime
             LimitBy.FixedWindow("small", 1, "1d", "small") with { OnError = OnError.Deny },
         ],
         Services = services => new CallFilter(InvokeAsync).AddTo(services),
+        Silo = silo => silo.OutlastSkips(),
     });
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();

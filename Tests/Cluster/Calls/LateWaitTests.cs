@@ -33,6 +33,7 @@ public sealed class LateWaitTests : IAsyncLifetime
             LimitBy.Concurrency("jobs", 100, "10m", "jobs"),
         ],
         Services = services => new CallFilter(InvokeAsync).AddTo(services),
+        Silo = silo => silo.OutlastSkips(),
     });
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();

@@ -33,7 +33,7 @@ public sealed class LateWithdrawalTests : IAsyncLifetime
             LimitBy.Credits("small", 1, 1, "small"),
         ],
         Services = services => new CallFilter(InvokeAsync).AddTo(services),
-        Silo = silo => silo.ConfigureLogging(logging => logging.AddProvider(_log)),
+        Silo = silo => silo.OutlastSkips().ConfigureLogging(logging => logging.AddProvider(_log)),
     });
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();

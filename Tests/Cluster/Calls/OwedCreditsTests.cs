@@ -43,7 +43,7 @@ public sealed class OwedCreditsTests : IAsyncLifetime
             LimitBy.TokenBucket("large", 100, "100/s", "large"),
         ],
         Services = services => new CallFilter(InvokeAsync).AddTo(services),
-        Silo = silo => silo.ConfigureLogging(logging => logging.AddProvider(_log)),
+        Silo = silo => silo.OutlastSkips().ConfigureLogging(logging => logging.AddProvider(_log)),
     });
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();

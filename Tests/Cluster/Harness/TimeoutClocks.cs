@@ -15,4 +15,13 @@ internal static class TimeoutClocks
         // As in production, Throttle's time-out ends long before that of Orleans.
         services.Configure<ClientMessagingOptions>(messaging => messaging.ResponseTimeout = 15 * Patience.OfCall);
     }
+
+    /// <summary>Keeps a skip of <see cref="ClusterSetup.SiloTimeouts"/> from ending the open calls of Orleans, too.</summary>
+    public static ISiloBuilder OutlastSkips(this ISiloBuilder silo) => silo.Configure<SiloMessagingOptions>(messaging =>
+    {
+        messaging.ResponseTimeout = TimeSpan.FromDays(1);
+
+        // This one applies to the calls between the agents of silos.
+        messaging.SystemResponseTimeout = TimeSpan.FromDays(1);
+    });
 }
