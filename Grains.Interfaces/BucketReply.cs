@@ -127,6 +127,10 @@ public readonly record struct BucketReply
     /// <summary>How long until the bucket is fresh if nobody takes more.</summary>
     public TimeSpan ResetAfter => Ticks.ToTimeSpan(ResetAfterTicks);
 
+    /// <summary>Where the real reply will be, if a silo has stopped waiting for it; see <see cref="ILateReplyGrain"/>.</summary>
+    /// <remarks>A failure has no grant, so the ticket uses the fields of one.</remarks>
+    internal (int Silo, Guid Id)? Ticket => Status == BucketStatus.Failed && LeaseId != default ? ((int)ValidAt, LeaseId) : null;
+
     /// <summary>Creates the reply when the caller and the bucket have different rules, and no permits were taken.</summary>
     /// <param name="rulesVersion">The version of the owner's rules.</param>
     public static BucketReply Stale(long rulesVersion) => new() { Status = BucketStatus.Stale, RulesVersion = rulesVersion };
@@ -146,6 +150,8 @@ public readonly record struct BucketReply
         BucketStatus.Stale => Answer<LimiterDecision>.Stale,
         _ => Answer<LimiterDecision>.Failed(Failure.Parse(Error)),
     };
+
+    internal BucketReply WithTicket(int silo, Guid id) => this with { ValidAt = silo, LeaseId = id };
 
     private LimiterDecision ToDecision() =>
         IsAllowed ? LimiterDecision.Allowed(Limit, Remaining, WaitTicks, ResetAfterTicks, Grant) with { NextPermitSeconds = NextPermitSeconds }

@@ -29,6 +29,19 @@ internal sealed class BatchCalls(IGrainFactory grains, GrainCalls calls, ILocalS
         return replies ?? Failed(error!, asks.Length);
     }
 
+    /// <inheritdoc cref="ILateReplyGrain.GetLateReplyAsync"/>
+    public async Task<BucketReply> GetLateReplyAsync(string whose, int keeper, Guid id)
+    {
+        // The deadline ends only the retries. A message waits as long as Orleans does.
+        var deadline = calls.Deadline(CancellationToken.None).Token;
+        var asking = calls.CallAsync(whose, id, AskAsync, CallRepeat.AfterLoss, deadline, CancellationToken.None);
+        var (reply, error) = await asking.ConfigureAwait(false);
+        return error is null ? reply : BucketReply.Failed(error, rulesVersion: 0);
+
+        ValueTask<BucketReply> AskAsync(Guid asked, CancellationToken _) =>
+            new(silo?.GetLateReplyAsync(keeper, asked) ?? NextGrain().AsReference<ILateReplyGrain>().GetLateReplyAsync(keeper, asked));
+    }
+
     public static BucketReply[] Failed(Failure error, int count) => [.. Enumerable.Repeat(BucketReply.Failed(error, rulesVersion: 0), count)];
 
     private ValueTask<BucketReply[]> AttemptAsync(RemoteCall[] asks, BatchWire batch, CancellationToken deadline)
@@ -38,10 +51,12 @@ internal sealed class BatchCalls(IGrainFactory grains, GrainCalls calls, ILocalS
         return new(message.WaitAsync(deadline));
     }
 
-    private ValueTask<BucketReply[]> SendAsync(BatchWire batch)
+    private ValueTask<BucketReply[]> SendAsync(BatchWire batch) =>
+        silo?.AskEachAsync(batch, calls.Shares.Batch) ?? NextGrain().AskEachAsync(batch, calls.Shares.Batch, CancellationToken.None);
+
+    private IBatchGrain NextGrain()
     {
         var next = Interlocked.Increment(ref _next) % _grains.Length;
-        return silo?.AskEachAsync(batch, calls.Shares.Batch)
-            ?? (_grains[next] ??= grains.GetBatchGrain(next)).AskEachAsync(batch, calls.Shares.Batch, CancellationToken.None);
+        return _grains[next] ??= grains.GetBatchGrain(next);
     }
 }

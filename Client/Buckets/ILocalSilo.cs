@@ -16,4 +16,7 @@ internal interface ILocalSilo
 
     /// <summary>Does the work of <see cref="IBatchGrain.AskEachAsync"/> without a message to that grain.</summary>
     ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience);
+
+    /// <summary>The same for <see cref="ILateReplyGrain.GetLateReplyAsync"/>.</summary>
+    Task<BucketReply> GetLateReplyAsync(int silo, Guid id);
 }

@@ -10,7 +10,7 @@ namespace Throttle.Client.Buckets;
 
 /// <summary>Returns the permits that a bucket grants after the deadline of their call. Safe for concurrent use.</summary>
 /// <remarks>A request that fails open has used its permits. Returning them would keep a flood from ever spending its quota.</remarks>
-internal sealed class LateGrants(OpCalls ops, GrainCalls calls)
+internal sealed class LateGrants(OpCalls ops, GrainCalls calls, BatchCalls batches)
 {
     /// <summary>Whether a call may take permits that stay away for long. A short limit has refilled before a late answer comes.</summary>
     public static bool IsWorthReturning(in BucketCall call) =>
@@ -60,6 +60,13 @@ internal sealed class LateGrants(OpCalls ops, GrainCalls calls)
     {
         var replies = await message.ConfigureAwait(false);
         var reply = replies[ask.PlaceInMessage];
+
+        // Both the silo that splits a batch and the one that gets a part may have stopped waiting.
+        while (reply.Ticket is { } ticket)
+        {
+            reply = await batches.GetLateReplyAsync(ask.Whose, ticket.Silo, ticket.Id).ConfigureAwait(false);
+        }
+
         if (reply.Permits > 0)
         {
             await ReturnAsync(ask.Bucket, ask.Call, reply.ToAnswer().Value).ConfigureAwait(false);

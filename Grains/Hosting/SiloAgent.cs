@@ -17,7 +17,7 @@ namespace Throttle.Grains.Hosting;
 internal sealed class SiloAgent(
     GrainId grainId, Silo silo, ILoggerFactory loggerFactory, ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets,
     BatchAnswers answers, ShardHomes homes, SiloReports reports, RegionReporter region, HandOver handOver, QueueMemory queues,
-    ShardHost host, SiloMemory memory, TwinGuard twins)
+    ShardHost host, SiloMemory memory, TwinGuard twins, LateReplies late)
     : GrainService(grainId, silo, loggerFactory), ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
@@ -80,6 +80,8 @@ internal sealed class SiloAgent(
         clock.Hear(callersNowTicks, caller);
         return answers.AskAsync(batch, patience);
     }
+
+    public Task<BucketReply> GetLateReplyAsync(Guid id) => late.GetAsync(id);
 
     public Task<SiloDetailsWire?> GetDetailsAsync() => Task.FromResult<SiloDetailsWire?>(reports.Describe());
 

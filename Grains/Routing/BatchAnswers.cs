@@ -21,7 +21,7 @@ internal sealed partial class BatchAnswers(
     ClusterRules rules,
     IGrainFactory grains,
     ILocalSiloDetails self,
-    LateBatchGrants late,
+    LateReplies late,
     [FromKeyedServices(TimeProviderNames.Messaging)] TimeProvider time,
     ILogger<BatchAnswers> log)
 {
@@ -152,12 +152,11 @@ internal sealed partial class BatchAnswers(
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
+            reply = BucketReply.Failed(_failures.Tell(FailureReason.NoAnswer, $"{whose}", e), rulesVersion: 0);
             if (asking is not null)
             {
-                late.Return(batch, asking);
+                return late.Keep(batch, asking, reply);
             }
-
-            reply = BucketReply.Failed(_failures.Tell(FailureReason.NoAnswer, $"{whose}", e), rulesVersion: 0);
         }
         catch (Exception e) when (batch.Returns is not null && CallFailures.Of(e) != CallFailure.NotDelivered)
         {

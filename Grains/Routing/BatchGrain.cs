@@ -9,7 +9,8 @@ namespace Throttle.Grains.Routing;
 [GrainType("throttle-batch")]
 [StatelessWorker]
 [Reentrant]
-internal sealed class BatchGrain(IGrainContext grainContext, ILocalSilo router, SiloAgents agents, ILocalSiloDetails self) : IGrainBase, IBatchGrain
+internal sealed class BatchGrain(IGrainContext grainContext, ILocalSilo router, SiloAgents agents, ILocalSiloDetails self)
+    : IGrainBase, IBatchGrain, ILateReplyGrain
 {
     public IGrainContext GrainContext { get; } = grainContext;
 
@@ -18,6 +19,8 @@ internal sealed class BatchGrain(IGrainContext grainContext, ILocalSilo router, 
         ArgumentNullException.ThrowIfNull(batch);
         return router.AskEachAsync(batch, patience);
     }
+
+    public Task<BucketReply> GetLateReplyAsync(int silo, Guid id) => router.GetLateReplyAsync(silo, id);
 
     public async ValueTask<bool> IsSilentAsync(int owner, CancellationToken cancellationToken = default)
     {

@@ -7,7 +7,9 @@ using Throttle.Grains.Shards;
 namespace Throttle.Grains.Routing;
 
 /// <summary>Answers a batch for the buckets of this silo, and asks each other silo once for all of its buckets.</summary>
-internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, ShardDirectory shards, SiloAgents agents, ILocalSiloDetails self) : ILocalSilo
+internal sealed class BatchRouter(
+    BatchAnswers answers, LateReplies late, OwnedBuckets owned, ShardDirectory shards, SiloAgents agents, ILocalSiloDetails self)
+    : ILocalSilo
 {
     private readonly int _owner = self.SiloAddress.GetConsistentHashCode();
 
@@ -60,6 +62,8 @@ internal sealed class BatchRouter(BatchAnswers answers, OwnedBuckets owned, Shar
         })).ConfigureAwait(false);
         return replies;
     }
+
+    public Task<BucketReply> GetLateReplyAsync(int silo, Guid id) => silo == _owner ? late.GetAsync(id) : agents.GetLateReplyAsync(silo, id);
 
     private ValueTask<BucketReply[]> AskSiloAsync(SiloAddress silo, BatchWire batch, TimeSpan patience, TimeSpan longestWait) =>
         silo.Equals(self.SiloAddress)

@@ -19,7 +19,7 @@ internal static class OwnershipServices
         services.TryAddSingleton<BucketRoom>();
         services.TryAddSingleton<OwnedBuckets>();
         services.TryAddSingleton<IOwnedBuckets>(provider => provider.GetRequiredService<OwnedBuckets>());
-        services.TryAddSingleton<LateBatchGrants>();
+        services.TryAddSingleton<LateReplies>();
         services.TryAddSingleton<BatchAnswers>();
         services.TryAddSingleton<ILocalSilo, BatchRouter>();
         services.TryAddSingleton<ShardHomes>();

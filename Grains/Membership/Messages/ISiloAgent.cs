@@ -106,6 +106,10 @@ internal interface ISiloAgent : IGrainService
     [Alias("AskEach")]
     ValueTask<BucketReply[]> AskEachAsync(BatchWire batch, TimeSpan patience, long callersNowTicks, int caller);
 
+    /// <inheritdoc cref="ILateReplyGrain.GetLateReplyAsync"/>
+    [Alias("GetLateReply")]
+    Task<BucketReply> GetLateReplyAsync(Guid id);
+
     /// <summary>Tells how this silo works.</summary>
     [Alias("GetDetails")]
     Task<SiloDetailsWire?> GetDetailsAsync();

@@ -49,6 +49,17 @@ internal sealed class SiloAgents(
     public ValueTask<BucketReply[]> AskEachAsync(SiloAddress silo, BatchWire batch, TimeSpan patience, long nowTicks, int caller) =>
         find(silo).AskEachAsync(batch, patience, nowTicks, caller);
 
+    /// <inheritdoc cref="ILateReplyGrain.GetLateReplyAsync"/>
+    public Task<BucketReply> GetLateReplyAsync(int silo, Guid id)
+    {
+        // A silo that has begun to stop still answers.
+        var living = membership.CurrentSnapshot.Members.Values.Where(member => member.Status != SiloStatus.Dead);
+        var keeper = living.FirstOrDefault(member => member.SiloAddress.GetConsistentHashCode() == silo);
+        return keeper is null
+            ? Task.FromResult(new BucketReply { Status = BucketStatus.Failed })
+            : find(keeper.SiloAddress).GetLateReplyAsync(id);
+    }
+
     /// <summary>Asks all of these silos at once.</summary>
     /// <returns>The answers in the order of the silos; null for a silo that failed or took longer than a second, and after a cancellation.</returns>
     public Task<TResult?[]> AskAsync<TResult>(

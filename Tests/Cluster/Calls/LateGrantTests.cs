@@ -52,31 +52,6 @@ public sealed class LateGrantTests : IAsyncLifetime
         Assert.Equal(99, await AnswerAndReadAsync(rule));
     }
 
-    [Fact]
-    public async Task Batch_ThatFailsClosedOnASlowStore_GetsItsPermitsBack()
-    {
-        await _cluster.OpenShardsAsync();
-        string[] keys = [.. Enumerable.Range(0, 20).Select(key => $"{key}")];
-        _cluster.Storage.Hold(StorageOperation.Read);
-        var asking = Throttle.ReserveEachAsync([.. keys.Select(key => new ThrottleRequest([("closed", key)], 30))]).AsTask();
-        await Eventually.IsTrueAsync(() => _cluster.Storage.Waiting >= keys.Length, "all buckets wait for the store");
-
-        // The silos give up before the caller does.
-        _cluster.Setup.SiloTimeouts.Skip(new TimeShares(Patience.OfCall).Batch);
-        var decisions = await _cluster.Setup.SiloTimeouts.SkipUntilAsync(asking);
-        _cluster.Storage.Release(StorageOperation.Read);
-        foreach (var silo in _cluster.Silos)
-        {
-            await silo.ServiceProvider.GetRequiredService<PendingReturns>().StopAsync(CancellationToken.None);
-        }
-
-        Assert.DoesNotContain(decisions, decision => decision.IsAllowed);
-        foreach (var key in keys)
-        {
-            Assert.Equal(100, (await _cluster.Throttle.InspectAsync("closed", key))!.Value.Limiter.Remaining);
-        }
-    }
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

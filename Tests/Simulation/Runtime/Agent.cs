@@ -20,7 +20,7 @@ namespace Throttle.Tests.Simulation.Runtime;
 internal sealed class Agent(
     ClusterLosses losses, ClockWatch clock, ClusterRules rules, OwnedBuckets buckets, BatchAnswers answers, ShardHomes homes, SiloReports reports,
     RegionReporter region, HandOver handOver, QueueMemory queues, ShardHost host,
-    SiloMemory memory, TwinGuard twins) : ISiloAgent
+    SiloMemory memory, TwinGuard twins, LateReplies late) : ISiloAgent
 {
     public Task GoodbyeAsync(SiloAddress silo)
     {
@@ -82,6 +82,8 @@ internal sealed class Agent(
         clock.Hear(callersNowTicks, caller);
         return answers.AskAsync(batch, patience);
     }
+
+    public Task<BucketReply> GetLateReplyAsync(Guid id) => late.GetAsync(id);
 
     public Task<SiloDetailsWire?> GetDetailsAsync() => Task.FromResult<SiloDetailsWire?>(reports.Describe());
 
