@@ -93,7 +93,7 @@ public static class ThrottleClientServices
         services.TryAddSingleton<GrainCalls>();
         services.TryAddSingleton<BatchCalls>();
         services.TryAddSingleton<PendingReturns>();
-        services.TryAddSingleton<OwedCredits>();
+        services.TryAddSingleton<OwedPermits>();
         services.TryAddSingleton<OpCalls>();
         services.TryAddSingleton<LateGrants>();
         services.TryAddSingleton<Dispatcher>();

@@ -26,6 +26,12 @@ internal sealed class BatchCalls(IGrainFactory grains, GrainCalls calls, ILocalS
             asks[0].Repeat,
             deadline,
             CancellationToken.None).ConfigureAwait(false);
+        if (replies is null && asks[0].Return is not null && HasNotRun(asks[0].TakeMessage()))
+        {
+            // The returns then go one by one, and are repeated.
+            return [.. Enumerable.Repeat(new BucketReply { Status = BucketStatus.Unasked }, asks.Length)];
+        }
+
         return replies ?? Failed(error!, asks.Length);
     }
 
@@ -43,6 +49,9 @@ internal sealed class BatchCalls(IGrainFactory grains, GrainCalls calls, ILocalS
     }
 
     public static BucketReply[] Failed(Failure error, int count) => [.. Enumerable.Repeat(BucketReply.Failed(error, rulesVersion: 0), count)];
+
+    private static bool HasNotRun(Task? message) =>
+        message is null || (message.Exception?.InnerException is { } thrown && CallFailures.IsRejection(thrown));
 
     private ValueTask<BucketReply[]> AttemptAsync(RemoteCall[] asks, BatchWire batch, CancellationToken deadline)
     {

@@ -68,6 +68,10 @@ public static class CallFailures
         _ => CallFailure.Thrown,
     };
 
+    /// <summary>Whether an exception shows that its call has not run.</summary>
+    internal static bool IsRejection(Exception thrown) =>
+        Of(thrown) is CallFailure.NotDelivered or CallFailure.Overloaded or CallFailure.NotConnected;
+
     /// <summary>Returns the reason that the caller receives.</summary>
     public static FailureReason ReasonOf(CallFailure failure) => failure switch
     {

@@ -60,7 +60,7 @@ internal sealed partial class ClusterBuckets(
             {
                 states[i] = new(granted.Plus(granted.Grant.Permits).With(default));
             }
-            else if (back.IsOwed)
+            else if (back.IsOfBalance == true)
             {
                 sending.Add(RefundAsync(i, back));
             }

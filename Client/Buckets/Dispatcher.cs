@@ -108,13 +108,21 @@ internal sealed class Dispatcher(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask AskSiloAsync(int owner, RemoteCall[] firsts)
     {
-        if (calls.IsUnreachable(firsts[0].Bucket))
+        var isUnreachable = calls.IsUnreachable(firsts[0].Bucket);
+        if (isUnreachable && firsts[0].Return is null)
         {
             Fail(firsts, Failure.Of(FailureReason.OwnerUnreachable));
             return;
         }
 
         var deadline = calls.Deadline(CancellationToken.None).Token;
+        if (isUnreachable)
+        {
+            // A single return fails at once, too, but is sent later.
+            await AskRuleAsync(owner, firsts, from: CallRoute.Grain, deadline).ConfigureAwait(false);
+            return;
+        }
+
         var isRemote = IsRemote(owner);
         var route = CallRoutes.Choose(firsts, isRemote);
         if (route == CallRoute.Bypass)
@@ -173,6 +181,7 @@ internal sealed class Dispatcher(
         {
             var asks = CallRoutes.CallsOn(route, firsts);
             Accept(asks, await batches.AskAsync(asks, UnknownSilo, isImmediate: false, deadline).ConfigureAwait(false));
+            ops.EndFailedLeases(asks);
         }
 
         // The calls run at the same time, although they are awaited one by one.

@@ -4,13 +4,12 @@ using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
-using Throttle.Grains.Interfaces.Operations;
 
 namespace Throttle.Client.Buckets;
 
 /// <summary>Returns the permits that a bucket grants after the deadline of their call. Safe for concurrent use.</summary>
 /// <remarks>A request that fails open has used its permits. Returning them would keep a flood from ever spending its quota.</remarks>
-internal sealed class LateGrants(OpCalls ops, GrainCalls calls, BatchCalls batches)
+internal sealed class LateGrants(OpCalls ops, BatchCalls batches)
 {
     /// <summary>Whether a call may take permits that stay away for long. A short limit has refilled before a late answer comes.</summary>
     public static bool IsWorthReturning(in BucketCall call) =>
@@ -38,23 +37,8 @@ internal sealed class LateGrants(OpCalls ops, GrainCalls calls, BatchCalls batch
     }
 
     /// <summary>Returns a grant that has just come.</summary>
-    public async Task ReturnAsync(KnownBucket bucket, BucketCall call, LimiterDecision granted)
-    {
-        var op = ReturnOp.OfUnseen(granted);
-        if (op.IsOwed)
-        {
-            await ops.RunAsync(bucket, call, op, CancellationToken.None).ConfigureAwait(false);
-            return;
-        }
-
-        // The silo has just answered, although its circuit may still be open.
-        var deadline = calls.Deadline(CancellationToken.None).Token;
-        await calls.CallAsync(call.Rule.Id, op, SendAsync, CallRepeat.Never, deadline, CancellationToken.None).ConfigureAwait(false);
-        bucket.Prefetch?.ForgetRefusal();
-
-        ValueTask<OpReply> SendAsync(ReturnOp sent, CancellationToken _) =>
-            bucket.Grain.RunAsync(OpWire.From(sent), call.Set.Version, call.Caller, CancellationToken.None);
-    }
+    public Task ReturnAsync(KnownBucket bucket, BucketCall call, LimiterDecision granted) =>
+        ops.RunAsync(bucket, call, ReturnOp.OfUnseen(granted), CancellationToken.None).AsTask();
 
     private async Task ReturnAsync(RemoteCall ask, Task<BucketReply[]> message)
     {

@@ -9,19 +9,32 @@ using Throttle.Grains.Interfaces.Operations;
 namespace Throttle.Client.Buckets;
 
 /// <summary>Sends operations to the grains of buckets, one message for each. Safe for concurrent use.</summary>
-internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingReturns pending, OwedCredits credits)
+internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingReturns pending, OwedPermits owed)
 {
     public PendingReturns Pending => pending;
 
-    /// <summary>Runs an operation. A withdrawal and a return of owed credits cannot be cancelled.</summary>
+    /// <summary>Runs an operation. A withdrawal and a return of owed permits cannot be cancelled.</summary>
     public ValueTask<Answer<TResult>> RunAsync<TResult>(
         KnownBucket bucket, BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken) => op switch
         {
             WithdrawOp withdrawal => (ValueTask<Answer<TResult>>)(object)WithdrawAsync(bucket, call, withdrawal),
-            ReturnOp { IsOwed: true } owed => (ValueTask<Answer<TResult>>)(object)credits.ReturnAsync(bucket, call, owed),
             ReturnOp { IsOfLease: true } end => (ValueTask<Answer<TResult>>)(object)EndLeaseAsync(bucket, call, end, cancellationToken),
+            ReturnOp { IsOwed: true } back when back.IsOfBalance == true || LateGrants.IsWorthReturning(call) =>
+                (ValueTask<Answer<TResult>>)(object)owed.ReturnAsync(bucket, call, back),
             _ => SendAsync(bucket, call, op, cancellationToken),
         };
+
+    /// <summary>Repeats the ends of leases that have failed in a batch.</summary>
+    public void EndFailedLeases(RemoteCall[] asks)
+    {
+        foreach (var ask in asks)
+        {
+            if (ask is { Return: { IsOfLease: true } end, Answer.Error: not null })
+            {
+                owed.EndLeaseLater(ask.Bucket, ask.Call, end);
+            }
+        }
+    }
 
     /// <summary>Updates the rules of this process after a bucket has reported that it has others.</summary>
     /// <returns>Whether the caller's rules are no longer in force, so that it should match its request again.</returns>
@@ -45,7 +58,7 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         var answer = await SendAsync(bucket, call, op, CancellationToken.None).ConfigureAwait(false);
         if (answer.Error is not null && call.Rule.IsPersisted())
         {
-            credits.WithdrawLater(bucket, call, op);
+            owed.WithdrawLater(bucket, call, op);
         }
 
         return answer;
@@ -57,7 +70,7 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         var answer = await SendAsync(bucket, call, op, cancellationToken).ConfigureAwait(false);
         if (answer.Error is not null)
         {
-            credits.EndLeaseLater(bucket, call, op);
+            owed.EndLeaseLater(bucket, call, op);
         }
 
         return answer;

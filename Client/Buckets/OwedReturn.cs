@@ -8,13 +8,13 @@ using Throttle.Grains.Interfaces.Operations;
 
 namespace Throttle.Client.Buckets;
 
-/// <summary>The attempts of one return of credits, which must count only once.</summary>
-/// <remarks>A silo of 0.4.0 refuses receipts. The return is then sent without one, unless an earlier message may have run.</remarks>
+/// <summary>The attempts of one return, which must count only once.</summary>
+/// <remarks>Without a receipt, it is repeated only while no message may have run. A silo of 0.4.0 refuses receipts.</remarks>
 internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCall call, ReturnOp op)
 {
     private bool _mayHaveRun;
     private bool _hasUnanswered;
-    private bool _isOwnerOld;
+    private bool _hasReceipt = op.HasReceipt;
 
     /// <summary>The final answer, or a failure while there is none.</summary>
     public Answer<ReturnResult> Answer { get; private set; } = Answer<ReturnResult>.Failed(Failure.Of(FailureReason.OwnerUnreachable));
@@ -27,11 +27,11 @@ internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCal
     /// <returns>Whether no further attempt may follow.</returns>
     public async ValueTask<bool> TrySendAsync(CancellationToken lastDeadline)
     {
-        if (!_isOwnerOld)
+        if (_hasReceipt)
         {
             var sending = calls.CallAsync(bucket, call.Rule.Id, op, SendWithReceiptAsync, CallRepeat.Always, CancellationToken.None);
             var result = await sending.ConfigureAwait(false);
-            if (!_isOwnerOld)
+            if (_hasReceipt)
             {
                 return Accept(result.Reply, result.Error);
             }
@@ -47,7 +47,7 @@ internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCal
     /// <summary>Creates the message that ends the receipt; null if there is no receipt. Send it after the answer.</summary>
     public OwedReturn? CreateRelease()
     {
-        if (_isOwnerOld)
+        if (!_hasReceipt)
         {
             return null;
         }
@@ -57,8 +57,7 @@ internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCal
         return new(calls, bucket, call, op with { Grant = op.Grant with { Permits = 0 }, ReceiptTicks = ticks });
     }
 
-    private static bool IsRejection(Exception thrown) => thrown is FormatException
-        || CallFailures.Of(thrown) is CallFailure.NotDelivered or CallFailure.Overloaded or CallFailure.NotConnected;
+    private static bool IsRejection(Exception thrown) => thrown is FormatException || CallFailures.IsRejection(thrown);
 
     private bool Accept(in OpReply reply, Failure? error)
     {
@@ -85,7 +84,7 @@ internal sealed class OwedReturn(GrainCalls calls, KnownBucket bucket, BucketCal
         }
         catch (FormatException) when (!_mayHaveRun)
         {
-            _isOwnerOld = true;
+            _hasReceipt = false;
             return default;
         }
     }

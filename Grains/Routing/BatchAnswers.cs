@@ -158,7 +158,7 @@ internal sealed partial class BatchAnswers(
                 return late.Keep(batch, asking, reply);
             }
         }
-        catch (Exception e) when (batch.Returns is not null && CallFailures.Of(e) != CallFailure.NotDelivered)
+        catch (Exception e) when (batch.Returns is not null && !CallFailures.IsRejection(e))
         {
             // Permits must not be returned twice.
             reply = BucketReply.Failed(_failures.Tell(CallFailures.ReasonOf(CallFailures.Of(e)), $"{whose}", e), rulesVersion: 0);

@@ -15,7 +15,7 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     /// <summary>Whether the permits came from the key's balance; null if they came from the limit that the key has now.</summary>
     internal bool? IsOfBalance { get; init; }
 
-    /// <summary>Whether these are credits that no caller knows of. They never refill, and nobody else can return them.</summary>
+    /// <summary>Whether no caller knows of these permits, so that nobody else can return them.</summary>
     internal bool IsOwed { get; private init; }
 
     /// <summary>The receipt that keeps owed credits from coming back twice; empty for none.</summary>
@@ -29,11 +29,7 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     internal long ReceiptTicks { get; init; }
 
     /// <summary>Returns the grant of an answer that does not reach its caller.</summary>
-    internal static ReturnOp OfUnseen(in LimiterDecision granted)
-    {
-        var op = Of(granted);
-        return op.IsOfBalance == true ? op with { IsOwed = true } : op;
-    }
+    internal static ReturnOp OfUnseen(in LimiterDecision granted) => Of(granted) with { IsOwed = true };
 
     /// <summary>Returns the grant of an answer to where it came from, even if the key has another plan by now. Only a balance never refills.</summary>
     internal static ReturnOp Of(in LimiterDecision granted) =>

@@ -8,15 +8,21 @@ using Throttle.Grains.Interfaces.Operations;
 
 namespace Throttle.Client.Buckets;
 
-/// <summary>Takes back charges and leases that no caller has, through overloads and outages. Safe for concurrent use.</summary>
-/// <remarks>A request with an id is withdrawn. Other credits leave a receipt, and a lease has its id. So all can be repeated.</remarks>
-internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pending, ILogger<OwedCredits> log)
+/// <summary>Takes back credits, quota and leases that no caller has, through overloads and outages. Safe for concurrent use.</summary>
+/// <remarks>
+/// A request with an id is withdrawn. Other credits leave a receipt, and a lease has its id. So these can always be repeated.
+/// A quota leaves no receipt, because that would cost each refused request a message and a write.
+/// </remarks>
+internal sealed partial class OwedPermits(GrainCalls calls, PendingReturns pending, ILogger<OwedPermits> log)
 {
     // After this many attempts, the bucket has an outage, not a burst.
     private const int QuickAttempts = 30;
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongestOutage = TimeSpan.FromHours(1);
+
+    // A bucket that has been full in the meantime would get too much by a later return.
+    private static readonly TimeSpan LongestForQuota = TimeSpan.FromMinutes(1);
 
     // In an outage, every new request with an id is withdrawn, because its outcome is unknown. This bounds their memory and messages.
     private static readonly int MaxWithdrawals = MemoryBudget.FitCache(10_000, bytesEach: 2_000);
@@ -29,7 +35,7 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
     /// <summary>Runs a return. The caller waits no longer than for any call, and the return goes on without it.</summary>
     public async ValueTask<Answer<ReturnResult>> ReturnAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
     {
-        var sending = SendReturnAsync(bucket, call, op);
+        var sending = op.IsOfBalance == true ? SendCreditsAsync(bucket, call, op) : SendQuotaAsync(bucket, call, op);
         pending.Add(sending);
         if (!calls.IsUnreachable(bucket))
         {
@@ -61,10 +67,17 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
     /// <summary>Tries again to end a lease. A stop does not wait for that, because the lease also expires.</summary>
     public void EndLeaseLater(KnownBucket bucket, BucketCall call, ReturnOp op) => SendLaterAsync(bucket, call, OpWire.From(op)).Ignore();
 
-    private async Task<Answer<ReturnResult>> SendReturnAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
+    private async Task<Answer<ReturnResult>> SendQuotaAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
+    {
+        var owed = new OwedReturn(calls, bucket, call, op);
+        await RepeatAsync(bucket, owed.TrySendAsync, QuickAttempts, LongestForQuota).ConfigureAwait(false);
+        return owed.Answer;
+    }
+
+    private async Task<Answer<ReturnResult>> SendCreditsAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
     {
         var owed = new OwedReturn(calls, bucket, call, op with { ReceiptId = Guid.NewGuid(), ReceiptTicks = 2 * LongestOutage.Ticks });
-        await RepeatAsync(bucket, owed.TrySendAsync, QuickAttempts).ConfigureAwait(false);
+        await RepeatAsync(bucket, owed.TrySendAsync, QuickAttempts, LongestOutage).ConfigureAwait(false);
         if (owed.Answer.Error is { } error)
         {
             LogNotReturned(log, op.Grant.Permits, call.Rule.Id, error);
@@ -72,7 +85,7 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
         else if (owed.CreateRelease() is { } release)
         {
             // Otherwise a flood of refused requests would fill the store, and the rule's room for ids.
-            RepeatAsync(bucket, release.TrySendAsync, QuickAttempts).Ignore();
+            RepeatAsync(bucket, release.TrySendAsync, QuickAttempts, LongestOutage).Ignore();
         }
 
         return owed.Answer;
@@ -98,7 +111,7 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
     /// <returns>Whether it has run.</returns>
     private Task<bool> SendLaterAsync(KnownBucket bucket, BucketCall call, OpWire op)
     {
-        return RepeatAsync(bucket, TrySendAsync, quickAttempts: 0);
+        return RepeatAsync(bucket, TrySendAsync, quickAttempts: 0, LongestOutage);
 
         async ValueTask<bool> TrySendAsync(CancellationToken _)
         {
@@ -113,9 +126,10 @@ internal sealed partial class OwedCredits(GrainCalls calls, PendingReturns pendi
 
     /// <summary>Makes attempts until one is final. Without quick attempts, it begins with a pause.</summary>
     /// <returns>Whether an attempt was final.</returns>
-    private async Task<bool> RepeatAsync(KnownBucket bucket, Func<CancellationToken, ValueTask<bool>> trySend, int quickAttempts)
+    private async Task<bool> RepeatAsync(
+        KnownBucket bucket, Func<CancellationToken, ValueTask<bool>> trySend, int quickAttempts, TimeSpan longest)
     {
-        using var deadline = new CancellationTokenSource(LongestOutage, calls.Time);
+        using var deadline = new CancellationTokenSource(longest, calls.Time);
         var pause = FirstPause;
         var attempts = 0;
         do
