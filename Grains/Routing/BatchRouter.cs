@@ -63,7 +63,8 @@ internal sealed class BatchRouter(
         return replies;
     }
 
-    public Task<BucketReply> GetLateReplyAsync(int silo, Guid id) => silo == _owner ? late.GetAsync(id) : agents.GetLateReplyAsync(silo, id);
+    public Task<BucketReply> GetLateReplyAsync(int silo, Guid id) =>
+        silo == _owner ? late.GetAsync(id) : agents.GetLateReplyAsync(silo, id);
 
     private ValueTask<BucketReply[]> AskSiloAsync(SiloAddress silo, BatchWire batch, TimeSpan patience, TimeSpan longestWait) =>
         silo.Equals(self.SiloAddress)

@@ -62,7 +62,8 @@ public sealed class FailedReturnTests : IAsyncLifetime
     {
         await PrepareAsync(rule);
         var rejections = 0;
-        _sendReturn = call => Interlocked.Increment(ref rejections) <= 2 ? throw new LimitExceededException("Too many calls.") : call.Invoke();
+        _sendReturn = call =>
+            Interlocked.Increment(ref rejections) <= 2 ? throw new LimitExceededException("Too many calls.") : call.Invoke();
 
         await RefuseAsync(rule, count);
 
@@ -119,12 +120,11 @@ public sealed class FailedReturnTests : IAsyncLifetime
         Assert.Equal(0, await ReadAsync("slow"));
     }
 
-    private static bool IsReturn(IOutgoingGrainCallContext call) => call.Request.GetArgumentCount() > 0 && call.Request.GetArgument(0) switch
+    private static bool IsReturn(IOutgoingGrainCallContext call)
     {
-        OpWire op => op.ToOp().Op is ReturnOp,
-        BatchWire batch => batch.Returns is not null,
-        _ => false,
-    };
+        var first = call.Request.GetArgumentCount() > 0 ? call.Request.GetArgument(0) : null;
+        return first is BatchWire { Returns: not null } || (first is OpWire wire && wire.ToOp().Op is ReturnOp);
+    }
 
     private async Task PrepareAsync(string rule)
     {
