@@ -3,6 +3,7 @@ using Throttle.Client.Buckets;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Routing;
 using Throttle.Tests.Cluster.Harness;
 
 namespace Throttle.Tests.Cluster.Calls;
@@ -59,6 +60,21 @@ public sealed class LateBatchTests : IAsyncLifetime
 
         Assert.Equal(Keys.Select(key => key.Length > 1), decisions.Select(decision => decision.IsAllowed));
         Assert.Equal(Keys.Select(key => key.Length > 1 ? 70L : 100L), await AnswerAndReadAsync("open", isInSilo));
+    }
+
+    [Fact]
+    public async Task Reply_ThatNobodyFetches_IsForgotten()
+    {
+        var late = ServicesOf(isInSilo: true).GetRequiredService<LateReplies>();
+        var batch = new BatchWire { Owners = ["open"], OwnerOf = [0], Keys = ["1"], Permits = [30] };
+        var message = Task.FromResult<BucketReply[]>([new() { IsAllowed = true, Permits = 30 }]);
+        var failures = late.Keep(batch, message, new() { Status = BucketStatus.Failed });
+        var id = failures[0].Ticket!.Value.Id;
+        Assert.Equal(30, (await late.GetAsync(id)).Permits);
+
+        _cluster.Setup.SiloTimeouts.Skip(Patience.OfCall);
+
+        await Eventually.IsTrueAsync(async () => (await late.GetAsync(id)).Status == BucketStatus.Failed, "the reply is forgotten");
     }
 
     private IServiceProvider ServicesOf(bool isInSilo) => isInSilo ? _cluster.Silos[0].ServiceProvider : _cluster.Client.ServiceProvider;
