@@ -123,6 +123,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
 
         if (isCovered)
         {
+            FlushEndedLeases(changes, bucket);
             return null;
         }
 
@@ -290,6 +291,15 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
     {
         LogConflict(Silo.Log, reason, Grain);
         owner.OnConflict();
+    }
+
+    /// <summary>After a crash, a lease in the record would keep its place until it expires. Its holder need not wait for the write.</summary>
+    private void FlushEndedLeases(List<PendingChange> changes, Bucket bucket)
+    {
+        if (bucket.IsLeased && changes.Exists(static change => change.Effect == OpEffect.SaveLater))
+        {
+            FlushAsync().Ignore();
+        }
     }
 
     /// <summary>

@@ -53,7 +53,7 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
         return new(isReturned, bucket.Peek(0));
     }
 
-    /// <summary>A crash must not take the permits again. A lease ends by itself.</summary>
+    /// <summary>A crash must not take the permits again. The end of a lease must also work while storage fails.</summary>
     public OpEffect EffectOf(ReturnResult result)
     {
         // A repeat waits for storage, too, because the write of the first message may have failed.
