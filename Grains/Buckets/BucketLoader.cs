@@ -177,6 +177,7 @@ internal static partial class BucketLoader
     [LoggerMessage(
         2,
         LogLevel.Warning,
-        "The exact state of {Bucket} could not be stored at the end of its activation, so permits that were reserved in storage are lost: {Reason}")]
+        "The exact state of {Bucket} could not be stored at the end of its activation. Unless it moves to another silo, "
+        + "it loses the permits that were reserved in storage: {Reason}")]
     private static partial void LogUnflushed(ILogger log, GrainId bucket, Failure reason);
 }

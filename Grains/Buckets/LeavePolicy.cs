@@ -26,6 +26,12 @@ internal static class LeavePolicy
             return Departure.Drop;
         }
 
+        // Even a full bucket must move if its record still shows permits that have come back.
+        if (reason == LeaveReason.Evicted && traits.HasAny(Unflushed))
+        {
+            return Departure.Snapshot;
+        }
+
         var isByChoice = reason is LeaveReason.Idle or LeaveReason.Room or LeaveReason.Left;
         if (traits.HasAny(Full))
         {

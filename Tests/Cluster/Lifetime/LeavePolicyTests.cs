@@ -23,6 +23,8 @@ public sealed class LeavePolicyTests
     [InlineData("Room", "Stored, Durable, Spent, Roomless", "Drop")]
     [InlineData("Collected", "Stored, Marked", "Drop")]
     [InlineData("Evicted", "Stored", "Snapshot")]
+    [InlineData("Evicted", "Stored, Full", "Drop")]
+    [InlineData("Evicted", "Stored, Full, Unflushed", "Snapshot")]
     [InlineData("Fault", "None", "Drop")]
     public void Decide_BucketInAnOpenShard_FollowsTheManual(string reason, string traits, string expected)
     {

@@ -50,6 +50,29 @@ public sealed class StoredReturnTests : IAsyncLifetime
         Assert.Equal(10, await ReadAsync(_cluster, "jobs"));
     }
 
+    [Theory]
+    [InlineData("jobs", 0)]
+    [InlineData("jobs", 2)]
+    [InlineData("daily", 0)]
+    [InlineData("daily", 2)]
+    [InlineData("slow", 0)]
+    [InlineData("slow", 2)]
+    [InlineData("log", 0)]
+    public async Task Return_ThatTheStoreHasMissed_IsStoredByTheNextSilo(string rule, int held)
+    {
+        var decision = await TakeAsync(rule, held);
+        _cluster.Storage.Break((_, grain) => $"{grain.Type}" == "throttle-token-bucket" ? StorageFault.FailsBefore : StorageFault.None);
+        await Record.ExceptionAsync(async () => await _cluster.Throttle.ReturnAsync(decision));
+
+        await _cluster.MoveShardAsync(_cluster.Silos[0], rule, "1");
+        _cluster.Storage.Break(null);
+
+        Assert.Equal(10 - held, await ReadAsync(_cluster, rule));
+        await _cluster.EndBucketsAsync();
+        await using var next = await ThrottleCluster.StartAsync(new() { Rules = _cluster.Setup.Rules, Storage = _cluster.Storage.Copy() });
+        Assert.Equal(10 - held, await ReadAsync(next, rule));
+    }
+
     private static async Task<long> ReadAsync(ThrottleCluster cluster, string rule) =>
         (await cluster.Throttle.PeekAsync(new([(rule, "1")], 0))).Remaining;
 
