@@ -125,12 +125,12 @@ public interface IThrottle
         throw new NotSupportedException($"{GetType().Name} cannot pause; implement {nameof(PauseAsync)}, or derive from {nameof(DelegatingThrottle)}.");
 
     /// <summary>Ends a lease and frees its permits.</summary>
-    /// <returns>Whether the lease was still held.</returns>
+    /// <returns>Whether the lease was still held; false if a bucket did not answer.</returns>
     /// <exception cref="FormatException">The text is not a lease.</exception>
     ValueTask<bool> EndLeaseAsync(string lease, CancellationToken cancellationToken = default);
 
     /// <summary>Extends a lease to one full lease time from now.</summary>
-    /// <returns>The instant at which the lease now ends, or null when it is no longer held.</returns>
+    /// <returns>The instant at which the lease now ends, or null when it is no longer held or a bucket did not answer.</returns>
     /// <exception cref="FormatException">The text is not a lease.</exception>
     ValueTask<DateTimeOffset?> RenewLeaseAsync(string lease, CancellationToken cancellationToken = default);
 

@@ -7,55 +7,50 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Engine;
 
 /// <content>Ends and renews leases, and runs operations on single buckets.</content>
-public sealed partial class ThrottleEngine
+public sealed partial class ThrottleEngine : ILeaseAnswers
 {
     /// <inheritdoc/>
     public async ValueTask<bool> EndLeaseAsync(string lease, CancellationToken cancellationToken = default)
     {
-        var (enforced, shadow) = ((bool?)null, (bool?)null);
-        foreach (var (ruleId, key, leaseId) in LeaseText.Parse(lease))
-        {
-            var call = CallForLease(ruleId, key);
-            var wasHeld = call is not null
-                && (await _buckets.RunAsync(call.Value, new ReturnOp(new Grant(1, 0, LeaseId: leaseId)), cancellationToken).ConfigureAwait(false)).Value.IsReturned;
-            if (IsShadow(call))
-            {
-                shadow = wasHeld && shadow != false;
-            }
-            else
-            {
-                enforced = wasHeld && enforced != false;
-            }
-        }
-
-        return enforced ?? shadow ?? false;
+        var answer = await ((ILeaseAnswers)this).TryEndLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
+        return answer.Value;
     }
 
     /// <inheritdoc/>
     public async ValueTask<DateTimeOffset?> RenewLeaseAsync(string lease, CancellationToken cancellationToken = default)
     {
-        var (enforced, shadow) = ((long?)null, (long?)null);
-        foreach (var (ruleId, key, leaseId) in LeaseText.Parse(lease))
+        var answer = await ((ILeaseAnswers)this).TryRenewLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
+        return answer.Value;
+    }
+
+    async ValueTask<Answer<bool>> ILeaseAnswers.TryEndLeaseAsync(string lease, CancellationToken cancellationToken)
+    {
+        var ending = RunOnLeaseAsync(lease, static id => new ReturnOp(new Grant(1, 0, LeaseId: id)), cancellationToken);
+        var answers = await ending.ConfigureAwait(false);
+        if (answers.Find(static answer => answer.Error is not null).Error is { } error)
         {
-            var call = CallForLease(ruleId, key);
-            var endsAt = call is null
-                ? null
-                : (await _buckets.RunAsync(call.Value, new RenewOp(leaseId), cancellationToken).ConfigureAwait(false)).Value;
-            if (IsShadow(call))
-            {
-                shadow = Math.Min(shadow ?? Ticks.Never, endsAt ?? 0);
-            }
-            else if (endsAt is null)
-            {
-                return null;
-            }
-            else
-            {
-                enforced = Math.Min(enforced ?? Ticks.Never, endsAt.Value);
-            }
+            return Answer<bool>.Failed(error);
         }
 
-        return (enforced ?? shadow) is > 0 and var first ? Ticks.ToInstant(first) : null;
+        return new(answers.Count > 0 && answers.TrueForAll(static answer => answer.Value.IsReturned));
+    }
+
+    async ValueTask<Answer<DateTimeOffset?>> ILeaseAnswers.TryRenewLeaseAsync(string lease, CancellationToken cancellationToken)
+    {
+        var answers = await RunOnLeaseAsync(lease, static id => new RenewOp(id), cancellationToken).ConfigureAwait(false);
+        var isLost = answers.Count == 0 || answers.Exists(static answer => answer is { Error: null, Value: null });
+        if (isLost)
+        {
+            return new(null);
+        }
+
+        if (answers.Find(static answer => answer.Error is not null).Error is { } error)
+        {
+            return Answer<DateTimeOffset?>.Failed(error);
+        }
+
+        var firstEnd = answers.Min(static answer => answer.Value!.Value);
+        return new(Ticks.ToInstant(firstEnd));
     }
 
     /// <inheritdoc/>
@@ -160,7 +155,30 @@ public sealed partial class ThrottleEngine
     }
 
     /// <summary>Leases of shadow rules are ended and renewed with the others, but do not affect the caller's result.</summary>
-    private static bool IsShadow(BucketCall? call) => call?.Rule.Mode == RuleMode.Shadow;
+    /// <summary>Runs an operation under every rule of a lease. The holder's work goes on, even if one has failed or lost it.</summary>
+    /// <returns>The answers of the enforced rules that still exist, or else of such shadow rules.</returns>
+    private async ValueTask<List<Answer<TResult>>> RunOnLeaseAsync<TResult>(
+        string lease, Func<Guid, IBucketOp<TResult>> createOp, CancellationToken cancellationToken)
+    {
+        List<Answer<TResult>> enforced = [];
+        List<Answer<TResult>> shadow = [];
+        foreach (var (ruleId, key, leaseId) in LeaseText.Parse(lease))
+        {
+            if (CallForLease(ruleId, key) is not { } call)
+            {
+                continue;
+            }
+
+            var answer = await _buckets.RunAsync(call, createOp(leaseId), cancellationToken).ConfigureAwait(false);
+            if (!answer.IsStale)
+            {
+                var answers = ShadowRules.IsShadow(call) ? shadow : enforced;
+                answers.Add(answer);
+            }
+        }
+
+        return enforced.Count > 0 ? enforced : shadow;
+    }
 
     /// <summary>Finds a bucket that grants leases; null when there is no such rule, or it grants none.</summary>
     private BucketCall? CallForLease(string ruleId, string key) =>

@@ -38,6 +38,39 @@ public abstract partial class EngineContract
         await HoldsAsync(engine, "second", 1);
     }
 
+    [Theory]
+    [InlineData(0, "job")]
+    [InlineData(1, "user")]
+    public async Task Leases_OneRuleIsRemoved_TheOtherIsStillRenewed(int removed, string attribute)
+    {
+        await using var engine = await StartAsync(TwoLeases);
+        var held = await engine.Throttle.AcquireAsync([("user", "1"), ("job", "1")]);
+        await engine.Rules.ReplaceAsync([TwoLeases[1 - removed]]);
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(6));
+
+        var expiresAt = await engine.Throttle.RenewLeaseAsync(held.Lease!);
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(6));
+
+        Assert.False((await engine.Throttle.AcquireAsync([(attribute, "1")])).IsAllowed);
+        Assert.Equal(engine.Now.AddMinutes(4), expiresAt);
+        Assert.True(await engine.Throttle.EndLeaseAsync(held.Lease!));
+        Assert.True((await engine.Throttle.AcquireAsync([(attribute, "1")])).IsAllowed);
+    }
+
+    [Fact]
+    public async Task Leases_TheFirstIsLost_TheSecondIsStillRenewed()
+    {
+        await using var engine = await StartAsync(TwoLeases);
+        var held = await engine.Throttle.AcquireAsync([("user", "1"), ("job", "1")]);
+        await engine.Throttle.ResetAsync("first", "1");
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(6));
+
+        Assert.Null(await engine.Throttle.RenewLeaseAsync(held.Lease!));
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(6));
+
+        Assert.False((await engine.Throttle.AcquireAsync([("job", "1")])).IsAllowed);
+    }
+
     [Fact]
     public async Task Leases_CancelledWaitingForTheSecond_EndsTheFirst()
     {
