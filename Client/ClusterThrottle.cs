@@ -6,6 +6,7 @@ using Throttle.Client.Buckets;
 using Throttle.Client.Rules;
 using Throttle.Client.Usage;
 using Throttle.Core;
+using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Time;
@@ -15,7 +16,7 @@ using Throttle.Grains.Interfaces;
 namespace Throttle.Client;
 
 /// <summary>A throttle whose buckets are in a cluster. Rules are matched in this process, and each bucket is asked at its owner.</summary>
-internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThrottle, IDisposable
+internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThrottle, ILeaseAnswers, IDisposable
 {
     private readonly ThrottleInstruments _instruments;
     private readonly ThrottleEngine _engine;
@@ -77,6 +78,12 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         decision = null;
         return _ready.IsCompleted && _engine.TryReserve(request, out decision);
     }
+
+    public ValueTask<Answer<bool>> TryEndLeaseAsync(string lease, CancellationToken cancellationToken) =>
+        Starting.TryEndLeaseAsync(lease, cancellationToken);
+
+    public ValueTask<Answer<DateTimeOffset?>> TryRenewLeaseAsync(string lease, CancellationToken cancellationToken) =>
+        Starting.TryRenewLeaseAsync(lease, cancellationToken);
 
     public override async ValueTask<Failure?> CheckHealthAsync(CancellationToken cancellationToken = default)
     {

@@ -1,5 +1,6 @@
 using Throttle.Core;
 using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -14,7 +15,8 @@ namespace Throttle.Client;
 /// <param name="ready">Completes when the rules are known.</param>
 /// <param name="options">The longest wait, and the answer afterwards.</param>
 /// <param name="time">Measures the wait.</param>
-internal sealed class StartingThrottle(IThrottle engine, Task ready, ThrottleClientOptions options, TimeProvider time) : IThrottle, ICallSpacing
+internal sealed class StartingThrottle(ThrottleEngine engine, Task ready, ThrottleClientOptions options, TimeProvider time)
+    : IThrottle, ICallSpacing, ILeaseAnswers
 {
     private const string UnknownRules = "cluster";
 
@@ -25,6 +27,8 @@ internal sealed class StartingThrottle(IThrottle engine, Task ready, ThrottleCli
     public ICallSpacing Spacing => this;
 
     public bool IsReady => ready.IsCompleted;
+
+    private ILeaseAnswers Leases => engine;
 
     /// <summary>Waits for the rules, and returns whether they are known.</summary>
     public async ValueTask<bool> IsReadyAsync(CancellationToken cancellationToken)
@@ -76,6 +80,12 @@ internal sealed class StartingThrottle(IThrottle engine, Task ready, ThrottleCli
 
     public ValueTask<DateTimeOffset?> RenewLeaseAsync(string lease, CancellationToken cancellationToken = default) =>
         AskAsync(token => engine.RenewLeaseAsync(lease, token), null, cancellationToken);
+
+    public ValueTask<Answer<bool>> TryEndLeaseAsync(string lease, CancellationToken cancellationToken) =>
+        AskAsync(token => Leases.TryEndLeaseAsync(lease, token), Answer<bool>.Failed(NotConnected), cancellationToken);
+
+    public ValueTask<Answer<DateTimeOffset?>> TryRenewLeaseAsync(string lease, CancellationToken cancellationToken) =>
+        AskAsync(token => Leases.TryRenewLeaseAsync(lease, token), Answer<DateTimeOffset?>.Failed(NotConnected), cancellationToken);
 
     public ValueTask<Answer<TResult>?> RunAsync<TResult>(string ruleId, string key, IBucketOp<TResult> op, CancellationToken cancellationToken = default) =>
         AskAsync(token => engine.RunAsync(ruleId, key, op, token), Answer<TResult>.Failed(NotConnected), cancellationToken);

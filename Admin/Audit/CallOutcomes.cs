@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Rules;
 
@@ -34,6 +35,19 @@ internal static class CallOutcomes
     public static IReadOnlyList<SettledRule> OrThrow(this IReadOnlyList<SettledRule> settled) =>
         FailureOf([.. settled.Select(rule => (rule.Rule, rule.Error))]) is { } failure ? throw new FailureException(failure) : settled;
 
+    /// <summary>Ends a lease, and throws if a bucket does not answer.</summary>
+    public static ValueTask<bool> EndLeaseOrThrowAsync(this IThrottle throttle, string lease, CancellationToken cancellationToken) =>
+        throttle is ILeaseAnswers leases
+            ? OrThrowAsync(leases.TryEndLeaseAsync(lease, cancellationToken))
+            : throttle.EndLeaseAsync(lease, cancellationToken);
+
+    /// <summary>Renews a lease, and throws if a bucket does not answer.</summary>
+    public static ValueTask<DateTimeOffset?> RenewLeaseOrThrowAsync(
+        this IThrottle throttle, string lease, CancellationToken cancellationToken) =>
+        throttle is ILeaseAnswers leases
+            ? OrThrowAsync(leases.TryRenewLeaseAsync(lease, cancellationToken))
+            : throttle.RenewLeaseAsync(lease, cancellationToken);
+
     /// <summary>Whether earlier calls had settled the hold under all rules that know it.</summary>
     public static bool IsRepeated(this IReadOnlyList<SettledRule> settled) =>
         settled.Any(rule => rule.IsRepeated) && settled.All(rule => rule.IsRepeated || rule is { Settlement: null, Error: null });
@@ -41,6 +55,12 @@ internal static class CallOutcomes
     /// <summary>Tells the caller of a failed change what to do.</summary>
     public static string AdviceFor(Failure failure, string? id) => (failure.IsOutcomeUnknown ? "The outcome is unknown. " : "")
         + (id is null ? "Try again later." : ShownText.Of(id) == id ? $"Repeat the call with the id '{id}'." : "Repeat the call with the same id.");
+
+    private static async ValueTask<TResult?> OrThrowAsync<TResult>(ValueTask<Answer<TResult>> asking)
+    {
+        var answer = await asking.ConfigureAwait(false);
+        return answer.Error is { } failure ? throw new FailureException(failure) : answer.Value;
+    }
 
     /// <summary>A shadow rule does not spoil the result of enforced ones.</summary>
     private static Failure? FailureOf((Rule Rule, Failure? Error)[] rules)

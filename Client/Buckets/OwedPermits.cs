@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
@@ -30,7 +31,11 @@ internal sealed partial class OwedPermits(GrainCalls calls, PendingReturns pendi
     private static readonly Exception TooLong = new TimeoutException("their withdrawal was not confirmed");
 
     private readonly FailureLog _notWithdrawn = new((_, ruleId, reason) => LogNotWithdrawn(log, ruleId, reason.Message), calls.Time);
+    private readonly ConcurrentDictionary<(string BucketsId, string Key, Guid LeaseId), bool> _leases = new();
     private int _withdrawals;
+
+    /// <summary>The number of leases whose end is being repeated.</summary>
+    public int LeaseCount => _leases.Count;
 
     /// <summary>Runs a return. The caller waits no longer than for any call, and the return goes on without it.</summary>
     public async ValueTask<Answer<ReturnResult>> ReturnAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
@@ -65,7 +70,26 @@ internal sealed partial class OwedPermits(GrainCalls calls, PendingReturns pendi
     }
 
     /// <summary>Tries again to end a lease. A stop does not wait for that, because the lease also expires.</summary>
-    public void EndLeaseLater(KnownBucket bucket, BucketCall call, ReturnOp op) => SendLaterAsync(bucket, call, OpWire.From(op)).Ignore();
+    public void EndLeaseLater(KnownBucket bucket, BucketCall call, ReturnOp op) => EndLeaseLaterAsync(bucket, call, op).Ignore();
+
+    private async Task EndLeaseLaterAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
+    {
+        // The holder may repeat the end, too, throughout the outage.
+        var lease = (call.Rule.BucketsId, call.Key, op.Grant.LeaseId);
+        if (!_leases.TryAdd(lease, true))
+        {
+            return;
+        }
+
+        try
+        {
+            await SendLaterAsync(bucket, call, OpWire.From(op)).ConfigureAwait(false);
+        }
+        finally
+        {
+            _leases.TryRemove(lease, out _);
+        }
+    }
 
     private async Task<Answer<ReturnResult>> SendQuotaAsync(KnownBucket bucket, BucketCall call, ReturnOp op)
     {

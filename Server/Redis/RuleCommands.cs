@@ -73,7 +73,8 @@ internal static class RuleCommands
         if (NamesLease(session.Arguments))
         {
             var lease = RedisText.Of(session.Arguments[2], "lease");
-            session.Writer.Integer(await OfLeaseAsync(session.Front.Throttle.EndLeaseAsync, lease, session).ConfigureAwait(false) ? 1 : 0);
+            var wasHeld = await OfLeaseAsync(session.Front.Throttle.EndLeaseOrThrowAsync, lease, session).ConfigureAwait(false);
+            session.Writer.Integer(wasHeld ? 1 : 0);
             return;
         }
 
@@ -113,7 +114,7 @@ internal static class RuleCommands
     public static async ValueTask RenewAsync(RedisSession session)
     {
         var lease = RedisText.Of(session.Arguments[1], "lease");
-        if (await OfLeaseAsync(session.Front.Throttle.RenewLeaseAsync, lease, session).ConfigureAwait(false) is { } endsAt)
+        if (await OfLeaseAsync(session.Front.Throttle.RenewLeaseOrThrowAsync, lease, session).ConfigureAwait(false) is { } endsAt)
         {
             DecisionReply.WriteInstant(session.Writer, endsAt);
         }

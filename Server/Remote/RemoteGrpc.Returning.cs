@@ -31,7 +31,7 @@ internal sealed partial class RemoteGrpc
             context.GetHttpContext(),
             request,
             isEdit: false,
-            async () => new() { Returned = await UseAsync(throttle.EndLeaseAsync, request.Lease, context).ConfigureAwait(false) },
+            async () => new() { Returned = await UseAsync(throttle.EndLeaseOrThrowAsync, request.Lease, context).ConfigureAwait(false) },
             response => response.Returned);
     }
 

@@ -83,10 +83,11 @@ internal sealed partial class RemoteGrpc(
     }
 
     /// <inheritdoc/>
-    public override async Task<Wire.RenewResponse> Renew(Wire.RenewRequest request, ServerCallContext context) => new()
+    public override async Task<Wire.RenewResponse> Renew(Wire.RenewRequest request, ServerCallContext context)
     {
-        ExpiresAt = await UseAsync(throttle.RenewLeaseAsync, request.Lease, context).ConfigureAwait(false) is { } expiresAt ? MessageTime.Write(expiresAt) : null,
-    };
+        var renewed = await UseAsync(throttle.RenewLeaseOrThrowAsync, request.Lease, context).ConfigureAwait(false);
+        return new() { ExpiresAt = renewed is { } expiresAt ? MessageTime.Write(expiresAt) : null };
+    }
 
     /// <inheritdoc/>
     [OwnIdempotency]

@@ -28,7 +28,7 @@ internal sealed class ReturnEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     public static void MapRenew(IEndpointRouteBuilder routes)
     {
         var endpoint = ActivatorUtilities.CreateInstance<ReturnEndpoint>(routes.ServiceProvider);
-        routes.MapPost("/v1/renew", endpoint.RenewAsync).AsApi("renew").Asks(checksRules: true).Fails(404);
+        routes.MapPost("/v1/renew", endpoint.RenewAsync).AsApi("renew").Asks(checksRules: true).Fails(404, 503);
     }
 
     /// <summary>Gives permits back</summary>
@@ -68,10 +68,10 @@ internal sealed class ReturnEndpoint(IThrottle throttle, AdminBuckets admin, IRu
     }
 
     /// <summary>Renews a lease, which then lasts one lease time from now</summary>
-    /// <remarks>Answers 404 if the lease is no longer held.</remarks>
+    /// <remarks>Answers 404 if the lease is no longer held, and 503 if a bucket did not answer.</remarks>
     public async Task<Ok<Bodies.RenewAnswer>> RenewAsync(HttpContext context, Body<Bodies.RenewRequest> body)
     {
-        var expiresAt = await UseAsync(throttle.RenewLeaseAsync, body.Value.Lease, context).ConfigureAwait(false)
+        var expiresAt = await UseAsync(throttle.RenewLeaseOrThrowAsync, body.Value.Lease, context).ConfigureAwait(false)
             ?? throw new ApiProblemException(new ApiProblem(
                 404, "lease-not-held", "The lease is no longer held: it expired, was given back, or was never granted; acquire new permits.")
             {
@@ -107,7 +107,7 @@ internal sealed class ReturnEndpoint(IThrottle throttle, AdminBuckets admin, IRu
         var wasHeld = false;
         var earlier = await replay.RunAsync(context, Encoding.UTF8.GetBytes(lease), isEdit: false, async () =>
         {
-            wasHeld = await UseAsync(throttle.EndLeaseAsync, lease, context).ConfigureAwait(false);
+            wasHeld = await UseAsync(throttle.EndLeaseOrThrowAsync, lease, context).ConfigureAwait(false);
             return wasHeld ? [] : null;
         }).ConfigureAwait(false);
         return wasHeld || earlier is not null;

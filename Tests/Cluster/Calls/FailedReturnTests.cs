@@ -103,6 +103,26 @@ public sealed class FailedReturnTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Lease_WhoseHolderRepeatsItsEnd_IsRepeatedInTheBackgroundOnlyOnce()
+    {
+        await _cluster.PlaceAsync(_cluster.Silos[1], "jobs", "1");
+        var held = await Throttle.AcquireAsync(new([("jobs", "1")], 50));
+        _sendReturn = _ => throw new InvalidOperationException("The bucket fails.");
+
+        for (var i = 0; i < 20; i++)
+        {
+            var answer = await ((ILeaseAnswers)Throttle).TryEndLeaseAsync(held.Lease!, CancellationToken.None);
+            Assert.NotNull(answer.Error);
+        }
+
+        var owed = Services.GetRequiredService<OwedPermits>();
+        Assert.Equal(1, owed.LeaseCount);
+        _sendReturn = call => call.Invoke();
+        await Eventually.IsTrueAsync(() => owed.LeaseCount == 0, "the repeats have ended");
+        Assert.Equal(100, await ReadAsync("jobs"));
+    }
+
+    [Fact]
     public async Task Return_AfterALongOutage_AddsNothingToARefilledBucket()
     {
         await PrepareAsync("slow");

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using Google.Protobuf;
+using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -22,6 +23,7 @@ using Throttle.Server.Redis;
 using Throttle.Server.RuleFiles;
 using Throttle.Tests.Server.Grpc;
 using Throttle.Tests.Server.Redis;
+using Wire = Throttle.Remote.Protocol;
 
 namespace Throttle.Tests.Server.Failures;
 
@@ -50,6 +52,7 @@ public sealed class FailureTests
         rules:
           - { id: per-client, key: [user], on-error: deny, limit: { algorithm: token-bucket, capacity: 20, refill: 10/s } }
           - { id: application, match: { path: /application }, on-error: deny, limit: { algorithm: token-bucket, capacity: 20, refill: 10/s } }
+          - { id: jobs, key: [job], on-error: deny, limit: { algorithm: concurrency, limit: 1, lease: 1m } }
           - { id: spaced, key: [user], on-error: deny, limit: { algorithm: spacing, interval: 1s } }
           - { id: adaptive, key: [user], on-error: deny, limit: { algorithm: leaky-bucket, capacity: 5, leak: 5/s, adaptive: { settable: true } } }
         """;
@@ -166,6 +169,29 @@ public sealed class FailureTests
         using var redis = new RedisClient(host.Redis);
         Assert.Equal($"TRYAGAIN The storage failed (failure {failure.Id}).", redis.Ask("CL.THROTTLE", "k", "9", "1", "60"));
         Assert.Contains("retry-after-ms,1000,", redis.Ask("THROTTLE.ACQUIRE", "per-client", "1"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Lease_WhoseBucketDoesNotAnswer_IsNotReportedAsLost()
+    {
+        await using var host = await StartAsync(() => Failure.Of(FailureReason.NoAnswer));
+        using var client = new HttpClient { BaseAddress = new(host.Address) };
+        using var redis = new RedisClient(host.Redis);
+        using var grpc = new GrpcCaller(host.Server);
+        var lease = LeaseText.Format("jobs", "1", Guid.NewGuid());
+
+        foreach (var path in (string[])["/v1/renew", "/v1/return"])
+        {
+            using var response = await client.PostAsync(path, new StringContent($$"""{"lease":"{{lease}}"}"""));
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+            Assert.Contains("\"outcomeUnknown\":true", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        }
+
+        Assert.StartsWith("TRYAGAIN", redis.Ask("THROTTLE.RENEW", lease), StringComparison.Ordinal);
+        Assert.StartsWith("TRYAGAIN", redis.Ask("THROTTLE.RETURN", "LEASE", lease), StringComparison.Ordinal);
+        var renewal = await grpc.FailAsync<Wire.RenewRequest, Wire.RenewResponse>("throttle.v1.Throttle/Renew", new() { Lease = lease });
+        var end = await grpc.FailAsync<Wire.ReturnRequest, Wire.ReturnResponse>("throttle.v1.Throttle/Return", new() { Lease = lease });
+        Assert.Equal((StatusCode.Unavailable, StatusCode.Unavailable), (renewal.StatusCode, end.StatusCode));
     }
 
     [Fact]
