@@ -11,7 +11,7 @@ namespace Throttle.Client;
 public sealed class BucketLease : IAsyncDisposable
 {
     private readonly GrainGrant _grant;
-    private readonly ITimer? _renewals;
+    private readonly LeaseTimer? _renewals;
     private volatile bool _hasEnded;
 
     internal BucketLease(GrainGrant grant)
@@ -19,7 +19,7 @@ public sealed class BucketLease : IAsyncDisposable
         _grant = grant;
         if (grant.IsLease)
         {
-            _renewals = LeaseTimer.Start(Reply.ExpiresAt - Reply.ValidAt, grant.Time, isClockOfBucket: true, RenewAsync);
+            _renewals = new(Reply.ValidAt, Reply.ExpiresAt - Reply.ValidAt, grant.Time, isClockOfBucket: true, RenewAsync);
         }
     }
 
@@ -63,5 +63,5 @@ public sealed class BucketLease : IAsyncDisposable
     }
 
     // The renewal must not continue in the context of a test whose thread waits for it while it moves a virtual clock.
-    private async Task RenewAsync() => await Task.Run(_grant.RenewAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private Task<long?> RenewAsync() => Task.Run(_grant.RenewAsync);
 }

@@ -45,7 +45,7 @@ internal sealed class GrainGrant(IBucketGrain grain, BucketReply reply, InlineBu
         return refunded.IsReturned;
     }
 
-    public Task RenewAsync() => RunAsync(new RenewOp(reply.LeaseId), CancellationToken.None);
+    public Task<long?> RenewAsync() => RunAsync(new RenewOp(reply.LeaseId), CancellationToken.None);
 
     /// <summary>Refunds the grant under an id that every copy of the reply yields. The bucket's receipt stops a second refund.</summary>
     private async Task<RefundResult> RefundAsync(CancellationToken cancellationToken)

@@ -10,7 +10,7 @@ public sealed class PermitLease : IAsyncDisposable
 {
     private readonly IThrottle _throttle;
     private readonly string? _lease;
-    private ITimer? _timer;
+    private LeaseTimer? _timer;
 
     /// <summary>Starts to renew the lease of a decision, if it has one.</summary>
     /// <param name="throttle">The throttle that made the decision.</param>
@@ -26,7 +26,7 @@ public sealed class PermitLease : IAsyncDisposable
             var ticks = decision.Rules.Min(rule => rule.Lease is not null && rule.Rule.Limit is ConcurrencySpec spec ? spec.LeaseTicks : long.MaxValue);
             var own = Decorators.Find<IClockedThrottle>(throttle)?.Time;
             var time = timeProvider ?? own ?? TimeProvider.System;
-            _timer = LeaseTimer.Start(ticks, time, isClockOfBucket: time == own, () => TryAsync(throttle.RenewLeaseAsync));
+            _timer = new(decision.At.UtcTicks, ticks, time, isClockOfBucket: time == own, RenewAsync);
         }
     }
 
@@ -46,14 +46,15 @@ public sealed class PermitLease : IAsyncDisposable
         if (Interlocked.Exchange(ref _timer, null) is { } timer)
         {
             timer.Dispose();
-            await TryAsync(_throttle.EndLeaseAsync).ConfigureAwait(false);
+            await EndAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task TryAsync<TResult>(Func<string, CancellationToken, ValueTask<TResult>> use)
-    {
-        await UseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private async Task EndAsync() => await _throttle.EndLeaseAsync(_lease!, CancellationToken.None).ConfigureAwait(false);
 
-        async Task UseAsync() => await use(_lease!, CancellationToken.None).ConfigureAwait(false);
+    private async Task<long?> RenewAsync()
+    {
+        var endsAt = await _throttle.RenewLeaseAsync(_lease!, CancellationToken.None).ConfigureAwait(false);
+        return endsAt?.UtcTicks;
     }
 }

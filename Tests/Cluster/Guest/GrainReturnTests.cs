@@ -110,6 +110,19 @@ public sealed class GrainReturnTests(KitCluster cluster) : IClassFixture<KitClus
         Assert.True((await inline.AcquireAsync()).IsAllowed);
     }
 
+    [Fact]
+    public async Task Lease_WhoseRuleIsShortened_KeepsItsPlace()
+    {
+        var rule = RuleOf("concurrency");
+        var bucket = await BucketAsync(rule);
+        await using var lease = await bucket.LeaseAsync();
+
+        await BucketAsync(rule with { Limit = LimitBy.Concurrency(rule.Id, 1, "2s").Limit });
+        cluster.Kit.Clock.Advance(2 * Minute);
+
+        Assert.False((await bucket.AcquireAsync()).IsAllowed);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
