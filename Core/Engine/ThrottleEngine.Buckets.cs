@@ -160,20 +160,27 @@ public sealed partial class ThrottleEngine : ILeaseAnswers
     private async ValueTask<List<Answer<TResult>>> RunOnLeaseAsync<TResult>(
         string lease, Func<Guid, IBucketOp<TResult>> createOp, CancellationToken cancellationToken)
     {
-        List<Answer<TResult>> enforced = [];
-        List<Answer<TResult>> shadow = [];
+        // All calls start at once, so that a short lease does not expire behind a silent bucket.
+        List<BucketCall> calls = [];
+        List<Task<Answer<TResult>>> running = [];
         foreach (var (ruleId, key, leaseId) in LeaseText.Parse(lease))
         {
-            if (CallForLease(ruleId, key) is not { } call)
+            if (CallForLease(ruleId, key) is { } call)
             {
-                continue;
+                calls.Add(call);
+                running.Add(_buckets.RunAsync(call, createOp(leaseId), cancellationToken).AsTask());
             }
+        }
 
-            var answer = await _buckets.RunAsync(call, createOp(leaseId), cancellationToken).ConfigureAwait(false);
-            if (!answer.IsStale)
+        var all = await Task.WhenAll(running).ConfigureAwait(false);
+        List<Answer<TResult>> enforced = [];
+        List<Answer<TResult>> shadow = [];
+        for (var i = 0; i < all.Length; i++)
+        {
+            if (!all[i].IsStale)
             {
-                var answers = ShadowRules.IsShadow(call) ? shadow : enforced;
-                answers.Add(answer);
+                var answers = ShadowRules.IsShadow(calls[i]) ? shadow : enforced;
+                answers.Add(all[i]);
             }
         }
 

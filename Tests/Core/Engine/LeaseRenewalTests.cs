@@ -1,4 +1,7 @@
 using Throttle.Core;
+using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
@@ -77,6 +80,26 @@ public sealed class LeaseRenewalTests : IDisposable
         Assert.InRange(_throttle.Renewals, 59, 90);
     }
 
+    [Theory]
+    [InlineData(RuleMode.Enforce)]
+    [InlineData(RuleMode.Shadow)]
+    public async Task Renewal_UnderASilentRule_DelaysNoOtherRule(RuleMode mode)
+    {
+        var silent = LimitBy.Concurrency("silent", 1, "1h", "user") with { Mode = mode };
+        await _local.Rules.ReplaceAsync([silent, LimitBy.Concurrency("jobs", 1, "30s", "user")]);
+        var held = await _local.AcquireAsync([("user", "1")]);
+        var buckets = new SilentBuckets(_local.Buckets);
+        using var instruments = new ThrottleInstruments(buckets);
+        var engine = new ThrottleEngine(_local.Rules, buckets, new MonotonicClock(_clock), instruments);
+        await AssertHeldAsync(seconds: 20);
+
+        var renewing = engine.RenewLeaseAsync(held.Lease!);
+
+        await AssertHeldAsync(seconds: 20);
+        buckets.Answers.SetResult();
+        Assert.NotNull(await renewing);
+    }
+
     private async Task AssertHeldAsync(int seconds)
     {
         for (var i = 0; i < seconds; i++)
@@ -106,6 +129,30 @@ public sealed class LeaseRenewalTests : IDisposable
         {
             Renewals++;
             return IsDown ? default : inner.RenewLeaseAsync(lease, cancellationToken);
+        }
+    }
+
+    private sealed class SilentBuckets(IBuckets inner) : IBuckets
+    {
+        public TaskCompletionSource Answers { get; } = new();
+
+        public ValueTask<Answer<LimiterDecision>> AcquireAsync(
+            BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
+            inner.AcquireAsync(call, maxWaitTicks, waitUntilDue, cancellationToken);
+
+        public ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
+            BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
+            inner.AcquireAllAsync(calls, maxWaitTicks, waitUntilDue, cancellationToken);
+
+        public async ValueTask<Answer<TResult>> RunAsync<TResult>(
+            BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+        {
+            if (call.Rule.Id == "silent")
+            {
+                await Answers.Task;
+            }
+
+            return await inner.RunAsync(call, op, cancellationToken);
         }
     }
 }
