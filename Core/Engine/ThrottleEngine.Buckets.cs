@@ -154,7 +154,6 @@ public sealed partial class ThrottleEngine : ILeaseAnswers
         return null;
     }
 
-    /// <summary>Leases of shadow rules are ended and renewed with the others, but do not affect the caller's result.</summary>
     /// <summary>Runs an operation under every rule of a lease. The holder's work goes on, even if one has failed or lost it.</summary>
     /// <returns>The answers of the enforced rules that still exist, or else of such shadow rules.</returns>
     private async ValueTask<List<Answer<TResult>>> RunOnLeaseAsync<TResult>(
