@@ -35,18 +35,34 @@ internal static class CallOutcomes
     public static IReadOnlyList<SettledRule> OrThrow(this IReadOnlyList<SettledRule> settled) =>
         FailureOf([.. settled.Select(rule => (rule.Rule, rule.Error))]) is { } failure ? throw new FailureException(failure) : settled;
 
+    /// <summary>Returns the value of an answer, and throws if the bucket did not answer.</summary>
+    public static TResult? OrThrow<TResult>(this Answer<TResult> answer) =>
+        answer.Error is { } failure ? throw new FailureException(failure) : answer.Value;
+
     /// <summary>Ends a lease, and throws if a bucket does not answer.</summary>
-    public static ValueTask<bool> EndLeaseOrThrowAsync(this IThrottle throttle, string lease, CancellationToken cancellationToken) =>
-        throttle is ILeaseAnswers leases
-            ? OrThrowAsync(leases.TryEndLeaseAsync(lease, cancellationToken))
-            : throttle.EndLeaseAsync(lease, cancellationToken);
+    public static async ValueTask<bool> EndLeaseOrThrowAsync(this IThrottle throttle, string lease, CancellationToken cancellationToken)
+    {
+        if (throttle is not ILeaseAnswers leases)
+        {
+            return await throttle.EndLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
+        }
+
+        var answer = await leases.TryEndLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
+        return answer.OrThrow();
+    }
 
     /// <summary>Renews a lease, and throws if a bucket does not answer.</summary>
-    public static ValueTask<DateTimeOffset?> RenewLeaseOrThrowAsync(
-        this IThrottle throttle, string lease, CancellationToken cancellationToken) =>
-        throttle is ILeaseAnswers leases
-            ? OrThrowAsync(leases.TryRenewLeaseAsync(lease, cancellationToken))
-            : throttle.RenewLeaseAsync(lease, cancellationToken);
+    public static async ValueTask<DateTimeOffset?> RenewLeaseOrThrowAsync(
+        this IThrottle throttle, string lease, CancellationToken cancellationToken)
+    {
+        if (throttle is not ILeaseAnswers leases)
+        {
+            return await throttle.RenewLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
+        }
+
+        var answer = await leases.TryRenewLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
+        return answer.OrThrow();
+    }
 
     /// <summary>Whether earlier calls had settled the hold under all rules that know it.</summary>
     public static bool IsRepeated(this IReadOnlyList<SettledRule> settled) =>
@@ -55,12 +71,6 @@ internal static class CallOutcomes
     /// <summary>Tells the caller of a failed change what to do.</summary>
     public static string AdviceFor(Failure failure, string? id) => (failure.IsOutcomeUnknown ? "The outcome is unknown. " : "")
         + (id is null ? "Try again later." : ShownText.Of(id) == id ? $"Repeat the call with the id '{id}'." : "Repeat the call with the same id.");
-
-    private static async ValueTask<TResult?> OrThrowAsync<TResult>(ValueTask<Answer<TResult>> asking)
-    {
-        var answer = await asking.ConfigureAwait(false);
-        return answer.Error is { } failure ? throw new FailureException(failure) : answer.Value;
-    }
 
     /// <summary>A shadow rule does not spoil the result of enforced ones.</summary>
     private static Failure? FailureOf((Rule Rule, Failure? Error)[] rules)

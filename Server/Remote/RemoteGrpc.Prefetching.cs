@@ -5,6 +5,7 @@ using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Remote.Messages;
+using Throttle.Server.Audit;
 using Throttle.Server.Http;
 using Wire = Throttle.Remote.Protocol;
 
@@ -37,7 +38,7 @@ internal sealed partial class RemoteGrpc
             return new();
         }
 
-        var (decision, kept, lifeTicks, retryAfterTicks) = answer.Error is null ? answer.Value : throw new FailureException(answer.Error);
+        var (decision, kept, lifeTicks, retryAfterTicks) = answer.OrThrow();
         return new()
         {
             Rule = RuleMessages.Write(new RuleDecision(only.Rule, only.Key, decision), withGrant: true),

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
 using Throttle.Core.Time;
+using Throttle.Server.Audit;
 using Throttle.Server.Http;
 using Throttle.Server.Redis;
 
@@ -40,7 +41,7 @@ internal sealed class ThrottlecrabLimits(IInlineLimits limits)
         if (!limits.TryAsk(call, out var decision))
         {
             var answer = await limits.AskAsync(call, cancellationToken).ConfigureAwait(false);
-            decision = answer.Error is null ? answer.Value : throw new FailureException(answer.Error);
+            decision = answer.OrThrow();
         }
 
         return CrabAnswer.Of(numbers, decision);
