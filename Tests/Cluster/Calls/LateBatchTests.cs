@@ -63,6 +63,24 @@ public sealed class LateBatchTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Batch_ThatFailsClosedOnASlowStore_GetsItsPermitsBack()
+    {
+        _cluster.Storage.Hold(StorageOperation.Read);
+        var services = ServicesOf(isInSilo: true);
+        ThrottleRequest[] requests = [.. Keys.Select(key => new ThrottleRequest([("closed", key)], 30))];
+        var asking = services.GetRequiredService<IThrottle>().ReserveEachAsync(requests).AsTask();
+        await Eventually.IsTrueAsync(() => _cluster.Storage.Waiting >= Keys.Length, "all buckets wait for the store");
+
+        // The silos give up before the caller does.
+        _cluster.Setup.SiloTimeouts.Skip(new TimeShares(Patience.OfCall).Batch);
+        var decisions = await _cluster.Setup.SiloTimeouts.SkipUntilAsync(asking);
+        _cluster.Storage.Release(StorageOperation.Read);
+
+        Assert.DoesNotContain(decisions, decision => decision.IsAllowed);
+        Assert.Equal(Enumerable.Repeat(100L, Keys.Length), await AnswerAndReadAsync("closed", isInSilo: true));
+    }
+
+    [Fact]
     public async Task Reply_ThatNobodyFetches_IsForgotten()
     {
         var late = ServicesOf(isInSilo: true).GetRequiredService<LateReplies>();
