@@ -2,7 +2,7 @@ using Throttle.Core.Buckets;
 
 namespace Throttle.Core;
 
-/// <summary>Tells a lease that is no longer held from one whose bucket has not answered, which <see cref="IThrottle"/> does not.</summary>
+/// <summary>Ends and renews leases. Unlike <see cref="IThrottle"/>, it reports a bucket that does not answer as a failure.</summary>
 internal interface ILeaseAnswers
 {
     /// <summary>Does the work of <see cref="IThrottle.EndLeaseAsync"/>.</summary>

@@ -85,7 +85,7 @@ internal sealed class LeaseTimer : IDisposable
         var now = _grantedAt + _time.GetElapsedTime(_startedAt).Ticks;
         var left = endsAt - now;
 
-        // No time left means that the bucket's clock has fallen behind, and tells nothing about the length.
+        // If no time seems left, the bucket's clock is behind, so the length is unknown.
         var isShortened = left > 0 && left < (RenewalsPerLease - 1) * _firstPace.Ticks;
         return isShortened ? PaceOf(left) : _firstPace;
     }

@@ -127,8 +127,8 @@ public readonly record struct BucketReply
     /// <summary>How long until the bucket is fresh if nobody takes more.</summary>
     public TimeSpan ResetAfter => Ticks.ToTimeSpan(ResetAfterTicks);
 
-    /// <summary>Where the real reply will be, if a silo has stopped waiting for it; see <see cref="ILateReplyGrain"/>.</summary>
-    /// <remarks>A failure has no grant, so the ticket uses the fields of one.</remarks>
+    /// <summary>The ticket for a late reply. The caller uses it to fetch that reply from <see cref="ILateReplyGrain"/>.</summary>
+    /// <remarks>A failure has no grant, so the ticket is stored in the grant's fields.</remarks>
     internal (int Silo, Guid Id)? Ticket => Status == BucketStatus.Failed && LeaseId != default ? ((int)ValidAt, LeaseId) : null;
 
     /// <summary>Creates the reply when the caller and the bucket have different rules, and no permits were taken.</summary>

@@ -22,7 +22,7 @@ internal sealed partial class OwedPermits(GrainCalls calls, PendingReturns pendi
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongestOutage = TimeSpan.FromHours(1);
 
-    // A bucket that has been full in the meantime would get too much by a later return.
+    // A later return could add permits to a bucket that has already refilled.
     private static readonly TimeSpan LongestForQuota = TimeSpan.FromMinutes(1);
 
     // In an outage, every new request with an id is withdrawn, because its outcome is unknown. This bounds their memory and messages.

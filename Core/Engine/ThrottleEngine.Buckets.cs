@@ -154,8 +154,8 @@ public sealed partial class ThrottleEngine : ILeaseAnswers
         return null;
     }
 
-    /// <summary>Runs an operation under every rule of a lease. The holder's work goes on, even if one has failed or lost it.</summary>
-    /// <returns>The answers of the enforced rules that still exist, or else of such shadow rules.</returns>
+    /// <summary>Runs an operation under every rule of a lease. No failure stops the others, because the work goes on.</summary>
+    /// <returns>The answers of the enforced rules, or of the shadow rules if none is enforced. Removed rules are left out.</returns>
     private async ValueTask<List<Answer<TResult>>> RunOnLeaseAsync<TResult>(
         string lease, Func<Guid, IBucketOp<TResult>> createOp, CancellationToken cancellationToken)
     {

@@ -293,7 +293,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
         owner.OnConflict();
     }
 
-    /// <summary>After a crash, a lease in the record would keep its place until it expires. Its holder need not wait for the write.</summary>
+    /// <summary>Writes the end of a lease at once, so that a crash does not restore the lease. Its holder does not wait.</summary>
     private void FlushEndedLeases(List<PendingChange> changes, Bucket bucket)
     {
         if (bucket.IsLeased && changes.Exists(static change => change.Effect == OpEffect.SaveLater))
