@@ -52,7 +52,14 @@ public abstract partial class Bucket
     /// <exception cref="FormatException">The bytes have another form.</exception>
     internal abstract void RestorePrefetched(ReadOnlySpan<byte> saved);
 
-    /// <summary>Returns the bytes of <see cref="Save"/> with the <see cref="Log"/>. Version 0.3.0 cannot restore them.</summary>
+    /// <summary>Saves the bookings, with the state that does not count them; null if there are none.</summary>
+    /// <remarks><see cref="Save"/> charges their permits instead, and forgets their instants.</remarks>
+    internal abstract byte[]? SaveBookings();
+
+    /// <summary>Charges the permits of all bookings now, and forgets their instants.</summary>
+    internal abstract void ChargeBookings(long now);
+
+    /// <summary>Returns the bytes of <see cref="Save"/> with the <see cref="Log"/> and the bookings. Version 0.3.0 cannot restore them.</summary>
     internal byte[] Pack()
     {
         // Only a known request is compared with the start more exactly than by its second.
@@ -60,7 +67,7 @@ public abstract partial class Bucket
         log.First = Ids is null ? UseLog.SecondOf(log.First) : log.First;
         var saved = log.Save();
         var isOfOneSecond = saved is not null && saved.AsSpan().SequenceEqual(LogOfOneSecond().Save());
-        return BucketFormat.WithLog(Save(), isOfOneSecond ? UseLogFormat.OneSecond : saved);
+        return BucketFormat.Pack(Save(), isOfOneSecond ? UseLogFormat.OneSecond : saved, SaveBookings());
     }
 
     /// <summary>Returns the log of a state that was full until its latest second.</summary>
@@ -87,7 +94,7 @@ public abstract partial class Bucket
     /// <summary>Returns an instant, or a later one that the state has seen.</summary>
     internal abstract long LatestOf(long instant);
 
-    /// <summary>Returns a bucket that has only the state of the present limit.</summary>
+    /// <summary>Returns a bucket that has only the state of the present limit. That state counts the booked permits.</summary>
     internal abstract Bucket CopyState();
 
     /// <summary>Returns a bucket with the limiter's state some ticks earlier; null if the algorithm cannot move a state.</summary>

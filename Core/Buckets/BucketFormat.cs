@@ -11,6 +11,9 @@ namespace Throttle.Core.Buckets;
 /// </summary>
 internal static class BucketFormat
 {
+    /// <summary>The format of <see cref="Bookings{TState}"/>. Version 0.4.0 does not know it, so records keep it beside the state.</summary>
+    public static readonly StateKind Booked = new(207, "bookings");
+
     private static readonly StateKind First = new(200, "bucket with ids");
     private static readonly StateKind Second = new(201, "bucket with ids and resting limits");
     private static readonly StateKind Page = new(202, "page of ids");
@@ -45,19 +48,32 @@ internal static class BucketFormat
     public static byte[] WithPause(byte[] saved, Pause? pause) =>
         pause is null ? saved : [.. new StateWriter(Paused).Add(pause.Until).Add(pause.NextAt).Add(pause.IntervalTicks).ToArray(), .. saved];
 
-    /// <summary>Puts a saved <see cref="UseLog"/>, if there is one, before a saved bucket.</summary>
-    public static byte[] WithLog(byte[] saved, byte[]? log) => log is null ? saved : [.. log, .. saved];
+    /// <summary>Puts a saved <see cref="UseLog"/> and saved bookings, where there are any, before a saved bucket.</summary>
+    public static byte[] Pack(byte[] saved, byte[]? log, byte[]? bookings) =>
+        log is null && bookings is null ? saved : [.. log ?? [], .. bookings ?? [], .. saved];
 
-    public static byte[] WithoutLog(byte[] packed)
+    /// <summary>Returns the parts that <see cref="Pack"/> has joined.</summary>
+    public static (byte[] Saved, byte[]? Log, byte[]? Bookings) Unpack(byte[] packed)
     {
         ReadOnlySpan<byte> rest = packed;
-        return UseLogFormat.Read(ref rest) is null ? packed : rest.ToArray();
+        var log = UseLogFormat.Read(ref rest) is null ? null : packed[..^rest.Length];
+        var bookings = SplitBookings(ref rest);
+        return (rest.Length == packed.Length ? packed : rest.ToArray(), log, bookings.IsEmpty ? null : bookings.ToArray());
     }
 
-    public static byte[]? LogOf(ReadOnlySpan<byte> packed)
+    /// <summary>Returns the saved bookings at the start of some bytes, and removes them there; empty if there are none.</summary>
+    public static ReadOnlySpan<byte> SplitBookings(scoped ref ReadOnlySpan<byte> saved)
     {
-        var rest = packed;
-        return UseLogFormat.Read(ref rest) is null ? null : packed[..^rest.Length].ToArray();
+        if (saved.IsEmpty || saved[0] != Booked.Number)
+        {
+            return [];
+        }
+
+        var reader = new StateReader(saved, Booked);
+        reader.Bytes();
+        var bookings = saved[..^reader.Rest.Length];
+        saved = reader.Rest;
+        return bookings;
     }
 
     public static byte[] WritePage(IReadOnlyCollection<LedgerEntry> entries) => EntryFormat.Write(new(Page), entries).ToArray();

@@ -25,7 +25,7 @@ public ref partial struct BucketRef<TState>
         }
 
         // While callers wait or the bucket pauses, nothing is granted, and earlier permits are not renewed.
-        var isWaitedFor = waiting.Reservations?.HasAny(Now) == true || TicksToTurn > 0;
+        var isWaitedFor = waiting.Reservations?.HasAny(Now) == true || HasBookings || TicksToTurn > 0;
         expiresAt = isWaitedFor ? expiresAt : Ticks.Add(Now, life);
 
         // A client gets half of what is free. So several clients end up with equal shares, and something is left for other callers.

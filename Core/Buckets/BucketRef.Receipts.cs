@@ -100,7 +100,7 @@ public ref partial struct BucketRef<TState>
     internal readonly ReceiptEntry? FindReceipt(Guid id) => _ledger?.Ids?.Find(id) as ReceiptEntry;
 
     /// <summary>Makes the present state the one to go back to if the coming change cannot be stored.</summary>
-    internal void PrepareRewind() => Undo = new UndoOp.OfState(Limiter, Limiter.Save(_state), _ledger);
+    internal void PrepareRewind() => Undo = new UndoOp.OfState(Limiter, Limiter.Save(_state), _ledger, _waiting?.Bookings);
 
     /// <summary>Goes back to an earlier state. This is not possible if the key has another algorithm by now.</summary>
     internal void Rewind(UndoOp.OfState earlier)
@@ -110,6 +110,11 @@ public ref partial struct BucketRef<TState>
             var state = previous.Restore(earlier.State);
             _state = ReferenceEquals(previous, Limiter) ? state : Limiter.CarryOver(state, previous, OnChange.CarryOver, Now);
             _ledger = earlier.Ledger;
+            if (earlier.Bookings is Bookings<TState> bookings)
+            {
+                _waiting ??= new();
+                _waiting.Bookings = bookings;
+            }
         }
     }
 
@@ -119,11 +124,19 @@ public ref partial struct BucketRef<TState>
         var isUntouched = saved is not null && Limiter.Save(_state).AsSpan().SequenceEqual(saved.Value.After);
         var usedAt = Math.Min(Now, refund.GrantedAt);
         var charged = ChargeQuotas(refund.Returned, usedAt);
-        CountBeside(Math.Max(0, refund.ReturnedToResting - charged), usedAt);
+        CountBeside(Math.Max(0, refund.ReturnedToResting - charged - refund.Unbooked), usedAt);
         if (saved is not null && Limiter.Restore(saved.Value.Before) is var before
             && (isUntouched || (Limiter.MissingOf(before, Now) >= Limiter.Limit && Limiter.IsAtLeastAsStrict(before, _state, Now))))
         {
             _state = before;
+        }
+
+        if (refund.Unbooked > 0)
+        {
+            var grant = new Grant(refund.Unbooked, refund.GrantedAt);
+            _waiting ??= new();
+            _waiting.Book(LimiterDecision.Allowed(Limiter.Limit, 0, 0, Math.Max(0, grant.ValidAt - Now), grant), Limiter, waiter: null, Now);
+            CountBeside(grant.Permits, grant.ValidAt);
         }
 
         ForgetReceipt(refund.Id);
@@ -224,11 +237,13 @@ public ref partial struct BucketRef<TState>
     {
         var (missing, resting) = (Limiter.MissingOf(_state, Now), _ledger?.Resting?.MostUsed(Now) ?? 0);
         var before = (CountsUse && missing >= Limiter.Limit) || (HasLevel && missing <= op.Grant.Permits) ? Limiter.Save(_state) : null;
+        var booked = BookedPermits;
         var result = GiveBack(op, request);
         var returned = Math.Clamp(missing - Limiter.MissingOf(_state, Now), 0, op.Grant.Permits);
         undo = new UndoOp.OfRefund(op.Id, returned, resting - (_ledger?.Resting?.MostUsed(Now) ?? 0))
         {
             GrantedAt = (request?.Grant ?? op.Grant).ValidAt,
+            Unbooked = booked - BookedPermits,
             Saved = before is null ? null : (Limiter, before, Limiter.Save(_state)),
         };
         return result;

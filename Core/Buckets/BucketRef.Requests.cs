@@ -23,14 +23,19 @@ public ref partial struct BucketRef<TState>
 
         if (op.PassOn == PassOn.Always)
         {
-            return Pass(op);
+            return Pass(op, Peek(op.Permits));
         }
 
-        var decision = op.Given is { } given ? Again(given) : Acquire(op.Permits, op.MaxWaitTicks);
+        var decision = op switch
+        {
+            { Given: { } given } => Again(given),
+            { NotBeforeTicks: { } notBefore } => Book(op.Permits, notBefore, op.MaxWaitTicks),
+            _ => Acquire(op.Permits, op.MaxWaitTicks),
+        };
         var isPaused = Pause?.Until > Now;
         if (op.PassOn == PassOn.IfLacking && decision.Lacks(op.Permits) && !isPaused)
         {
-            return Pass(op);
+            return Pass(op, decision);
         }
 
         if (decision.IsAllowed && (request.Units > 0 || request.IsHold))
@@ -144,8 +149,9 @@ public ref partial struct BucketRef<TState>
         {
             if (request.Calls.Without(op.Call) is not { } others)
             {
-                // Cancelling an expired request would leave it charged.
-                var cancels = op.Cause == WithdrawCause.Refused && request.State == RequestState.Open;
+                // Cancelling an expired request would leave it charged. Below reservations, its permits would be granted twice.
+                var isReliedOn = HasLevel && request.Grant.ValidAt <= Now && _waiting?.Reservations?.HasAny(Now) == true;
+                var cancels = op.Cause == WithdrawCause.Refused && request.State == RequestState.Open && !isReliedOn;
                 var ended = Apply(request, cancels ? RequestEvent.Cancel : RequestEvent.Withdraw);
                 return request.Grant.LeaseId == default ? request.Cost - ended.Cost : 0;
             }
@@ -217,11 +223,11 @@ public ref partial struct BucketRef<TState>
     }
 
     /// <summary>Leaves a new request to the overflow.</summary>
-    private OnceAnswer Pass(AcquireOnceOp op)
+    private OnceAnswer Pass(AcquireOnceOp op, in LimiterDecision own)
     {
         Remember(Open(op.Request, Peek(0)) with { IsPassedOn = true });
         Undo = new UndoOp.OfRequest(op.Request.Id);
-        return new(OnceOutcome.New, Peek(op.Permits).AsRefusal(Peek(0))) { Secret = op.Request.Secret, IsPassedOn = true };
+        return new(OnceOutcome.New, own.AsRefusal(Peek(0))) { Secret = op.Request.Secret, IsPassedOn = true };
     }
 
     private OnceAnswer Repeat(RequestEntry known, AcquireOnceOp op)
@@ -368,7 +374,7 @@ public ref partial struct BucketRef<TState>
         }
 
         // A reservation is returned as a whole, so that waiting callers move up. A level may owe permits to others, which must not stop the refund.
-        if (unused.ValidAt > Now && unused == request.Grant)
+        if (IsBooked(unused) || (unused.ValidAt > Now && unused == request.Grant))
         {
             return Return(unused, isOfBalance: false);
         }

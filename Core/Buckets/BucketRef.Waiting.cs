@@ -12,8 +12,19 @@ public ref partial struct BucketRef<TState>
     internal readonly Waiting<TState>? Waiting => _waiting is { IsEmpty: false } ? _waiting : null;
 
     /// <summary>The number of callers that have permits for a later instant, or wait in line for a lease.</summary>
-    internal readonly int WaitingCount =>
-        (_waiting?.Detached?.Count ?? 0) + (_waiting?.Reservations?.CountAfter(Now) ?? 0) + (_waiting?.Line?.Count ?? 0);
+    internal readonly int WaitingCount => _waiting is not { } waiting ? 0
+        : Math.Max(waiting.Detached?.Count ?? 0, waiting.Bookings?.Count ?? 0)
+            + (waiting.Reservations?.CountAfter(Now) ?? 0) + (waiting.Line?.Count ?? 0);
+
+    private readonly bool HasBookings => _waiting?.Bookings is not null;
+
+    private readonly long BookedPermits => _waiting?.Bookings?.PermitsBefore(Ticks.Never) ?? 0;
+
+    private readonly BookingCalendar<TState> Calendar => new(ref _state, _shared, _waiting, Now);
+
+    /// <summary>Takes permits for the first instant with room after a delay. It does not matter when a balance or a lease is taken.</summary>
+    internal LimiterDecision Book(long permits, long notBeforeTicks, long maxWaitTicks) =>
+        CountsUse || Limiter is LeakyQueue ? Book(permits, notBeforeTicks, maxWaitTicks, waiter: null) : Acquire(permits);
 
     /// <summary>Takes permits for a caller that waits here; see <see cref="Bucket.Wait"/>.</summary>
     internal BucketWaiter Wait(long permits, long maxWaitTicks)
@@ -50,7 +61,11 @@ public ref partial struct BucketRef<TState>
             waiter.TryCancel(cancellationToken);
             FreeTurn(waiter.Decision.Grant);
             _ = CountsUse && ReturnBeside(waiter.Decision.Grant, isReturned: true);
-            if (!waiter.IsInLine && _waiting?.Detached?.Remove(waiter) != true)
+            if (_waiting?.Detached?.Remove(waiter) == true)
+            {
+                _waiting.Bookings?.Return(Booking<TState>.Of(waiter.Decision.Grant, Limiter));
+            }
+            else if (!waiter.IsInLine)
             {
                 _waiting?.Reservations?.Leave(waiter, ref _state, Limiter, Now);
             }
@@ -86,9 +101,56 @@ public ref partial struct BucketRef<TState>
         }
 
         _waiting?.Reservations?.CarryOver(onChange, Now);
+        _waiting?.Bookings?.ForgetMembers();
         _state = Limiter.CarryOver(_state, previous, onChange, Now);
         ServeLine();
     }
+
+    private readonly LimiterDecision PeekInCalendar(long permits, long notBeforeTicks, long maxWaitTicks)
+    {
+        if (permits == 0)
+        {
+            return Calendar.Show();
+        }
+
+        if (Pause?.Until > Now && PeekAtTurn(permits, maxWaitTicks) is { IsAllowed: false } paused)
+        {
+            return paused;
+        }
+
+        return Calendar.Peek(permits, Math.Max(notBeforeTicks, TicksToTurn), maxWaitTicks);
+    }
+
+    private LimiterDecision Book(long permits, long notBeforeTicks, long maxWaitTicks, GrantWaiter? waiter)
+    {
+        var decision = PeekInCalendar(permits, notBeforeTicks, maxWaitTicks);
+        if (permits == 0 || !decision.IsAllowed)
+        {
+            Calendar.NoteRefusal(permits);
+            return decision;
+        }
+
+        // After a pause, callers go in turn. One that needs a later instant keeps nobody back.
+        if (Pause is { } pause && maxWaitTicks > 0 && decision.DelayTicks <= TicksToTurn + pause.IntervalTicks)
+        {
+            _ledger!.Pause = pause.After(decision.Grant);
+        }
+
+        var waitsHere = waiter is not null && decision.DelayTicks > 0;
+        if (waitsHere || !Calendar.TryTake(decision))
+        {
+            _waiting ??= new();
+            _waiting.Book(decision, Limiter, waiter, Now);
+        }
+
+        _waiting?.Reservations?.ForgetBefore();
+        return CountInResting(decision);
+    }
+
+    private readonly bool IsBooked(in Grant grant) =>
+        grant.ValidAt > Now
+        && _waiting?.Bookings?.Contains(Booking<TState>.Of(grant, Limiter)) == true
+        && _waiting.Reservations?.Contains(grant) != true;
 
     /// <summary>Whether other callers wait in line, so that a newcomer must not overtake them.</summary>
     private readonly bool IsBehindLine(long permits) => permits > 0 && _waiting?.Line is { Count: > 0 };

@@ -33,7 +33,7 @@ public ref partial struct BucketRef<TState>
         _ledger = ledger;
         Limiter = shared.Limiter;
         Now = now;
-        waiting?.Prefetched?.Settle(ref state, Limiter, now);
+        waiting?.Settle(ref state, Limiter, now);
         ledger?.ForgetEnded(now);
         if (ledger?.Ids is { } ids)
         {
@@ -59,10 +59,11 @@ public ref partial struct BucketRef<TState>
     public readonly bool IsFresh => IsUnused && Ledger is null && _waiting is null or { Detached: null, Line: null };
 
     /// <inheritdoc cref="Bucket.IsUnused"/>
-    internal readonly bool IsUnused => Limiter.IsFresh(_state, Now) && _waiting?.Prefetched is null && _waiting?.Reservations?.HasAny(Now) != true;
+    internal readonly bool IsUnused =>
+        Limiter.IsFresh(_state, Now) && _waiting is null or { Prefetched: null, Bookings: null } && _waiting?.Reservations?.HasAny(Now) != true;
 
     /// <summary>The permits that the present limit counts, which can be more than it allows.</summary>
-    internal readonly long Used => UsedOf(_state, Limiter, Now);
+    internal readonly long Used => UsedOf(_state, Limiter, Now) + BookedPermits;
 
     /// <summary>The limit of a bucket that has its own; null in a table whose buckets share one.</summary>
     internal LimiterSpec? Spec { get; set; }
@@ -86,6 +87,11 @@ public ref partial struct BucketRef<TState>
     public readonly LimiterDecision Peek(long permits, long maxWaitTicks = 0)
     {
         CheckWait(maxWaitTicks);
+        if (HasBookings)
+        {
+            return PeekInCalendar(permits, notBeforeTicks: 0, maxWaitTicks);
+        }
+
         var decision = IsHeldBack(permits, maxWaitTicks) ? PeekAtTurn(permits, maxWaitTicks) : Limiter.Peek(_state, permits, Now, maxWaitTicks);
         return IsBehindLine(permits) ? LeaseLine.Behind(decision) : decision;
     }
@@ -196,6 +202,11 @@ public ref partial struct BucketRef<TState>
         }
 
         FreeTurn(grant);
+        if (IsBooked(grant))
+        {
+            return _waiting!.Bookings!.Return(Booking<TState>.Of(grant, Limiter));
+        }
+
         var isReturned = _waiting?.Reservations is { } reservations
             ? reservations.Return(grant, ref _state, Limiter, Now)
             : Limiter.Return(ref _state, grant, Now);
@@ -243,7 +254,7 @@ public ref partial struct BucketRef<TState>
     /// <returns>Whether there was anything to forget.</returns>
     public bool Reset()
     {
-        var wasUsed = !Limiter.IsFresh(_state, Now) || _ledger?.Resting is not null || Pause is not null;
+        var wasUsed = !Limiter.IsFresh(_state, Now) || HasBookings || _ledger?.Resting is not null || Pause is not null;
 
         // The limiter keeps the latest instant that it has seen. Under a pause, that instant may lie ahead, and nothing would refill until then.
         _state = Pause is null ? Limiter.CarryOver(_state, Limiter, OnChange.Reset, Now) : Limiter.Create(Now);
@@ -271,6 +282,11 @@ public ref partial struct BucketRef<TState>
         if (IsBehindLine(permits))
         {
             return Peek(permits, maxWaitTicks);
+        }
+
+        if (HasBookings)
+        {
+            return Book(permits, notBeforeTicks: 0, maxWaitTicks, waiter);
         }
 
         if (IsHeldBack(permits, maxWaitTicks))

@@ -72,6 +72,8 @@ internal sealed class Bucket<TState> : Bucket
     /// <summary>Whether the state of the limiter is all that the bucket has.</summary>
     private bool IsPlain => _waiting is null && Ledger is null;
 
+    private Bookings<TState>? Bookings => _waiting?.Bookings;
+
     public override LimiterDecision Acquire(long permits, long now, long maxWaitTicks = 0)
     {
         if (IsPlain && maxWaitTicks == 0)
@@ -232,8 +234,18 @@ internal sealed class Bucket<TState> : Bucket
 
     internal override long LatestOf(long instant) => Math.Max(instant, Limiter.Peek(_state, 0, instant).Grant.ValidAt);
 
-    internal override Bucket CopyState() =>
-        new Bucket<TState>(_shared, RuntimeHelpers.IsReferenceOrContainsReferences<TState>() && !IsBalance ? Limiter.Restore(Limiter.Save(_state)) : _state);
+    internal override Bucket CopyState() => new Bucket<TState>(_shared, IsBalance ? _state : WithBookings(Limiter.Clone(_state)));
+
+    internal override void ChargeBookings(long now)
+    {
+        _waiting?.Settle(ref _state, Limiter, now);
+        if (Bookings is not null)
+        {
+            _state = WithBookings(_state);
+            _waiting!.Bookings = null;
+            _waiting.Reservations?.ForgetBefore();
+        }
+    }
 
     internal override Bucket? Earlier(long ticks) =>
         Limiter is IShiftingLimiter<TState> shifting ? new Bucket<TState>(_shared, shifting.Earlier(_state, ticks)) : null;
@@ -251,6 +263,7 @@ internal sealed class Bucket<TState> : Bucket
         var shared = SharedLimiter.Of(spec);
         if (shared is not SharedLimiter.With<TState> same)
         {
+            ChargeBookings(now);
             var next = shared.Adopt(Limiter.Peek(_state, 0, now), _waiting?.DetachWaiters(now), Ids, onChange, now);
             if (Spec.HasLockout || spec.HasLockout)
             {
@@ -263,6 +276,7 @@ internal sealed class Bucket<TState> : Bucket
 
         var old = Limiter;
         var isSame = spec == Spec;
+        _waiting?.Settle(ref _state, old, now);
         _shared = same;
         if (!isSame)
         {
@@ -275,13 +289,20 @@ internal sealed class Bucket<TState> : Bucket
         return this;
     }
 
-    public override byte[] Save() => BucketFormat.WithPause(BucketFormat.Write(Limiter.Save(StateToSave()), Ids, Resting), Pause);
+    public override byte[] Save()
+    {
+        var state = Limiter.Save(WithBookings(StateToSave()));
+        return BucketFormat.WithPause(BucketFormat.Write(state, Ids, Resting), Pause);
+    }
+
+    internal override byte[]? SaveBookings() => Bookings?.Save(Limiter.Save(StateToSave()));
 
     internal override byte[]? SavePrefetched() => _waiting?.Prefetched?.Save(Limiter.Save(_state));
 
     internal override void RestorePrefetched(ReadOnlySpan<byte> saved)
     {
-        _waiting = new() { Prefetched = PrefetchedPermits.Restore(ref saved) };
+        _waiting ??= new();
+        _waiting.Prefetched = PrefetchedPermits.Restore(ref saved);
         _state = Limiter.Restore(saved);
     }
 
@@ -293,10 +314,11 @@ internal sealed class Bucket<TState> : Bucket
         var state = StateToSave();
         var ahead = Limiter.TrySpendAhead(ref state, permits, now) ? permits : 0;
         var saved = Limiter.Save(state);
+        var charged = Bookings is null ? saved : Limiter.Save(WithBookings(state));
 
         // Without a report, nobody knows whether the previous write reached storage.
         _stored = _pending is null ? _stored : null;
-        _pending = Snapshot(BucketFormat.WithPause(BucketFormat.Write(saved, Ids, Resting, ahead, isPaged), Pause), saved, ahead);
+        _pending = Snapshot(BucketFormat.WithPause(BucketFormat.Write(charged, Ids, Resting, ahead, isPaged), Pause), saved, ahead);
         return _pending;
     }
 
@@ -311,13 +333,13 @@ internal sealed class Bucket<TState> : Bucket
 
     internal override bool IsStoredClosely(long now)
     {
-        if (!IsDurable(now))
+        if (!IsDurable(now) || _stored!.Bookings != (Bookings, Bookings?.Version))
         {
             return false;
         }
 
         // A window does not show use beyond its limit, so an exhausted record must be exact.
-        var stored = (TState)_stored!.State;
+        var stored = (TState)_stored.State;
         var missing = Limiter.MissingOf(stored, now);
         return missing == Limiter.Limit
             ? Limiter.IsAtLeastAsStrict(_state, stored, now)
@@ -367,6 +389,19 @@ internal sealed class Bucket<TState> : Bucket
         return state;
     }
 
+    /// <summary>Returns a state that counts the booked permits, and leaves the given one unchanged.</summary>
+    private TState WithBookings(in TState state)
+    {
+        if (Bookings is not { } bookings)
+        {
+            return state;
+        }
+
+        var charged = Limiter.Clone(state);
+        bookings.ChargeAll(ref charged, Limiter);
+        return charged;
+    }
+
     // The copy is made from the bytes. So it shares nothing with the bucket, and equals what storage will return.
     private SavedBucket Snapshot(byte[] bytes, ReadOnlySpan<byte> state, long ahead) =>
         new(bytes, Limiter.Restore(state), Limiter)
@@ -376,11 +411,14 @@ internal sealed class Bucket<TState> : Bucket
             Counted = (Resting?.Counted ?? 0) + Math.Min(ahead, Limits.MaxPermits),
             Ahead = ahead,
             PausedUntil = Pause?.Until ?? 0,
+            Booked = Bookings?.Save(state.ToArray()),
+            Bookings = (Bookings, Bookings?.Version),
         };
 
     private bool IsAtLeastAsStrict(SavedBucket? saved, long now) =>
         saved?.State is TState stored
         && saved.Ids == (Ids, Ids?.Version)
+        && (Bookings is null || saved.Bookings == (Bookings, Bookings.Version))
         && saved.PausedUntil >= (Pause?.Until ?? 0)
         && (Resting is not { } resting || (ReferenceEquals(saved.Resting, resting.Version) && resting.Counted <= saved.Counted))
         && Limiter.IsAtLeastAsStrict(stored, _state, now);

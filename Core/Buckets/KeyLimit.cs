@@ -116,6 +116,7 @@ internal static class KeyLimit
     {
         var onChange = EndMarkedState(earlier.State, earlier.Version, chosen, marks, now);
         var merged = earlier.State;
+        merged.ChargeBookings(now);
         if (IsLasting(merged, now))
         {
             merged = LimitChange.Apply(merged, bucket.Spec, onChange, now);

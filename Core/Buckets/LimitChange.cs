@@ -27,6 +27,12 @@ internal static class LimitChange
             return bucket.ChangeTo(limit, onChange, now);
         }
 
+        // A quota that rests or is counted anew must include its bookings.
+        if (bucket.Spec.Kind != limit.Kind || IsQuota(bucket.Spec) || IsQuota(limit) || bucket.Resting is not null)
+        {
+            bucket.ChargeBookings(now);
+        }
+
         // The cycle of the last caller is not stored, so it must not decide anything.
         bucket.ChangeTo(default(BillingCycle).ApplyTo(bucket.Spec), onChange, now);
         var hasUse = !bucket.IsUnused(now) || bucket.Resting is { HasQuotas: true };

@@ -107,6 +107,9 @@ internal sealed class ReservationList<TState>
         return isReturned;
     }
 
+    /// <summary>Whether a grant is a reservation whose holder waits elsewhere.</summary>
+    public bool Contains(in Grant grant) => PlaceOf(grant) >= 0;
+
     /// <summary>Removes one reservation for each of these instants, whose holder waits elsewhere. The permits stay taken.</summary>
     public void Forget(HashSet<long> instants)
     {

@@ -29,6 +29,12 @@ public sealed class SavedBucket
     /// <summary>The permits that the state has spent ahead.</summary>
     internal long Ahead { get; init; }
 
+    /// <summary>The saved bookings, with the state that does not count them; null if there are none.</summary>
+    internal byte[]? Booked { get; init; }
+
+    /// <summary>The bookings that <see cref="Booked"/> holds, and their <see cref="Bookings{TState}.Version"/>.</summary>
+    internal (object? List, long? Version) Bookings { get; init; }
+
     /// <summary>The <see cref="Pause.Until"/> that the bytes hold; 0 without a pause.</summary>
     internal long PausedUntil { get; init; }
 }

@@ -64,8 +64,16 @@ internal abstract class SharedLimiter
         public override Bucket Restore(ReadOnlySpan<byte> saved, IEnumerable<LedgerEntry>? paged = null)
         {
             var log = UseLogFormat.Read(ref saved);
+            var booked = BucketFormat.SplitBookings(ref saved);
             var ledger = BucketFormat.Split(ref saved, Spec, paged);
-            var bucket = new Bucket<TState>(this, Limiter.Restore(saved), null, ledger).RestoredFrom(saved);
+            Waiting<TState>? waiting = null;
+            if (!booked.IsEmpty)
+            {
+                waiting = new() { Bookings = Bookings<TState>.Restore(ref booked) };
+                saved = booked;
+            }
+
+            var bucket = new Bucket<TState>(this, Limiter.Restore(saved), waiting, ledger).RestoredFrom(saved);
             bucket.KeepLog(log is { IsEmpty: true } ? bucket.LogOfOneSecond() : log ?? bucket.GuessLog());
             return bucket;
         }

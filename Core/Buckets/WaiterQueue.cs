@@ -3,7 +3,7 @@ using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
-/// <summary>Waiting callers whose bucket was reset or replaced after they were granted an instant. They keep that instant.</summary>
+/// <summary>Waiting callers that keep their instants: they have a booking, or their bucket was reset or replaced.</summary>
 internal sealed class WaiterQueue
 {
     private Ring<GrantWaiter> _waiters;
@@ -34,7 +34,7 @@ internal sealed class WaiterQueue
         }
     }
 
-    /// <summary>Removes a caller that has left. No permits are returned, because the bucket has forgotten the grant.</summary>
+    /// <summary>Removes a caller that has left. No permits are returned.</summary>
     public bool Remove(GrantWaiter waiter)
     {
         var place = _waiters.FindIndex(t => t == waiter);

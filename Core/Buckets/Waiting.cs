@@ -1,9 +1,10 @@
+using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
 /// <summary>
-/// The parts of a bucket that few buckets need: waiting callers, reservations, and permits that clients have taken ahead. The object exists
+/// The parts of a bucket that few buckets need: waiting callers, reservations, bookings and prefetched permits. The object exists
 /// only while it holds any of them.
 /// </summary>
 internal sealed class Waiting<TState>
@@ -13,11 +14,12 @@ internal sealed class Waiting<TState>
     private const int ReservationBytes = 150;
 
     private ReservationList<TState>? _reservations;
+    private Bookings<TState>? _bookings;
     private WaiterQueue? _detached;
     private LeaseLine? _line;
     private PrefetchedPermits? _prefetched;
 
-    /// <summary>Callers that wait for instants which the bucket has forgotten.</summary>
+    /// <summary>Callers that wait for an instant without a reservation: they have a booking, or the bucket has forgotten them.</summary>
     public WaiterQueue? Detached
     {
         get => _detached is { Count: > 0 } ? _detached : null;
@@ -29,6 +31,13 @@ internal sealed class Waiting<TState>
     {
         get => _reservations is { Count: > 0 } ? _reservations : null;
         set => _reservations = value;
+    }
+
+    /// <summary>Permits that are promised for future instants, and not charged yet.</summary>
+    public Bookings<TState>? Bookings
+    {
+        get => _bookings is { Count: > 0 } ? _bookings : null;
+        set => _bookings = value;
     }
 
     /// <summary>Callers that wait in line for a lease.</summary>
@@ -45,23 +54,54 @@ internal sealed class Waiting<TState>
         set => _prefetched = value;
     }
 
-    public bool IsEmpty => Detached is null && Reservations is null && Line is null && Prefetched is null;
+    public bool IsEmpty => Detached is null && Reservations is null && Bookings is null && Line is null && Prefetched is null;
 
     /// <summary>An estimate of the memory, without the waiting callers, which the number of open calls bounds.</summary>
-    public long Bytes => IsEmpty ? 0 : OwnBytes + ((Reservations?.Count ?? 0) * ReservationBytes);
+    public long Bytes => IsEmpty ? 0 : OwnBytes + ((Reservations?.Count ?? 0) * ReservationBytes) + (Bookings?.Bytes ?? 0);
 
     /// <summary>The number of waiting callers.</summary>
     public int Count => (Detached?.Count ?? 0) + (Reservations?.WaiterCount ?? 0) + (Line?.Count ?? 0);
 
-    /// <summary>The next instant at which a caller must be served, or prefetched permits expire; <see cref="Ticks.Never"/> when there is none.</summary>
+    /// <summary>The next instant at which a caller or a booking is due, or prefetched permits expire; else <see cref="Ticks.Never"/>.</summary>
     public long NextDueAt => Math.Min(
-        Prefetched?.NextExpiryAt ?? Ticks.Never,
+        Math.Min(Prefetched?.NextExpiryAt ?? Ticks.Never, Bookings?[0].At ?? Ticks.Never),
         Math.Min(
             Math.Min(Detached?.NextDueAt ?? Ticks.Never, Reservations?.NextDueAt ?? Ticks.Never),
             Math.Min(Line?.NextLeaseAt ?? Ticks.Never, Line?.NextDeadlineAt ?? Ticks.Never)));
 
     /// <summary>Creates what a bucket keeps that replaces one of another algorithm; null if that is nothing.</summary>
     public static Waiting<TState>? Of(WaiterQueue? kept) => kept is { Count: > 0 } ? new() { Detached = kept } : null;
+
+    /// <summary>Brings a state up to date with the bookings that are due, and with the prefetched permits.</summary>
+    public void Settle(ref TState state, ILimiter<TState> limiter, long now)
+    {
+        while (Bookings is { } bookings && bookings[0].At <= now)
+        {
+            var at = bookings[0].At;
+            Prefetched?.Settle(ref state, limiter, at);
+            bookings.ChargeDue(ref state, limiter, at);
+            Reservations?.ForgetBefore();
+        }
+
+        Prefetched?.Settle(ref state, limiter, now);
+    }
+
+    /// <summary>Books the permits of an allowed answer.</summary>
+    /// <param name="allowed">The answer.</param>
+    /// <param name="limiter">The limiter of the caller.</param>
+    /// <param name="waiter">The caller, if it waits here.</param>
+    /// <param name="now">The current time in ticks.</param>
+    public void Book(in LimiterDecision allowed, ILimiter<TState> limiter, GrantWaiter? waiter, long now)
+    {
+        _bookings = Bookings ?? new();
+        _bookings.Add(Booking<TState>.Of(allowed.Grant, limiter), freshAt: Ticks.Add(now, allowed.ResetAfterTicks));
+        if (waiter is not null)
+        {
+            waiter.MoveUp(allowed.Grant.ValidAt);
+            _detached ??= new();
+            _detached.Add(waiter);
+        }
+    }
 
     /// <summary>Serves the callers whose instants have come, in order.</summary>
     public void CompleteDue(long now)
@@ -70,8 +110,13 @@ internal sealed class Waiting<TState>
         Reservations?.CompleteDue(now);
     }
 
-    /// <summary>Forgets all reservations, because the bucket is reset or removed. Callers that wait for an instant keep it.</summary>
-    public void ForgetReservations(long now) => (Detached, Reservations) = (DetachWaiters(now), null);
+    /// <summary>Forgets all reservations and bookings, because the bucket is reset or removed. Waiting callers keep their instants.</summary>
+    public void ForgetReservations(long now)
+    {
+        Detached = DetachWaiters(now);
+        Reservations = null;
+        Bookings = null;
+    }
 
     /// <summary>Returns all callers that wait for an instant; null when there are none.</summary>
     public WaiterQueue? DetachWaiters(long now)

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
 
 namespace Throttle.Core.Limiters;
 
@@ -167,6 +168,12 @@ public interface ILimiter<TState>
     /// <summary>Restores the state that <see cref="Save"/> wrote.</summary>
     /// <exception cref="FormatException">The bytes are not a state of this algorithm.</exception>
     TState Restore(ReadOnlySpan<byte> saved);
+
+    /// <summary>Returns a copy of a state that shares nothing with it.</summary>
+    internal TState Clone(in TState state) => RuntimeHelpers.IsReferenceOrContainsReferences<TState>() ? Restore(Save(state)) : state;
+
+    /// <summary>Returns 0 if the algorithm lets a caller wait this long behind so many others, or else the ticks until a retry.</summary>
+    internal long RetryInsteadOf(long waitTicks, long maxWaitTicks, int ahead) => waitTicks > maxWaitTicks ? waitTicks : 0;
 
     /// <summary>Returns the bytes of the arrays to which a state refers.</summary>
     internal long ArrayBytesOf(in TState state) => 0;

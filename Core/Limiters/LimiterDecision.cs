@@ -106,6 +106,13 @@ public readonly record struct LimiterDecision
     /// <summary>Returns the same answer with another grant.</summary>
     internal LimiterDecision With(in Grant grant) => new(IsAllowed, NeverFits, Limit, Remaining, WaitTicks, ResetAfterTicks, grant);
 
+    /// <summary>Returns an allowed answer as it is later, when at most so many ticks are left of its delay.</summary>
+    internal LimiterDecision WithDelayLeft(long ticks)
+    {
+        var passed = Math.Max(0, DelayTicks - Math.Max(0, ticks));
+        return passed == 0 ? this : Allowed(Limit, Remaining, DelayTicks - passed, Math.Max(0, ResetAfterTicks - passed), Grant);
+    }
+
     /// <summary>Returns the decision with more permits left, because some have come back.</summary>
     internal LimiterDecision Plus(long permits) =>
         new(IsAllowed, NeverFits, Limit, Math.Max(Remaining, Math.Min(Limit, Remaining + permits)), WaitTicks, ResetAfterTicks, Grant);

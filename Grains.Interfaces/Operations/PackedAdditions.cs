@@ -51,9 +51,14 @@ internal static class PackedAdditions
             pack.Add(true);
         }
 
-        if (op.PassOn != PassOn.Never)
+        if (op.PassOn != PassOn.Never || op.NotBeforeTicks is not null)
         {
             pack.Add((long)op.PassOn);
+        }
+
+        if (op.NotBeforeTicks is { } notBefore)
+        {
+            pack.Add(notBefore);
         }
     }
 
@@ -69,6 +74,7 @@ internal static class PackedAdditions
             Request = op.Request with { IsHold = flag != 0, Secret = pack.Guid() },
             IsWithdrawable = pack.TryNumber(out _),
             PassOn = pack.TryNumber(out var passOn) ? (PassOn)Math.Clamp(passOn, 0, (long)PassOn.Always) : PassOn.Never,
+            NotBeforeTicks = pack.TryNumber(out var notBefore) ? Math.Max(0, notBefore) : null,
         };
     }
 

@@ -26,11 +26,16 @@ internal readonly record struct BucketSnapshot(BucketFacts Facts, object State)
 
     /// <summary>Returns the form for another process; <see cref="SnapshotReader"/> reads it.</summary>
     /// <param name="fullAfterTicks">The time until the bucket is full again.</param>
-    public MovedBucket ToWire(long fullAfterTicks) => new()
+    public MovedBucket ToWire(long fullAfterTicks) => State is Bucket bucket
+        ? ToWire(fullAfterTicks, (bucket.Save(), bucket.Log.Save(), bucket.SaveBookings()))
+        : ToWire(fullAfterTicks, BucketFormat.Unpack((byte[])State));
+
+    private MovedBucket ToWire(long fullAfterTicks, (byte[] Saved, byte[]? Log, byte[]? Bookings) parts) => new()
     {
         Limit = BucketStorage.WireOf(Facts.Limit),
-        State = State is byte[] packed ? BucketFormat.WithoutLog(packed) : ((Bucket)State).Save(),
-        Use = State is byte[] bytes ? BucketFormat.LogOf(bytes) : ((Bucket)State).Log.Save(),
+        State = parts.Saved,
+        Use = parts.Log,
+        Booked = parts.Bookings,
         Prefetched = (State as Bucket)?.SavePrefetched(),
         ResetAfterTicks = fullAfterTicks,
         RulesVersion = Facts.RulesVersion,

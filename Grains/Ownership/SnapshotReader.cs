@@ -38,7 +38,7 @@ internal sealed partial class SnapshotReader(OwnedBuckets owned, ILogger log)
     {
         try
         {
-            var packed = BucketFormat.WithLog(moved.WholeState ?? moved.State, moved.Use);
+            var packed = BucketFormat.Pack(moved.WholeState ?? moved.State, moved.Use, moved.Booked);
             var snapshot = new BucketSnapshot(owned.Share(FactsOf(owner, moved)), packed);
             var bucket = snapshot.Unpack();
             if (moved.Prefetched is null)

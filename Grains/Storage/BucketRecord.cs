@@ -66,8 +66,15 @@ public sealed class BucketRecord : IKeyedRecord
     [Id(13)]
     public byte[]? Use { get; set; }
 
+    /// <summary>
+    /// The instants that waiting callers have booked; null for none. <see cref="State"/> counts their permits, so that version 0.4.0, which
+    /// ignores this field, loses none.
+    /// </summary>
+    [Id(14)]
+    public byte[]? Booked { get; set; }
+
     /// <summary>The bytes from which to restore the bucket; null if the record has none.</summary>
-    internal byte[]? Packed => (WholeState ?? State) is { } state ? BucketFormat.WithLog(state, Use) : null;
+    internal byte[]? Packed => (WholeState ?? State) is { } state ? BucketFormat.Pack(state, Use, Booked) : null;
 
     internal Followed Followed => new(RulesVersion, OverridesBefore > 0 ? OverridesBefore - 1 : WrittenAt);
 }

@@ -345,6 +345,7 @@ internal sealed partial class BucketStorage(SiloContext silo, GrainId grain, ISt
             Limit = WireOf(spec),
             State = saved.Bytes,
             Use = bucket.SaveLog(saved.Ahead, _last.At),
+            Booked = saved.Booked,
             Heard = owner.Heard,
             Plan = owner.Plan,
             RulesVersion = version,

@@ -88,9 +88,13 @@ internal sealed record MovedBucket
     [Id(19)]
     public byte[]? Prefetched { get; init; }
 
+    /// <inheritdoc cref="BucketRecord.Booked"/>
+    [Id(20)]
+    public byte[]? Booked { get; init; }
+
     /// <summary>Whether the record alone would give the next owner all that it needs.</summary>
     internal bool IsReplaceable => IsPersisted && IsStored && Own is null;
 
     /// <summary>About the bytes that this object takes.</summary>
-    internal int Size => 200 + State.Length + (WholeState?.Length ?? 0) + (Prefetched?.Length ?? 0);
+    internal int Size => 200 + State.Length + (WholeState?.Length ?? 0) + (Prefetched?.Length ?? 0) + (Booked?.Length ?? 0);
 }

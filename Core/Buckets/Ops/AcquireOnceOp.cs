@@ -17,6 +17,9 @@ public sealed record AcquireOnceOp(RequestNote Request, long Permits, long MaxWa
     /// <summary>When to leave the request to the rule's overflow. Only a withdrawable call can ask for that.</summary>
     internal PassOn PassOn { get; init; }
 
+    /// <summary>The shortest delay in ticks, because the caller's other rules need it; null to reserve the next instant in order.</summary>
+    internal long? NotBeforeTicks { get; init; }
+
     /// <inheritdoc/>
     public bool IsRepeatable => true;
 

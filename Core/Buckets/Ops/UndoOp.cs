@@ -38,6 +38,9 @@ internal abstract record UndoOp : IBucketOp<bool>
         /// <summary>The instant at which the permits were used, in ticks.</summary>
         public required long GrantedAt { get; init; }
 
+        /// <summary>The permits that the refund took out of a booking.</summary>
+        public long Unbooked { get; init; }
+
         /// <summary>
         /// The state before and after the refund, if a charge of whole permits may not restore it. A window may count use beyond a lowered limit,
         /// and a bucket that became full lacked a fraction of a permit.
@@ -58,7 +61,7 @@ internal abstract record UndoOp : IBucketOp<bool>
     }
 
     /// <summary>Goes back to a saved state.</summary>
-    public sealed record OfState(object Limiter, byte[] State, Ledger? Ledger) : UndoOp
+    public sealed record OfState(object Limiter, byte[] State, Ledger? Ledger, object? Bookings) : UndoOp
     {
         protected override void Undo<TState>(ref BucketRef<TState> bucket) => bucket.Rewind(this);
     }

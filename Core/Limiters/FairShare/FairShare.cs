@@ -67,6 +67,8 @@ internal sealed partial class FairShare : ILimiter<FairShareState>, ILevelLimite
 
     public FairShareState Create(long now) => new() { Budget = _budget.Create(now) };
 
+    public long RetryInsteadOf(long waitTicks, long maxWaitTicks, int ahead) => waitTicks;
+
     /// <inheritdoc/>
     public LimiterDecision Acquire(ref FairShareState state, long cost, long now, long maxWaitTicks = 0)
     {

@@ -28,6 +28,8 @@ internal sealed class LockoutLimiter<TState>(ILimiter<TState> inner, long lockou
 
     public bool WouldGrow(in LockoutState<TState> state, long now) => _inner.WouldGrow(state.Inner, now);
 
+    public long RetryInsteadOf(long waitTicks, long maxWaitTicks, int ahead) => waitTicks;
+
     public LockoutState<TState> Create(long now) => new(default, _inner.Create(now));
 
     /// <remarks>A bucket that is only presumed to be spent, after the loss of a silo, locks nobody out.</remarks>

@@ -43,6 +43,8 @@ internal sealed class SlidingLog : ILimiter<SlidingLogState>, ICountingLimiter<S
 
     public SlidingLogState Create(long now) => new() { Last = now };
 
+    public SlidingLogState Clone(in SlidingLogState state) => state with { Entries = state.Entries.Copy() };
+
     /// <inheritdoc/>
     public LimiterDecision Acquire(ref SlidingLogState state, long cost, long now, long maxWaitTicks = 0)
     {

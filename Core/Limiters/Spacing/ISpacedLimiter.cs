@@ -6,6 +6,9 @@ namespace Throttle.Core.Limiters;
 internal interface ISpacedLimiter<TState> : ILimiter<TState>
     where TState : struct
 {
+    /// <summary>How late a call that has waited may start, in ticks.</summary>
+    long GraceTicks { get; }
+
     /// <summary>
     /// Asks whether a granted call may start now. If so, the caller must make the call within the stated time, or not at all. Asking again
     /// is safe until the call is made.

@@ -55,6 +55,11 @@ internal sealed class Spacing : ISpacedLimiter<SpacingState>
     /// <inheritdoc/>
     public long Limit => 1;
 
+    public long GraceTicks => _graceTicks;
+
+    public long RetryInsteadOf(long waitTicks, long maxWaitTicks, int ahead) =>
+        waitTicks <= maxWaitTicks && ahead < _reservations ? 0 : waitTicks;
+
     /// <summary>Reserves the next slot, however long the wait; null when too many are reserved already.</summary>
     public Slot? Reserve(ref SpacingState state, long now)
     {

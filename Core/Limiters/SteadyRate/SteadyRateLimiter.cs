@@ -189,6 +189,8 @@ internal abstract class SteadyRateLimiter : ILimiter<TokenBucketState>, ILevelLi
         return new(_rate.Clamp(_rate.Convert(level, unitsPerPermit)), last);
     }
 
+    public long RetryInsteadOf(long waitTicks, long maxWaitTicks, int ahead) => RetryIn(default, waitTicks, maxWaitTicks);
+
     /// <summary>Returns the ticks until the level is full, counted from the latest instant that the state has seen.</summary>
     private protected long TicksUntilFull(in TokenBucketState state) => UntilFull(state.Level);
 

@@ -118,6 +118,10 @@ public sealed class PackedOperationTests
             $"once {PackedId} 11 5 1 60 12 7 8 0 0 0 0 1 2",
             (new(OnceOutcome.New, Refused) { IsPassedOn = true }, $"0 {PackedRefused} 1 0 0 1")),
         Of(
+            new AcquireOnceOp(Note, 7, 8) { IsWithdrawable = true, NotBeforeTicks = 4 },
+            $"once {PackedId} 11 5 1 60 12 7 8 0 0 0 0 1 0 4",
+            (new(OnceOutcome.New, Refused), $"0 {PackedRefused}")),
+        Of(
             new RefundOp(Granted, Guid.AllBitsSet, 6) { AtMost = 2, Payer = RefundPayer.InDoubt, IsDated = true },
             $"refund {PackedGrant} -1 -1 6 1 0 0 -1 1 2 6 1",
             (new(OnceOutcome.Repeated, false) { WasReturned = true }, "1 0 0 1")),

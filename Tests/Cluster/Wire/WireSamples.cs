@@ -113,6 +113,8 @@ internal static class WireSamples
         .Append(("BucketRecord.paged", new BucketRecord { Limit = Limit, State = [1], WholeState = [2], Pages = [3, 4], DroppedPages = [5, 6], Writer = 7, Sequence = 8 }))
         .Append(("MovedBucket.paged", new MovedBucket { Limit = Limit, State = [1], WholeState = [2], Pages = [3, 4], Sequence = 8, WrittenAt = 9 }))
         .Append(("MovedBucket.prefetched", new MovedBucket { Limit = Limit, State = [1], Prefetched = [206, 2] }))
+        .Append(("MovedBucket.booked", new MovedBucket { Limit = Limit, State = [1], Booked = [207, 2] }))
+        .Append(("BucketRecord.booked", new BucketRecord { Limit = Limit, State = [1], Booked = [207, 2] }))
         .Append(("LossReport.shards", new LossReport(TimeSpan.FromSeconds(90), []).WithShards()))
         .Append(("ShardItem", new ShardItem("per-client", "42", new() { Limit = Limit, State = [3, 0, 254] }, 7, 639_000_000_000_000_001, NeedsGrain: true)))
         .Append(("ShardPage", new ShardPage(5, [new("@redis", "k", null, 7, 639_000_000_000_000_001, NeedsGrain: false)])))

@@ -113,7 +113,8 @@ public sealed class UseLogTests
         bucket.Acquire(5, NewYear + 7);
 
         var packed = bucket.Pack();
-        var sent = BucketFormat.WithLog(BucketFormat.WithoutLog(packed), BucketFormat.LogOf(packed));
+        var (saved, log, bookings) = BucketFormat.Unpack(packed);
+        var sent = BucketFormat.Pack(saved, log, bookings);
 
         Assert.Equal(bucket.Save().Length + 1, packed.Length);
         Assert.Equal(ContentOf(bucket.Log), ContentOf(Bucket.Restore(Month, sent).Log));

@@ -1,0 +1,176 @@
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Buckets;
+
+/// <summary>The bookings of one bucket, ordered by instant.</summary>
+/// <remarks>
+/// A caller under several rules needs all their permits at one instant. A reservation cannot give that: limiters reserve in order, so a
+/// distant one would block everybody until then. A booking leaves the time before it to others; see <see cref="BookingSearch{TState}"/>.
+/// </remarks>
+internal sealed class Bookings<TState>
+    where TState : struct
+{
+    // The buckets of a request book instants that differ by the time of a message. A return by the request knows only the latest.
+    private const long MostLagTicks = 100 * TimeSpan.TicksPerMillisecond;
+
+    private Ring<Booking<TState>> _items;
+
+    public int Count => _items.Count;
+
+    /// <summary>The permits of all bookings.</summary>
+    public Int128 Permits { get; private set; }
+
+    /// <summary>Grows with each booking and each return. Storage must learn of both.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>The instant at which the last booked permits stop counting, in ticks.</summary>
+    public long FreshAt { get; private set; }
+
+    public long Bytes => _items.Bytes;
+
+    public ref readonly Booking<TState> this[int index] => ref _items[index];
+
+    /// <summary>Reads the bytes of <see cref="Save"/>.</summary>
+    /// <param name="saved">The bytes; afterwards, the state of the limiter.</param>
+    /// <exception cref="FormatException">The bytes have another form.</exception>
+    public static Bookings<TState> Restore(ref ReadOnlySpan<byte> saved)
+    {
+        var reader = new StateReader(new StateReader(saved, BucketFormat.Booked).Bytes(), BucketFormat.Booked);
+        var freshAt = reader.Long(0, Ticks.Never);
+        var bookings = new Bookings<TState>();
+        for (var left = reader.Count(itemBytes: 16); left > 0; left--)
+        {
+            var at = reader.Instant();
+            bookings.Add(new(at, reader.Long(1, Limits.MaxPermits)), freshAt);
+        }
+
+        saved = reader.Rest;
+        return bookings;
+    }
+
+    /// <summary>Saves the bookings, with a saved state of the limiter that does not count them. The result tells its own length.</summary>
+    public byte[] Save(byte[] state)
+    {
+        var writer = new StateWriter(BucketFormat.Booked).Add(FreshAt).Add((long)Count);
+        for (var i = 0; i < Count; i++)
+        {
+            writer.Add(_items[i].At).Add(_items[i].Permits);
+        }
+
+        byte[] content = [.. writer.ToArray(), .. state];
+        return new StateWriter(BucketFormat.Booked).Add(content).ToArray();
+    }
+
+    /// <param name="booking">The booking.</param>
+    /// <param name="freshAt">The instant at which its permits stop counting.</param>
+    public void Add(in Booking<TState> booking, long freshAt)
+    {
+        _items.Insert(CountUpTo(booking.At), booking);
+        Permits += booking.Permits;
+        FreshAt = Math.Max(FreshAt, freshAt);
+        Version++;
+    }
+
+    /// <summary>Gives back the permits of a booking, or a part of them.</summary>
+    /// <returns>Whether they were booked.</returns>
+    public bool Return(in Booking<TState> booked)
+    {
+        var place = PlaceOf(booked);
+        if (place < 0)
+        {
+            return false;
+        }
+
+        Version++;
+        Permits -= booked.Permits;
+        _items[place] = _items[place] with { Permits = _items[place].Permits - booked.Permits };
+        if (_items[place].Permits == 0)
+        {
+            _items.RemoveAt(place);
+        }
+
+        return true;
+    }
+
+    public bool Contains(in Booking<TState> booked) => PlaceOf(booked) >= 0;
+
+    /// <summary>Charges the bookings whose instants have come, each as of its instant.</summary>
+    public void ChargeDue(ref TState state, ILimiter<TState> limiter, long now)
+    {
+        while (Count > 0 && _items[0].At <= now)
+        {
+            _items[0].Charge(ref state, limiter, _items[0].At);
+            Permits -= _items[0].Permits;
+            _items.RemoveFirst();
+        }
+    }
+
+    /// <summary>Charges all bookings as early as possible, for an owner that does not know this list. Their instants are lost.</summary>
+    public void ChargeAll(ref TState state, ILimiter<TState> limiter)
+    {
+        for (var i = 0; i < Count; i++)
+        {
+            _items[i].Charge(ref state, limiter, now: 0);
+        }
+    }
+
+    /// <summary>Lets the bookings count under the new numbers of their bucket.</summary>
+    public void ForgetMembers()
+    {
+        for (var i = 0; i < Count; i++)
+        {
+            _items[i] = _items[i] with { Member = null };
+        }
+    }
+
+    /// <summary>Returns the number of bookings up to an instant, inclusive.</summary>
+    public int CountUpTo(long instant)
+    {
+        var count = Count;
+        while (count > 0 && _items[count - 1].At > instant)
+        {
+            count--;
+        }
+
+        return count;
+    }
+
+    /// <summary>Returns the permits that are booked before an instant.</summary>
+    public long PermitsBefore(long instant)
+    {
+        var permits = Permits;
+        if (Count > 0 && _items[Count - 1].At >= instant)
+        {
+            permits = 0;
+            for (var i = 0; _items[i].At < instant; i++)
+            {
+                permits += _items[i].Permits;
+            }
+        }
+
+        return (long)Int128.Min(permits, Limits.MaxPermits);
+    }
+
+    /// <summary>Finds a booking: one of the same size if possible, or else the latest one that is large enough.</summary>
+    private int PlaceOf(in Booking<TState> booked)
+    {
+        var found = -1;
+        var earliest = booked.At - MostLagTicks;
+        for (var i = CountUpTo(booked.At) - 1; i >= 0 && _items[i].At >= earliest && booked.Permits > 0; i--)
+        {
+            if (_items[i].Permits == booked.Permits)
+            {
+                return i;
+            }
+
+            if (found < 0 && _items[i].Permits > booked.Permits)
+            {
+                found = i;
+                earliest = _items[i].At;
+            }
+        }
+
+        return found;
+    }
+}

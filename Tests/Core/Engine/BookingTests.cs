@@ -1,0 +1,129 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
+
+namespace Throttle.Tests.Core.Engine;
+
+/// <summary>Permits that a bucket promises for a later instant than it needs itself.</summary>
+public sealed class BookingTests
+{
+    private const long Second = TimeSpan.TicksPerSecond;
+    private const long Start = 1_000 * Second;
+
+    private static readonly LimiterSpec TwoInTenSeconds = LimitBy.SlidingLog("a", 2, "10s").Limit;
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void Acquire_AroundTheLastInstantBeforeABooking_IsAllowedOnlyIfTheBookingStillFits(long offsetTicks, bool isAllowed)
+    {
+        var bucket = Booked(TwoInTenSeconds, permits: 2, seconds: 60);
+
+        Assert.Equal(isAllowed, bucket.Acquire(1, Start + (50 * Second) + offsetTicks).IsAllowed);
+    }
+
+    [Fact]
+    public void Pack_Restored_KeepsTheInstants()
+    {
+        var restored = Bucket.Restore(TwoInTenSeconds, Booked(TwoInTenSeconds, permits: 2, seconds: 60).Pack());
+
+        Assert.True(restored.Acquire(2, Start).IsAllowed);
+        Assert.Equal(15 * Second, restored.Acquire(1, Start + (55 * Second)).RetryAfterTicks);
+    }
+
+    [Fact]
+    public void Save_ReadWithoutTheBookings_CountsTheirPermits()
+    {
+        var quota = LimitBy.SlidingLog("a", 10, "1d").Limit;
+        var bucket = Booked(quota, permits: 3, seconds: 60);
+
+        Assert.Equal(7, Bucket.Restore(quota, bucket.Save()).Peek(0, Start).Remaining);
+        Assert.Equal(7, Bucket.Restore(quota, bucket.SaveAhead(0, Start).Bytes).Peek(0, Start).Remaining);
+    }
+
+    [Fact]
+    public void IsDurable_AfterABookingOrItsReturn_NeedsAWrite()
+    {
+        var bucket = Booked(TwoInTenSeconds, permits: 1, seconds: 60);
+        bucket.ReportStored(bucket.SaveAhead(0, Start));
+        Assert.True(bucket.IsStoredClosely(Start));
+
+        bucket.Return(new Grant(1, Start + (60 * Second)), Start);
+        Assert.False(bucket.IsStoredClosely(Start));
+
+        Book(bucket, permits: 1, seconds: 60);
+        Assert.False(bucket.IsDurable(Start));
+    }
+
+    [Fact]
+    public void Wait_BehindABooking_IsServedAtItsInstantOrLeavesWithoutATrace()
+    {
+        var bucket = Booked(TwoInTenSeconds, permits: 2, seconds: 5);
+        var leaving = bucket.Wait(2, Start, maxWaitTicks: 60 * Second);
+        Assert.True(bucket.Leave(leaving, Start));
+
+        var staying = bucket.Wait(2, Start, maxWaitTicks: 60 * Second);
+        bucket.Serve(Start + (15 * Second) - 1);
+        Assert.False(staying.Task.IsCompleted);
+
+        bucket.Serve(Start + (15 * Second));
+        Assert.True(staying.Task.IsCompleted);
+    }
+
+    [Fact]
+    public void Bucket_AfterItsBookingsHaveStoppedCounting_IsFresh()
+    {
+        var bucket = Booked(TwoInTenSeconds, permits: 1, seconds: 60);
+
+        Assert.Equal(70 * Second, bucket.FreshAfter(Start));
+        Assert.False(bucket.IsFresh(Start + (70 * Second) - 1));
+        Assert.True(bucket.IsFresh(Start + (70 * Second)));
+    }
+
+    [Fact]
+    public void Reset_WithABooking_ForgetsIt()
+    {
+        var bucket = Booked(TwoInTenSeconds, permits: 2, seconds: 5);
+
+        Assert.True(bucket.Run(new ResetOp(), Start));
+        Assert.True(bucket.IsFresh(Start));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Undo_OfARefundOrAResetThatWasNotStored_BooksAgain(bool isRefund)
+    {
+        var bucket = Booked(TwoInTenSeconds, permits: 2, seconds: 5);
+        IBucketOp<bool>? undo;
+        if (isRefund)
+        {
+            bucket.Run(new RefundOp(new Grant(2, Start + (5 * Second)), Guid.NewGuid(), 1), Start, default, out undo);
+        }
+        else
+        {
+            bucket.Run(new ResetOnceOp("reset"), Start, default, out undo);
+        }
+
+        Assert.True(bucket.Peek(2, Start).IsAllowed);
+        bucket.Run(undo!, Start);
+
+        Assert.Equal(15 * Second, bucket.Peek(1, Start).RetryAfterTicks);
+    }
+
+    private static Bucket Booked(LimiterSpec limit, long permits, int seconds)
+    {
+        var bucket = Bucket.Create(limit, Start);
+        Book(bucket, permits, seconds);
+        return bucket;
+    }
+
+    private static void Book(Bucket bucket, long permits, int seconds)
+    {
+        var unremembered = new RequestNote(Guid.NewGuid(), Content: 0, Units: 0, Second, ReturnsAtEnd: false);
+        var op = new AcquireOnceOp(unremembered, permits, seconds * Second) { NotBeforeTicks = seconds * Second };
+
+        Assert.Equal(seconds * Second, bucket.Run(op, Start).Decision.DelayTicks);
+    }
+}
