@@ -37,4 +37,13 @@ public readonly record struct ThrottleRequest(Attributes Attributes, long Cost =
     /// a request that is sent once. A request with an id needs more time and memory.
     /// </summary>
     public RequestId? Id { get; init; }
+
+    /// <summary>
+    /// The requests whose buckets this one needs together; null for its own. Each bucket is asked once, as its first part says. Only an
+    /// engine in this process reads them.
+    /// </summary>
+    internal ThrottleRequest[]? Parts { get; private init; }
+
+    /// <summary>Returns a request for the buckets of several, all or none. They have neither a wait nor an id, and there is at least one.</summary>
+    internal static ThrottleRequest AllOf(ThrottleRequest[] parts) => parts is [var only] ? only : parts[0] with { Parts = parts };
 }

@@ -22,6 +22,8 @@ internal sealed partial class ClusterBuckets(
 
     (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => (Timeouts.OfStep(calls.Shares.Shadows, calls.Time), calls.Time);
 
+    bool IBuckets.MayLoseAnswers => true;
+
     public bool TryAcquire(in BucketCall call, out LimiterDecision decision) =>
         owned?.TryAcquire(call, out decision) == true || TryAnswerWithoutBucket(call, out decision)
         || prefetcher.TryAcquire(dispatcher.Grains.Find(call), call, out decision);
@@ -90,7 +92,9 @@ internal sealed partial class ClusterBuckets(
         BucketCall[] request, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
     {
         var all = new BucketRequests(request, [Range.All]) { MaxWaitTicks = maxWaitTicks, AskedAt = clock.Now, WaitUntilDue = waitUntilDue };
-        await new AllOrNone(this, clock).AcquireAsync(all, cancellationToken).ConfigureAwait(false);
+        var allOrNone = new AllOrNone(this, clock);
+        await allOrNone.AcquireAsync(all, cancellationToken).ConfigureAwait(false);
+        await allOrNone.WaitUntilDueAsync(all, cancellationToken).ConfigureAwait(false);
         return all.Answers;
     }
 

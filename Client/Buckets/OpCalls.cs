@@ -94,7 +94,22 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         ValueTask<OpReply> AttemptAsync(OpWire wire, CancellationToken deadline)
         {
             messages++;
-            return SendOnceAsync(bucket, call, wire, deadline);
+            return op is AcquireOnceOp { NotBeforeTicks: not null } booking
+                ? SendBookingAsync(bucket, call, booking, deadline)
+                : SendOnceAsync(bucket, call, wire, deadline);
+        }
+    }
+
+    /// <summary>A silo of 0.4.0 refuses a booking. It then reserves its own next instant, which may be earlier.</summary>
+    private async ValueTask<OpReply> SendBookingAsync(KnownBucket bucket, BucketCall call, AcquireOnceOp op, CancellationToken deadline)
+    {
+        try
+        {
+            return await SendOnceAsync(bucket, call, OpWire.From(op), deadline).ConfigureAwait(false);
+        }
+        catch (FormatException)
+        {
+            return await SendOnceAsync(bucket, call, OpWire.From(op with { NotBeforeTicks = null }), deadline).ConfigureAwait(false);
         }
     }
 

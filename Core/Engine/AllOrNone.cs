@@ -9,17 +9,17 @@ namespace Throttle.Core.Engine;
 /// <remarks>
 /// Buckets in one process do that themselves, under their locks. Other buckets are asked at once, and the grants of a refused request go back. A
 /// cluster charges a balance after the other rules. A request with an id, or one that waits for a lease, asks its buckets in turn.
+/// Overflow chains pay last. A request that another rule refuses thus never holds a quota for a moment, which would make a concurrent
+/// request pay from a balance.
 /// </remarks>
 internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
 {
     /// <summary>Whether a request waits in line for leases before it takes its other permits.</summary>
-    public static bool WaitsForLeases(BucketCall[] calls, long maxWaitTicks) => maxWaitTicks > 0 && Array.Exists(calls, IsLeased);
+    public static bool WaitsForLeases(BucketCall[] calls, long maxWaitTicks) => maxWaitTicks > 0 && Array.Exists(calls, call => call.IsLeased);
 
-    /// <summary>Answers requests whose rules are all enforced.</summary>
+    /// <summary>Answers requests whose rules are all enforced. It waits only for leases; see <see cref="WaitUntilDueAsync"/>.</summary>
     public ValueTask AcquireAsync(BucketRequests all, CancellationToken cancellationToken) =>
-        all.Once is not null || WaitsForLeases(all.Calls, all.MaxWaitTicks)
-            ? AcquireInTurnAsync(all, cancellationToken)
-            : AcquireAtOnceAsync(all, cancellationToken);
+        all.Chains is null ? AcquireCallsAsync(all, cancellationToken) : AcquireWithChainsAsync(all, cancellationToken);
 
     /// <summary>Answers one request step by step. Leases come first if the caller waits for them, so that it holds no other permits meanwhile.</summary>
     public async ValueTask AcquireInTurnAsync(BucketRequests all, CancellationToken cancellationToken)
@@ -27,7 +27,7 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         var (order, leases, deadline) = (all.PlacesOf(Range.All), 0, Ticks.Add(all.AskedAt, all.MaxWaitTicks));
         if (all.Once is null || WaitsForLeases(all.Calls, all.MaxWaitTicks))
         {
-            (order, leases) = ([.. order.OrderBy(i => !IsLeased(all.Calls[i]))], all.Calls.Count(IsLeased));
+            (order, leases) = ([.. order.OrderBy(i => !all.Calls[i].IsLeased)], all.Calls.Count(call => call.IsLeased));
             if (await IsRefusedAsync(all, order[leases..], cancellationToken).ConfigureAwait(false))
             {
                 return;
@@ -55,8 +55,17 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
                 return;
             }
         }
+    }
 
-        await WaitUntilDueAsync(all, cancellationToken).ConfigureAwait(false);
+    /// <summary>Gives back all permits of a single request, also those of its chains.</summary>
+    public async Task ReturnAllAsync(BucketRequests all, WithdrawCause cause)
+    {
+        if (all.Chains is { } chains)
+        {
+            await chains.ReturnAsync().ConfigureAwait(false);
+        }
+
+        await ReturnAsync(all, all.PlacesOf(Range.All), cause).ConfigureAwait(false);
     }
 
     /// <summary>Gives the permits of calls back, the newest first. Their answers then show the state of their buckets.</summary>
@@ -104,10 +113,54 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
             all.Answers[i] = await peeking.ConfigureAwait(false);
         }));
 
-    private static bool IsLeased(BucketCall call) => call.Rule.Limit is ConcurrencySpec;
+    /// <summary>Gives a single request and its chains the answers that they would get now. A call that has failed is not asked again.</summary>
+    public async Task PeekAsync(BucketRequests all, CancellationToken cancellationToken)
+    {
+        var places = all.Where(place => all.Answers[place].Error is null);
+        await PeekAsync(all, places, isWithPermits: true, cancellationToken).ConfigureAwait(false);
+        if (all.Chains is { } chains)
+        {
+            await chains.PeekAsync(all, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Lets the buckets that would have granted a stopped request show their state.</summary>
+    public Task ShowLevelsAsync(BucketRequests all, CancellationToken cancellationToken) =>
+        PeekAsync(all, all.Where(place => all.Answers[place].IsGranted()), isWithPermits: false, cancellationToken);
 
     private static bool IsAnyRefusedInPart(BucketRequests all, Range[] requests) => Array.Exists(
         requests, request => all.Calls.AsSpan(request).Length > 1 && all.IsRefused(request) && all.PlacesOf(request).Exists(i => all.PermitsOf(i) > 0));
+
+    private ValueTask AcquireCallsAsync(BucketRequests all, CancellationToken cancellationToken) =>
+        all.Once is not null || WaitsForLeases(all.Calls, all.MaxWaitTicks)
+            ? AcquireInTurnAsync(all, cancellationToken)
+            : AcquireAtOnceAsync(all, cancellationToken);
+
+    private async ValueTask AcquireWithChainsAsync(BucketRequests all, CancellationToken cancellationToken)
+    {
+        if (all.Calls.Length > 0)
+        {
+            await AcquireCallsAsync(all, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (all.IsRefused(Range.All))
+        {
+            return;
+        }
+
+        var isPaid = false;
+        try
+        {
+            isPaid = await all.Chains!.TakeAsync(all, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (!isPaid)
+            {
+                await ReturnAllAsync(all, all.Chains!.HasFailure ? WithdrawCause.Failed : WithdrawCause.Refused).ConfigureAwait(false);
+            }
+        }
+    }
 
     private async ValueTask AcquireAtOnceAsync(BucketRequests all, CancellationToken cancellationToken)
     {
@@ -117,8 +170,6 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         {
             open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
-
-        await WaitUntilDueAsync(all, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Whether a rule without leases refuses already, so that waiting for leases is pointless.</summary>
@@ -130,7 +181,7 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
             return false;
         }
 
-        await PeekAsync(all, all.Where(i => all.Answers[i].IsGranted()), isWithPermits: false, cancellationToken).ConfigureAwait(false);
+        await ShowLevelsAsync(all, cancellationToken).ConfigureAwait(false);
         return true;
     }
 
@@ -150,7 +201,7 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     private async ValueTask TakeAsync(BucketRequests all, List<int> step, long maxWaitTicks, CancellationToken cancellationToken)
     {
         var first = all.Calls[step[0]];
-        if (all.Once is not null || IsLeased(first))
+        if (all.Once is not null || first.IsLeased)
         {
             all.Answers[step[0]] = await (all.Once?.AcquireAsync(first, maxWaitTicks, cancellationToken)
                 ?? buckets.AcquireAsync(first, maxWaitTicks, waitUntilDue: true, cancellationToken)).ConfigureAwait(false);

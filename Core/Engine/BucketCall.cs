@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
@@ -40,6 +41,14 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
 
     /// <summary>Whether another rule pays if this one lacks the permits.</summary>
     internal bool MayOverflow => Rule is { Overflow: not null, Mode: RuleMode.Enforce };
+
+    /// <summary>Identifies the bucket among those of the same rules.</summary>
+    internal (int Rule, string Key) Bucket => (Index, Key);
+
+    internal bool IsLeased => Rule.Limit is ConcurrencySpec;
+
+    /// <summary>Whether it matters at which instant the bucket counts the permits.</summary>
+    internal bool IsTimed => Permits > 0 && Rule.Limit is { HasBuckets: true } and not (CreditsSpec or ConcurrencySpec);
 
     /// <summary>Returns a call to the key's real bucket, past <c>block</c> and <c>unlimited</c>. It names no plan.</summary>
     internal BucketCall ToBucket() => new BucketCall(Set, Index, Key, Permits).By(null);

@@ -1,6 +1,7 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Prefetching;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
 
@@ -28,6 +29,21 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
     /// <summary>The id of a single request; null if it has none.</summary>
     public OnceRequest? Once { get; init; }
 
+    /// <summary>The rules of a single request that have an overflow, with their targets; null if there are none.</summary>
+    public OverflowChains? Chains { get; init; }
+
+    /// <summary>The instant for which the chains must book their permits, in ticks; null for now.</summary>
+    public long? BookedFor { get; init; }
+
+    /// <summary>Whether a rule or a chain stops a single request.</summary>
+    public bool IsStopped => IsRefused(Range.All) || Chains?.IsRefused == true;
+
+    /// <summary>Whether a bucket did not answer.</summary>
+    public bool HasFailure => Array.Exists(Answers, answer => answer.Error is not null) || Chains?.HasFailure == true;
+
+    /// <summary>The longest delay of any answer, in ticks.</summary>
+    public long DelayTicks => Answers.Select(answer => answer.Value.DelayTicks).Append(Chains?.DelayTicks ?? 0).Max();
+
     /// <summary>For each call, the prefetched permits that have answered it, and their earlier reports; null if there are none.</summary>
     public (PermitSupply? Prefetch, long Reports)[]? Sources { get; set; }
 
@@ -41,7 +57,7 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
     /// <summary>Returns the indexes of the calls that pass a test.</summary>
     public List<int> Where(Predicate<int> isMeant) => PlacesOf(Range.All).FindAll(isMeant);
 
-    public (int Rule, string Key) BucketOf(int place) => (Calls[place].Index, Calls[place].Key);
+    public (int Rule, string Key) BucketOf(int place) => Calls[place].Bucket;
 
     public long PermitsOf(int place) => Answers[place].Value.Grant.Permits;
 
@@ -64,7 +80,7 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
         return false;
     }
 
-    /// <summary>Returns the same requests with only some of their calls, and without answers.</summary>
+    /// <summary>Returns the same requests with only some of their calls, and without answers or chains.</summary>
     /// <param name="places">The indexes of these calls, in order.</param>
     public BucketRequests Only(List<int> places)
     {
@@ -74,7 +90,26 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
             Calls = [.. places.Select(i => Calls[i])],
             Requests = Array.ConvertAll(Requests, request => Rank(request.Start)..Rank(request.End)),
             Answers = new Answer<LimiterDecision>[places.Count],
+            Chains = null,
         };
+    }
+
+    /// <summary>Returns the request without the calls that its chains make.</summary>
+    public BucketRequests WithoutChainedCalls() =>
+        Chains is { } chains ? Only(Where(place => !chains.Contains(Calls[place]))) with { Chains = chains } : this;
+
+    /// <summary>Returns the request as if it were made now, with the same deadline. Both share their answers.</summary>
+    public BucketRequests From(long now) => this with { AskedAt = now, MaxWaitTicks = Math.Max(0, Ticks.Add(AskedAt, MaxWaitTicks) - now) };
+
+    /// <summary>Updates all answers, because only so many ticks are left until the caller may go.</summary>
+    public void ShortenDelays(long ticks)
+    {
+        foreach (var place in Where(place => Answers[place].IsAnswered))
+        {
+            Answers[place] = new(Answers[place].Value.WithDelayLeft(ticks));
+        }
+
+        Chains?.ShortenDelays(ticks);
     }
 
     /// <summary>Takes over the answers to the calls at some indexes.</summary>

@@ -43,8 +43,33 @@ internal sealed class DecisionMaker(MonotonicClock clock, ThrottleInstruments in
         return decision;
     }
 
+    /// <summary>Decides a single request, which may have overflow chains.</summary>
+    /// <returns>Null if the request must be asked again. No permits were taken then.</returns>
+    public Decision? Decide(in ThrottleRequest request, BucketRequests shown, OverflowChains? chains)
+    {
+        if (chains is null)
+        {
+            return Decide(request, shown.Calls, shown.Answers, shown.Once);
+        }
+
+        var decision = Combine(request, shown, chains);
+        if (decision is not null)
+        {
+            Count(decision, shown.Calls, shown.Answers, shown.Once);
+        }
+
+        return decision;
+    }
+
+    /// <summary>Like <see cref="Decide(in ThrottleRequest, BucketRequests, OverflowChains?)"/>, but counts nothing.</summary>
+    public Decision? Combine(in ThrottleRequest request, BucketRequests shown, OverflowChains? chains)
+    {
+        var plain = Combine(request, shown.Calls, shown.Answers, shown.Once);
+        return plain is null || chains is null ? plain : OverflowAnswers.WithPayers(plain, shown, chains);
+    }
+
     /// <summary>Counts a request, and the answers of its rules.</summary>
-    public void Count(Decision decision, ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, OnceRequest? once)
+    private void Count(Decision decision, ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, OnceRequest? once)
     {
         Count(calls, answers, decision.IsAllowed, once);
         instruments.Usage.Requests.Count(decision.IsAllowed);

@@ -17,6 +17,9 @@ public interface IBuckets
     /// <summary>How long a decision waits for its shadow rules, and on which clock; null if they answer without a message.</summary>
     internal (TimeSpan Longest, TimeProvider Time)? ShadowWait => null;
 
+    /// <summary>Whether a bucket can grant permits without its answer reaching the caller.</summary>
+    internal bool MayLoseAnswers => false;
+
     /// <summary>
     /// Takes permits from one bucket without waiting, if the bucket can answer at once. This is the fast path for buckets in this process.
     /// </summary>
@@ -113,7 +116,7 @@ public interface IBuckets
                 }
 
                 var calls = count == all.Calls.Length ? all.Calls : all.Calls[request];
-                (await AcquireAllAsync(calls, all.MaxWaitTicks, all.WaitUntilDue, cancellationToken).ConfigureAwait(false)).CopyTo(all.Answers, start);
+                (await AcquireAllAsync(calls, all.MaxWaitTicks, waitUntilDue: false, cancellationToken).ConfigureAwait(false)).CopyTo(all.Answers, start);
             }
         }
 

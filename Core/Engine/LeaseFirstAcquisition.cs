@@ -23,7 +23,9 @@ public sealed class LeaseFirstAcquisition(IBuckets buckets, MonotonicClock clock
     public async Task<Answer<LimiterDecision>[]> AcquireAsync(long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken)
     {
         var request = new BucketRequests(calls, BucketRequests.One) { MaxWaitTicks = maxWaitTicks, AskedAt = clock.Now, WaitUntilDue = waitUntilDue };
-        await new AllOrNone(buckets, clock).AcquireInTurnAsync(request, cancellationToken).ConfigureAwait(false);
+        var allOrNone = new AllOrNone(buckets, clock);
+        await allOrNone.AcquireInTurnAsync(request, cancellationToken).ConfigureAwait(false);
+        await allOrNone.WaitUntilDueAsync(request, cancellationToken).ConfigureAwait(false);
         return request.Answers;
     }
 }

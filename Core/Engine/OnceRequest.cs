@@ -32,13 +32,20 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
             ? WaitForLeaseAsync(call, maxWaitTicks, cancellationToken)
             : AskAsync(call, OpFor(call, maxWaitTicks), cancellationToken);
 
+    /// <summary>Takes permits for the first instant with room between two delays; see <see cref="BookingCalls"/>.</summary>
+    public ValueTask<Answer<LimiterDecision>> BookAsync(BucketCall call, long notBeforeTicks, long maxWaitTicks, CancellationToken cancellationToken)
+    {
+        var op = OpFor(call, maxWaitTicks) with { Request = request.Again(), NotBeforeTicks = notBeforeTicks };
+        return AskAsync(call, op, cancellationToken);
+    }
+
     /// <summary>Takes permits from a bucket in a chain of overflows.</summary>
     /// <returns>The answer, and whether the bucket has left the request to its overflow. The call must then be paid or withdrawn.</returns>
     public async ValueTask<(Answer<LimiterDecision> Answer, bool IsPassedOn)> AcquireAsync(
-        BucketCall call, long maxWaitTicks, PassOn passOn, CancellationToken cancellationToken)
+        BucketCall call, long? notBeforeTicks, long maxWaitTicks, PassOn passOn, CancellationToken cancellationToken)
     {
         // A bucket can be asked twice, and a late withdrawal of the first call must not end the second.
-        var op = OpFor(call, maxWaitTicks) with { Request = request.Again(), PassOn = passOn };
+        var op = OpFor(call, maxWaitTicks) with { Request = request.Again(), PassOn = passOn, NotBeforeTicks = notBeforeTicks };
         var before = Granted;
         var answer = await AskAsync(call, op, cancellationToken).ConfigureAwait(false);
         return (answer, !ReferenceEquals(Granted, before) && Granted!.IsPassedOn);

@@ -15,9 +15,11 @@ internal sealed class OverflowChains
 {
     private readonly IBuckets _buckets;
     private readonly MonotonicClock _clock;
-    private readonly BucketRequests _request;
-    private readonly Dictionary<int, OverflowLink> _links = [];
+    private readonly Dictionary<(int, string), OverflowLink> _links = [];
     private readonly List<OverflowLink> _heads = [];
+
+    // The request as it is asked at the moment.
+    private BucketRequests _request;
     private bool _isLooking;
 
     public OverflowChains(
@@ -34,9 +36,9 @@ internal sealed class OverflowChains
         {
             if (formerPayers?.GetValueOrDefault(call.Index) is { } payer)
             {
-                _links.TryAdd(payer.Call.Index, payer);
-                _links.TryAdd(call.Index, new(call, _links[payer.Call.Index]));
-                _heads.Add(_links[call.Index]);
+                _links.TryAdd(payer.Call.Bucket, payer);
+                _links.TryAdd(call.Bucket, new(call, _links[payer.Call.Bucket]));
+                _heads.Add(_links[call.Bucket]);
             }
         }
 
@@ -45,10 +47,10 @@ internal sealed class OverflowChains
 
         OverflowLink Link(BucketCall call)
         {
-            if (!_links.TryGetValue(call.Index, out var link))
+            if (!_links.TryGetValue(call.Bucket, out var link))
             {
                 link = new(call, overflowOf(call) is { } next ? Link(next) : null);
-                _links.Add(call.Index, link);
+                _links.Add(call.Bucket, link);
             }
 
             return link;
@@ -58,12 +60,67 @@ internal sealed class OverflowChains
     /// <summary>The first link of each chain.</summary>
     public IReadOnlyList<OverflowLink> Heads => _heads;
 
-    /// <summary>Whether the rule of a call is part of a chain.</summary>
-    public bool Contains(in BucketCall call) => _links.ContainsKey(call.Index);
+    /// <summary>Whether a chain was asked, and nobody in it pays.</summary>
+    public bool IsRefused => Refusal is not null;
+
+    /// <summary>The answer of the first chain in which nobody pays; null if there is none.</summary>
+    public Answer<LimiterDecision>? Refusal => _heads.Find(head => head.Last.Answer is not null && head.IsRefused)?.Decisive.Answer;
+
+    /// <summary>Whether a bucket that should have paid did not answer.</summary>
+    public bool HasFailure => _heads.Exists(head => head.Last.Answer?.Error is not null);
+
+    /// <summary>The longest delay of a payer, in ticks.</summary>
+    public long DelayTicks => _heads.Select(head => head.Last.Answer?.Value.DelayTicks ?? 0).DefaultIfEmpty().Max();
+
+    /// <summary>Whether a request with these calls has chains.</summary>
+    public static bool AreNeeded(ReadOnlySpan<BucketCall> calls)
+    {
+        if (calls.IsEmpty || !calls[0].Set.HasOverflow)
+        {
+            return false;
+        }
+
+        foreach (ref readonly var call in calls)
+        {
+            if (call.MayOverflow)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Whether two rules can take permits from the same rule.</summary>
+    public static bool SharePayer(in BucketCall one, in BucketCall other) =>
+        one.Index == other.Index || (one.Set.HasOverflow && one.Set.ChainOf(one.Index).Last() == other.Set.ChainOf(other.Index).Last());
+
+    /// <summary>Whether the bucket of a call is part of a chain.</summary>
+    public bool Contains(in BucketCall call) => _links.ContainsKey(call.Bucket);
+
+    /// <summary>Forgets the answers, so that the chains can be asked again. They must hold nothing. A failure stays.</summary>
+    public void Restart()
+    {
+        foreach (var link in _links.Values.Where(link => link.Answer?.Error is null))
+        {
+            link.Answer = null;
+            link.IsPassedOn = false;
+        }
+    }
+
+    /// <inheritdoc cref="BucketRequests.ShortenDelays"/>
+    public void ShortenDelays(long ticks)
+    {
+        foreach (var link in _links.Values.Where(link => link.Answer?.IsAnswered == true))
+        {
+            link.Answer = new(link.Answer!.Value.Value.WithDelayLeft(ticks));
+        }
+    }
 
     /// <summary>Gives each chain the answer that it would get, unless it has one. Nothing is taken.</summary>
-    public async Task PeekAsync(CancellationToken cancellationToken)
+    public async Task PeekAsync(BucketRequests request, CancellationToken cancellationToken)
     {
+        _request = request;
         _isLooking = true;
         foreach (var head in _heads.Where(head => head.Answer is null))
         {
@@ -73,8 +130,10 @@ internal sealed class OverflowChains
 
     /// <summary>Takes the permits from one bucket of each chain, until a chain refuses.</summary>
     /// <returns>Whether all chains have paid. Otherwise, and after an exception, call <see cref="ReturnAsync"/>.</returns>
-    public async Task<bool> TakeAsync(CancellationToken cancellationToken)
+    public async Task<bool> TakeAsync(BucketRequests request, CancellationToken cancellationToken)
     {
+        _request = request;
+        _isLooking = false;
         if (_request.Once is { } once)
         {
             var find = new FindRequestOp(once.Request.Id);
@@ -178,6 +237,8 @@ internal sealed class OverflowChains
     {
         var call = link.Call;
         link.IsPassedOn = false;
+        var notBefore = call.IsTimed && _request.BookedFor is { } instant ? Math.Max(0, instant - _clock.Now) : (long?)null;
+        maxWaitTicks = notBefore ?? maxWaitTicks;
         if (_isLooking)
         {
             link.Answer = await _buckets.PeekAsync(call, maxWaitTicks, _request.Once, cancellationToken).ConfigureAwait(false);
@@ -186,14 +247,17 @@ internal sealed class OverflowChains
         {
             var when = link.IsBeforeChosen ? PassOn.Always : PassOn.IfLacking;
             var passOn = mayPassOn ? when : PassOn.Never;
-            var (answer, isPassedOn) = await once.AcquireAsync(call, maxWaitTicks, passOn, cancellationToken).ConfigureAwait(false);
+            var (answer, isPassedOn) = await once.AcquireAsync(call, notBefore, maxWaitTicks, passOn, cancellationToken).ConfigureAwait(false);
             link.Answer = isPassedOn ? new(answer.Value.AsRefusal(answer.Value)) : answer;
             link.IsHeld = isPassedOn || answer.IsGranted();
             link.IsPassedOn = isPassedOn && mayPassOn;
         }
         else
         {
-            var answer = await _buckets.AcquireAsync(call, maxWaitTicks, waitUntilDue: false, cancellationToken).ConfigureAwait(false);
+            var taking = notBefore is null
+                ? _buckets.AcquireAsync(call, maxWaitTicks, waitUntilDue: false, cancellationToken)
+                : _buckets.BookAsync(call, maxWaitTicks, maxWaitTicks, once: null, cancellationToken);
+            var answer = await taking.ConfigureAwait(false);
             link.Answer = answer;
             link.IsHeld = answer.Value.Grant.Permits > 0;
         }

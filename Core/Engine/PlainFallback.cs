@@ -10,7 +10,7 @@ namespace Throttle.Core.Engine;
 internal sealed class PlainFallback(AllOrNone allOrNone)
 {
     public static bool IsNeeded(BucketRequests request) =>
-        (request.Once is not null || request.MaxWaitTicks > 0) && Array.Exists(request.Answers, LacksRoom) && !request.IsRefused(Range.All);
+        (request.Once is not null || request.MaxWaitTicks > 0) && Array.Exists(request.Answers, LacksRoom) && !request.IsStopped;
 
     /// <summary>Counts the request in those buckets. If one refuses it, all rules get their permits back.</summary>
     public async Task CountAsync(BucketRequests request)
@@ -27,6 +27,7 @@ internal sealed class PlainFallback(AllOrNone allOrNone)
         var isRefused = plain.IsRefused(Range.All);
         if (isRefused)
         {
+            await (request.Chains?.ReturnAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             var others = request.Where(place => request.Answers[place].IsGranted());
             await allOrNone.ReturnAsync(request, others, WithdrawCause.Refused).ConfigureAwait(false);
             await allOrNone.PeekAsync(request, others, isWithPermits: false, CancellationToken.None).ConfigureAwait(false);

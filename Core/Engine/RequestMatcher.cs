@@ -6,7 +6,7 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Engine;
 
 /// <summary>Checks a request, and finds its buckets: one for each matching rule, with the limit that the key has there.</summary>
-internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock clock)
+internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock clock, bool refusesUnmatched)
 {
     /// <summary>Returns the calls to all buckets of a request.</summary>
     /// <param name="set">The rules.</param>
@@ -20,6 +20,12 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
     public BucketCall[]? MatchOnly(RuleSet set, in ThrottleRequest request, out BucketCall only, bool isFree = false)
     {
         Check(request);
+        if (request.Parts is { } parts)
+        {
+            only = default;
+            return MatchParts(set, parts, isFree);
+        }
+
         var index = request.Rule is null ? set.MatchOnly(request.Attributes, out var several) : NamedRule(set, request.Rule, out several);
         if (several is null)
         {
@@ -39,13 +45,40 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
 
     /// <summary>Returns the call to the overflow of a rule; null if there is none, or if that rule cannot price the request.</summary>
     public BucketCall? OverflowOf(in BucketCall call, in ThrottleRequest request) =>
-        TargetAt(call.Set, call.Set.OverflowOf(call.Index), request);
+        TargetAt(call.Set, call.Set.OverflowOf(call.Index), PartWith(call, request));
 
     /// <summary>Returns the call to a present or former target; null if it is removed, has another key, or lacks a price.</summary>
     public BucketCall? TargetOf(in BucketCall head, string bucketsId, in ThrottleRequest request)
     {
         var index = head.Set.IndexOfBuckets(bucketsId);
         return index >= 0 && head.Set.Rules[index].Key == head.Rule.Key ? TargetAt(head.Set, index, request) : null;
+    }
+
+    /// <summary>Returns each bucket of any part once, in the order of the rules; none if a part is refused because it matches no rule.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private BucketCall[] MatchParts(RuleSet set, ThrottleRequest[] parts, bool isFree)
+    {
+        var all = new List<BucketCall>();
+        foreach (var part in parts)
+        {
+            var calls = Match(set, part, isFree);
+            if (calls.Length == 0 && part.Rule is null && refusesUnmatched)
+            {
+                return [];
+            }
+
+            all.AddRange(calls);
+        }
+
+        return [.. all.DistinctBy(call => call.Bucket).OrderBy(call => call.Index)];
+    }
+
+    /// <summary>Returns the request, or its first part that leads to a bucket. A target has the key of the rule that names it.</summary>
+    private ThrottleRequest PartWith(BucketCall call, in ThrottleRequest request)
+    {
+        return request.Parts is { } parts ? Array.Find(parts, part => Array.Exists(Match(call.Set, part, isFree: true), LeadsToCall)) : request;
+
+        bool LeadsToCall(BucketCall head) => head.Key == call.Key && OverflowChains.SharePayer(head, call);
     }
 
     private BucketCall? TargetAt(RuleSet set, int index, in ThrottleRequest request)

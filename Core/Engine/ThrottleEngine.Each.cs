@@ -39,7 +39,7 @@ public sealed partial class ThrottleEngine
     }
 
     private static bool Share(BucketCall[] some, BucketCall[] others) =>
-        Array.Exists(some, a => Array.Exists(others, b => Overflows.SharePayer(a, b) && a.Key == b.Key));
+        Array.Exists(some, a => Array.Exists(others, b => OverflowChains.SharePayer(a, b) && a.Key == b.Key));
 
     /// <summary>
     /// Whether a request names another plan for a bucket than the request before. It must then wait for that one: permits that a refused request
@@ -71,7 +71,7 @@ public sealed partial class ThrottleEngine
         Dictionary<(int, string), string?>? plans = null;
         foreach (var (place, calls) in DecideFirstDirectly(requests, places, decisions))
         {
-            var isPlain = (IsPlain(requests[place]) && !Overflows.AreNeeded(calls)) || calls.Length == 0;
+            var isPlain = (IsPlain(requests[place]) && !OverflowChains.AreNeeded(calls)) || calls.Length == 0;
             if (isPlain ? ChangesPlan(calls, ref plans) : together.Exists(earlier => Share(earlier.Calls, calls)))
             {
                 await StartTogetherAsync().ConfigureAwait(false);
@@ -129,7 +129,7 @@ public sealed partial class ThrottleEngine
     {
         // A batch that has started runs to its end. No call waits, so there is no reason to cancel and give permits back.
         cancellationToken.ThrowIfCancellationRequested();
-        await AnswerAsync(all, CancellationToken.None).ConfigureAwait(false);
+        await _enforcement.AnswerAsync(all, CancellationToken.None).ConfigureAwait(false);
         for (var i = 0; i < places.Count; i++)
         {
             decisions[places[i]] = _decisions.Decide(requests[places[i]], all.Calls.AsSpan(all.Requests[i]), all.Answers.AsSpan(all.Requests[i]))!;

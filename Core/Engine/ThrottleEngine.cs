@@ -23,12 +23,10 @@ public sealed partial class ThrottleEngine : IThrottle
     private readonly ThrottleInstruments _instruments;
     private readonly DecisionMonitor? _monitor;
     private readonly RequestMatcher _matcher;
-    private readonly AllOrNone _allOrNone;
-    private readonly ShadowRules _shadows;
+    private readonly Enforcement _enforcement;
     private readonly DecisionMaker _decisions;
-    private readonly Overflows _overflows;
+    private readonly FormerPayers _formerPayers;
     private readonly ExcessCharges _excess;
-    private readonly PlainFallback _fallback;
     private readonly OverflowRefunds _overflowRefunds;
 
     /// <summary>Creates an engine.</summary>
@@ -54,10 +52,12 @@ public sealed partial class ThrottleEngine : IThrottle
         ArgumentNullException.ThrowIfNull(instruments);
         var watch = new UnmatchedWatch(unmatched, onUnmatched, clock);
         (_rules, _buckets, _clock, _instruments, _monitor) = (rules, buckets, clock, instruments, instruments.Usage.Monitor);
-        (_matcher, _allOrNone, _decisions) = (new(rules.Overrides, clock), new(buckets, clock), new(clock, instruments, rules, watch));
-        (_shadows, Pauses) = (new(buckets, _allOrNone, _decisions), new(buckets, clock, _allOrNone));
-        _fallback = new(_allOrNone);
-        _overflows = new(buckets, clock, _matcher, _allOrNone, _fallback, _shadows, Pauses, _decisions);
+        _matcher = new(rules.Overrides, clock, watch.Refuses);
+        _decisions = new(clock, instruments, rules, watch);
+        var allOrNone = new AllOrNone(buckets, clock);
+        Pauses = new(buckets, clock, allOrNone);
+        _enforcement = new(buckets, clock, allOrNone, new(buckets, allOrNone, _decisions), Pauses);
+        _formerPayers = new(buckets, _matcher, clock);
         _excess = new(buckets, rules.Overrides, clock, instruments);
         _overflowRefunds = new(buckets, _matcher, rules.Overrides, _clock);
         instruments.CountUnmatched(watch);
@@ -99,20 +99,12 @@ public sealed partial class ThrottleEngine : IThrottle
     {
         while (true)
         {
-            var all = new BucketRequests(_matcher.Match(_rules.Current, request), BucketRequests.One) { MaxWaitTicks = request.MaxWait.Ticks };
+            var calls = _matcher.Match(_rules.Current, request);
             cancellationToken.ThrowIfCancellationRequested();
-            Decision? decision;
-            if (Overflows.AreNeeded(all.Calls))
-            {
-                decision = await _overflows.PeekAsync(request, all, cancellationToken).ConfigureAwait(false);
-            }
-            else
-            {
-                await _allOrNone.PeekAsync(all, all.PlacesOf(Range.All), isWithPermits: true, cancellationToken).ConfigureAwait(false);
-                decision = _decisions.Combine(request, all.Calls, all.Answers);
-            }
-
-            if (decision is not null)
+            var all = new BucketRequests(calls, BucketRequests.One) { MaxWaitTicks = request.MaxWait.Ticks, AskedAt = _clock.Now };
+            all = OverflowChains.AreNeeded(calls) ? WithChains(all, request, formerPayers: null) : all;
+            var shown = await _enforcement.PeekAsync(all, cancellationToken).ConfigureAwait(false);
+            if (_decisions.Combine(request, shown, all.Chains) is { } decision)
             {
                 return decision;
             }
@@ -173,7 +165,7 @@ public sealed partial class ThrottleEngine : IThrottle
     [MethodImpl(MethodImplOptions.NoInlining)]
     private Decision? TryDecideAll(in ThrottleRequest request, ReadOnlySpan<BucketCall> calls)
     {
-        if (Overflows.AreNeeded(calls))
+        if (OverflowChains.AreNeeded(calls))
         {
             return null;
         }
@@ -193,19 +185,17 @@ public sealed partial class ThrottleEngine : IThrottle
             WaitUntilDue = waitUntilDue,
             Once = request.Id is null ? null : new(_buckets, RequestNote.Of(request)),
         };
-        Decision? decision;
-        var mayHaveFormerPayer = _overflows.MayHaveFormerPayer(all);
-        if (mayHaveFormerPayer || Overflows.AreNeeded(calls))
+        if (all.Once is not null && _formerPayers.MayExist(calls))
         {
-            decision = await _overflows.AcquireAsync(request, all, mayHaveFormerPayer, cancellationToken).ConfigureAwait(false);
+            all = WithChains(all, request, await _formerPayers.FindAsync(request, all, cancellationToken).ConfigureAwait(false));
         }
-        else
+        else if (OverflowChains.AreNeeded(calls))
         {
-            await AnswerAsync(all, cancellationToken).ConfigureAwait(false);
-            decision = _decisions.Decide(request, calls, all.Answers, all.Once);
+            all = WithChains(all, request, formerPayers: null);
         }
 
-        if (decision is not null)
+        var shown = await _enforcement.AnswerAsync(all, cancellationToken).ConfigureAwait(false);
+        if (_decisions.Decide(request, shown, all.Chains) is { } decision)
         {
             return decision;
         }
@@ -214,39 +204,8 @@ public sealed partial class ThrottleEngine : IThrottle
         return await DecideAsync(request, waitUntilDue, cancellationToken).ConfigureAwait(false);
     }
 
-    private ValueTask AnswerAsync(BucketRequests all, CancellationToken cancellationToken) =>
-        Array.Exists(all.Calls, ShadowRules.IsShadow) ? AnswerWithShadowsAsync(all, cancellationToken) : EnforceAsync(all, cancellationToken);
-
-    private ValueTask AnswerWithShadowsAsync(BucketRequests all, CancellationToken cancellationToken) =>
-        _shadows.AnswerAsync(all, enforced => EnforceAsync(enforced, cancellationToken).AsTask());
-
-    /// <summary>Answers requests by their enforced rules. A stale answer tells that a request must be matched and asked again.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask EnforceAsync(BucketRequests all, CancellationToken cancellationToken)
-    {
-        if (all is { IsSingle: true, Calls.Length: 1, Once: null })
-        {
-            // Only here does a caller wait in the bucket's own queue, where it moves up if others leave.
-            all.Answers[0] = await _buckets.AcquireAsync(all.Calls[0], all.MaxWaitTicks, all.WaitUntilDue, cancellationToken).ConfigureAwait(false);
-        }
-        else if (all is { Calls.Length: 1, MaxWaitTicks: 0, Once: { } once })
-        {
-            all.Answers[0] = await once.AcquireAsync(all.Calls[0], 0, cancellationToken).ConfigureAwait(false);
-        }
-        else
-        {
-            await _allOrNone.AcquireAsync(all, cancellationToken).ConfigureAwait(false);
-        }
-
-        if (all.MaxWaitTicks > 0 && await Pauses.MustAskAgainAsync(all, cancellationToken).ConfigureAwait(false))
-        {
-            all.Answers[0] = Answer<LimiterDecision>.Stale;
-        }
-        else if (PlainFallback.IsNeeded(all))
-        {
-            await _fallback.CountAsync(all).ConfigureAwait(false);
-        }
-    }
+    private BucketRequests WithChains(BucketRequests all, ThrottleRequest request, Dictionary<int, OverflowLink?>? formerPayers) =>
+        all with { Chains = new(_buckets, _clock, all, call => _matcher.OverflowOf(call, request), formerPayers) };
 
     /// <returns>A timestamp if this decision is one of those whose duration is measured; otherwise null.</returns>
     private long? StartTiming(bool mayBeTimed) => mayBeTimed && _monitor is { IsTimingDue: true } ? _monitor.StartTiming() : null;

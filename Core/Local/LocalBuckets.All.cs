@@ -43,8 +43,9 @@ internal sealed partial class LocalBuckets
 
     private static Answer<LimiterDecision>[] AcquireAll(BucketCall[] calls, IRuleBuckets[] maps, long now, long maxWaitTicks)
     {
+        // A request can have several keys of one rule. All maps choose the stripe by the high bits of the hash.
         var locks = new ReentrantSpinLock[calls.Length];
-        foreach (var i in Enumerable.Range(0, calls.Length).OrderBy(i => maps[i].Sequence))
+        foreach (var i in Enumerable.Range(0, calls.Length).OrderBy(i => (maps[i].Sequence, StripeOf(calls[i].Key))))
         {
             locks[i] = maps[i].LockOf(calls[i].Key);
             locks[i].Enter();
@@ -62,6 +63,8 @@ internal sealed partial class LocalBuckets
             }
         }
     }
+
+    private static int StripeOf(string key) => BucketTable<NoState>.HashOf(key) >>> 28;
 
     /// <summary>Returns the answers if one bucket refuses; no permits are taken. Null when none refuses.</summary>
     private static Answer<LimiterDecision>[]? Peek(BucketCall[] calls, IRuleBuckets[] maps, long now, long maxWaitTicks)

@@ -103,14 +103,14 @@ public abstract partial class EngineContract
     }
 
     [Fact]
-    public async Task Leases_ThenATurn_CompletesWithBoth()
+    public async Task Leases_WithALaterTurn_AreTakenAtThatTurn()
     {
         await using var engine = await StartAsync(LeaseAndRate);
         await engine.Throttle.AcquireAsync([("user", "1")]);
         var waiting = engine.Throttle.AcquireAsync(Job(30)).AsTask();
-        await HoldsAsync(engine, "jobs", 0);
-        await engine.SettleAsync();
+        await IsBookedAsync(engine);
 
+        await HoldsAsync(engine, "jobs", 1);
         Assert.False(waiting.IsCompleted);
         await engine.AdvanceAsync(TimeSpan.FromSeconds(10));
 
@@ -120,14 +120,13 @@ public abstract partial class EngineContract
     }
 
     [Fact]
-    public async Task Leases_CancelledWaitingForATurn_GivesBothBack()
+    public async Task Leases_CancelledWaitingForATurn_KeepNothing()
     {
         await using var engine = await StartAsync(LeaseAndRate);
         await engine.Throttle.AcquireAsync([("user", "1")]);
         using var cancel = new CancellationTokenSource();
         var waiting = engine.Throttle.AcquireAsync(Job(30), cancel.Token).AsTask();
-        await HoldsAsync(engine, "jobs", 0);
-        await engine.SettleAsync();
+        await IsBookedAsync(engine);
 
         await cancel.CancelAsync();
 
@@ -138,6 +137,13 @@ public abstract partial class EngineContract
     }
 
     private static ThrottleRequest Job(double seconds) => new([("user", "1"), ("job", "1")], 1, TimeSpan.FromSeconds(seconds));
+
+    private static async Task IsBookedAsync(EngineHarness engine)
+    {
+        await Eventually.IsTrueAsync(
+            async () => (await engine.Throttle.InspectAsync("rate", ""))!.Value.ResetAfter > TimeSpan.FromSeconds(10), "the turn is booked");
+        await engine.SettleAsync();
+    }
 
     private static Task HoldsAsync(EngineHarness engine, string rule, long remaining, string key = "1") => Eventually.IsTrueAsync(
         async () => (await engine.Throttle.InspectAsync(rule, key))!.Value.Limiter.Remaining == remaining, $"{rule} holds {remaining}");

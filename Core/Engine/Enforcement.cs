@@ -1,0 +1,119 @@
+using System.Runtime.CompilerServices;
+using Throttle.Core.Buckets;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>The sequence that answers every request: take all permits or none, count without room, wait, and heed pauses.</summary>
+internal sealed class Enforcement(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, ShadowRules shadows, Pauses pauses)
+{
+    private readonly PlainFallback _fallback = new(allOrNone);
+    private readonly JointWait _jointWait = new(buckets, clock, allOrNone);
+
+    /// <summary>Answers requests. A stale answer tells that a request must be matched and asked again.</summary>
+    /// <returns>The calls to show, with their answers: <paramref name="all"/>, unless it has overflow chains.</returns>
+    public ValueTask<BucketRequests> AnswerAsync(BucketRequests all, CancellationToken cancellationToken) =>
+        Array.Exists(all.Calls, ShadowRules.IsShadow) ? AnswerWithShadowsAsync(all, cancellationToken) : EnforceAsync(all, cancellationToken);
+
+    /// <summary>Gives one request the answers that it would get, and takes nothing.</summary>
+    /// <returns>The same as <see cref="AnswerAsync"/>.</returns>
+    public async ValueTask<BucketRequests> PeekAsync(BucketRequests all, CancellationToken cancellationToken)
+    {
+        var others = all.WithoutChainedCalls();
+        await allOrNone.PeekAsync(others, cancellationToken).ConfigureAwait(false);
+        if (others.Chains is null)
+        {
+            return others;
+        }
+
+        var isRefused = others.Chains.IsRefused || others.Where(others.Stops).Exists(i => !ShadowRules.IsShadow(others.Calls[i]));
+        return isRefused ? OverflowAnswers.ShowRefused(others) : OverflowAnswers.ShowPaid(others);
+    }
+
+    private async ValueTask<BucketRequests> AnswerWithShadowsAsync(BucketRequests all, CancellationToken cancellationToken)
+    {
+        BucketRequests? shown = null;
+        await shadows.AnswerAsync(all, AnswerEnforcedAsync).ConfigureAwait(false);
+        return shown is null ? all : OverflowAnswers.WithShadows(shown, all);
+
+        async Task AnswerEnforcedAsync(BucketRequests enforced)
+        {
+            if (all.Chains is null)
+            {
+                await EnforceAsync(enforced, cancellationToken).ConfigureAwait(false);
+                return;
+            }
+
+            // Shadow rules only need to know whether the request goes on.
+            shown = await EnforceAsync(enforced with { Chains = all.Chains }, cancellationToken).ConfigureAwait(false);
+            var allowed = new Answer<LimiterDecision>(LimiterDecision.Allowed(0, 0, 0, 0, default));
+            Array.Fill(enforced.Answers, shown.IsRefused(Range.All) ? Answer<LimiterDecision>.Stale : allowed);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<BucketRequests> EnforceAsync(BucketRequests all, CancellationToken cancellationToken)
+    {
+        var others = all.WithoutChainedCalls();
+        if (all is { IsSingle: true, Calls.Length: 1, Once: null, Chains: null })
+        {
+            // Only here does a caller wait in the bucket's own queue, where it moves up if others leave.
+            all.Answers[0] = await buckets.AcquireAsync(all.Calls[0], all.MaxWaitTicks, all.WaitUntilDue, cancellationToken).ConfigureAwait(false);
+        }
+        else if (JointWait.IsNeeded(others))
+        {
+            await _jointWait.TakeAsync(others, cancellationToken).ConfigureAwait(false);
+        }
+        else
+        {
+            await allOrNone.AcquireAsync(others, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (PlainFallback.IsNeeded(others))
+        {
+            await _fallback.CountAsync(others).ConfigureAwait(false);
+        }
+
+        var shown = others.Chains is null ? all : await ShowChainsAsync(others, cancellationToken).ConfigureAwait(false);
+        if (all.MaxWaitTicks > 0)
+        {
+            await WaitAsync(others, shown, cancellationToken).ConfigureAwait(false);
+        }
+
+        return shown;
+    }
+
+    private async Task<BucketRequests> ShowChainsAsync(BucketRequests others, CancellationToken cancellationToken)
+    {
+        if (!others.IsStopped)
+        {
+            return OverflowAnswers.ShowPaid(others);
+        }
+
+        await others.Chains!.PeekAsync(others, cancellationToken).ConfigureAwait(false);
+        var shown = OverflowAnswers.ShowRefused(others);
+        var untaken = shown.Where(i => shown.PermitsOf(i) > 0);
+        await allOrNone.PeekAsync(shown, untaken, isWithPermits: false, cancellationToken).ConfigureAwait(false);
+        return shown;
+    }
+
+    /// <summary>Waits for the granted instant, or for the end of a pause. After a pause, the request must be asked again.</summary>
+    private async Task WaitAsync(BucketRequests others, BucketRequests shown, CancellationToken cancellationToken)
+    {
+        var deciding = shown;
+        if (!others.IsStopped)
+        {
+            await allOrNone.WaitUntilDueAsync(shown, cancellationToken).ConfigureAwait(false);
+        }
+        else if (others.Chains is not null)
+        {
+            deciding = OverflowAnswers.ShowDecisive(others);
+        }
+
+        if (await pauses.MustAskAgainAsync(deciding, cancellationToken).ConfigureAwait(false))
+        {
+            shown.Answers[0] = Answer<LimiterDecision>.Stale;
+        }
+    }
+}
