@@ -20,22 +20,12 @@ internal static class DescriptorCalls
     }
 
     /// <summary>Takes hits from all buckets, or from none.</summary>
-    public static async ValueTask<Decision> TakeAsync(this IThrottle throttle, MatchedRules matched, long hits, TimeSpan maxWait = default)
+    public static ValueTask<Decision> TakeAsync(this IThrottle throttle, MatchedRules matched, long hits, TimeSpan maxWait = default)
     {
-        var all = matched.Refusal;
-        foreach (var request in all is null ? matched.RequestsFor(hits) : [])
-        {
-            var decision = await ReserveAsync(throttle, request with { MaxWait = maxWait }).ConfigureAwait(false);
-            if (!decision.IsAllowed)
-            {
-                await throttle.ReturnAsync(all ?? decision).ConfigureAwait(false);
-                return decision;
-            }
-
-            all = Join(all, decision);
-        }
-
-        return all ?? new(0);
+        var parts = matched.RequestsFor(hits);
+        return matched.Refusal is not null || parts.Length == 0
+            ? new(matched.Refusal ?? new Decision(0))
+            : ReserveAsync(throttle, ThrottleRequest.AllOf(parts) with { MaxWait = maxWait });
     }
 
     /// <summary>Counts hits that were already used: in each bucket as many as it has or may owe.</summary>

@@ -13,7 +13,7 @@ namespace Throttle.Server.ForwardAuth;
 /// the proxy can copy its headers. No proxy reports the end of the request, so a concurrency rule holds its permit until the lease expires.
 /// </summary>
 internal sealed class ForwardAuthEndpoint(
-    ReadingsThrottle throttle, IRules rules, ThrottleApiOptions options, TrustedProxies proxies, UntrustedProxyLog untrusted)
+    IThrottle throttle, IRules rules, ThrottleApiOptions options, TrustedProxies proxies, UntrustedProxyLog untrusted)
 {
     /// <summary>The endpoint's path.</summary>
     public const string Path = "/v1/forward-auth";
@@ -75,7 +75,8 @@ internal sealed class ForwardAuthEndpoint(
     {
         try
         {
-            return await throttle.ReserveAsync(readings, cancellationToken).ConfigureAwait(false);
+            var decision = await throttle.ReserveAsync(ThrottleRequest.AllOf(readings), cancellationToken).ConfigureAwait(false);
+            return readings.Length == 1 ? decision : StrictestAnswers.Of(decision);
         }
         catch (ArgumentException e) when (e is not ArgumentNullException)
         {

@@ -34,7 +34,6 @@ internal sealed class ForwardAuthFront : IFront
 
     public void AddServices(IServiceCollection services) => services
         .AddSingleton<IStartupFilter, ForwardedContentType>()
-        .AddSingleton<ReadingsThrottle>()
         .AddSingleton<UntrustedProxyLog>()
         .TryAddSingleton(_options.Proxies);
 

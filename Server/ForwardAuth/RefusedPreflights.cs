@@ -10,7 +10,7 @@ namespace Throttle.Server.ForwardAuth;
 /// Lets some refused preflights go on to the application, because a browser hides their refusal from the page. Any client can imitate
 /// a preflight, so blocks and failures still stop it, and their number is limited: by the rules for the method OPTIONS, or else here.
 /// </summary>
-internal sealed class RefusedPreflights(ReadingsThrottle throttle, TimeProvider clock)
+internal sealed class RefusedPreflights(IThrottle throttle, TimeProvider clock)
 {
     private const int MaxPerBucketAndMinute = 30;
     private const int MaxBuckets = 10_000;
@@ -33,7 +33,7 @@ internal sealed class RefusedPreflights(ReadingsThrottle throttle, TimeProvider 
         foreach (var rule in ownRules)
         {
             var named = Array.ConvertAll(readings, request => request with { Rule = rule.Id });
-            var decision = await throttle.ReserveAsync(named, cancellationToken).ConfigureAwait(false);
+            var decision = await throttle.ReserveAsync(ThrottleRequest.AllOf(named), cancellationToken).ConfigureAwait(false);
             if (!decision.IsAllowed)
             {
                 return false;
