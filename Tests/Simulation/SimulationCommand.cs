@@ -5,6 +5,7 @@ using Throttle.Testing.Book.Laws;
 using Throttle.Tests.Simulation.Mutants;
 using Throttle.Tests.Simulation.Runtime;
 using Throttle.Tests.Simulation.Stories;
+using Throttle.Tests.Simulation.Waits;
 
 namespace Throttle.Tests.Simulation;
 
@@ -63,6 +64,7 @@ public static class SimulationCommand
             seeds, steps, only, byMessage, mode, book, laws, inProcess, outages, scene, trace, quiet, silent, enough,
         };
         root.SetAction(parsed => parsed.GetResult(laws) is null ? RunSeeds(parsed) : RunLaws(parsed));
+        root.Add(CreateWaits());
         root.Add(CreateMutants());
         root.Add(CreateShards());
         return root;
@@ -90,6 +92,15 @@ public static class SimulationCommand
             HasProgress = !parsed.GetValue(silent),
             Enough = parsed.GetValue(enough),
         }.Run(parsed.GetValue(seeds) ?? Seeds.Parse("1-"), parsed.GetValue(steps));
+    }
+
+    private static Command CreateWaits()
+    {
+        var seeds = CreateSeeds("By default, 1-200.");
+        var trace = new Option<FileInfo?>("--trace") { Description = "Write every event to a file.", HelpName = "FILE" };
+        var waits = new Command("waits", "Let callers wait under several rules, and check each rule when they go.") { seeds, trace };
+        waits.SetAction(parsed => WaitRunner.Run(parsed.GetValue(seeds) ?? Seeds.Parse("1-200"), Console.Out, parsed.GetValue(trace)));
+        return waits;
     }
 
     private static Command CreateMutants()

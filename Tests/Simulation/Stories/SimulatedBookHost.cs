@@ -5,6 +5,7 @@ using Throttle.Core.Rules;
 using Throttle.Testing.Book;
 using Throttle.Testing.Book.Laws;
 using Throttle.Tests.Simulation.Runtime;
+using Throttle.Tests.Simulation.Waits;
 
 namespace Throttle.Tests.Simulation.Stories;
 
@@ -62,6 +63,24 @@ internal sealed class SimulatedBookHost : IBookHost, ILawHost
         {
             await host.StartFirstAsync();
             transcript = await history.RunAsync(host);
+            timeline.Stop();
+        }
+    }
+
+    /// <summary>Runs callers that wait.</summary>
+    /// <returns>The broken promise; null if there is none.</returns>
+    public static string? Run(ulong seed, WaitStory story, SiloMode mode, Action<string>? trace)
+    {
+        var timeline = new Timeline(seed) { Trace = trace, MostSteps = MostEvents };
+        var host = new SimulatedBookHost(new(timeline, RuleSet.Empty) { Mode = mode, HasLatency = story.Engine == WaitEngine.SlowSilos });
+        timeline.Add(0, "the cluster starts", () => _ = timeline.WatchAsync(RunStoryAsync()));
+        timeline.Run(long.MaxValue);
+        return timeline.Error is { } error ? $"{Outcome.Failed} {error}" : host._violation;
+
+        async Task RunStoryAsync()
+        {
+            await host.StartFirstAsync();
+            host._violation = await new WaitRun(story, host, timeline).RunAsync();
             timeline.Stop();
         }
     }

@@ -1,0 +1,104 @@
+using Throttle.Core;
+using Throttle.Core.Local;
+using Throttle.Core.Rules;
+using Throttle.Testing.Book;
+using Throttle.Tests.Simulation.Runtime;
+
+namespace Throttle.Tests.Simulation.Waits;
+
+/// <summary>Plays the callers of a story, and notes when each one goes.</summary>
+internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline)
+{
+    private static readonly TimeSpan BetweenRenewals = TimeSpan.FromSeconds(1);
+
+    private bool _isCrashing;
+
+    private TimeProvider Clock => host.ProcessOf(0).Clock;
+
+    /// <returns>The broken promise; null if there is none.</returns>
+    public async Task<string?> RunAsync()
+    {
+        using var local = story.Engine == WaitEngine.InProcess ? new LocalThrottle(story.Rules, new() { TimeProvider = Clock }) : null;
+        await host.EditAsync(async rules => await rules.ReplaceAsync(story.Rules));
+        await SleepAsync(TimeSpan.FromMilliseconds(timeline.Fate.Between("the start of the story", 1000, 9000)));
+        var start = host.Now.UtcTicks;
+        var calls = story.Callers.Select(caller => CallAsync(caller, local ?? host.ProcessOf(caller.Process).Throttle));
+        await Task.WhenAll([.. calls, RestartAsync()]);
+        return new WaitCheck(story, start).FindViolation();
+    }
+
+    /// <summary>Only persisted buckets keep their waiting callers through a crash.</summary>
+    private async Task RestartAsync()
+    {
+        if (story.Engine == WaitEngine.RestartingSilos)
+        {
+            await SleepAsync(TimeSpan.FromSeconds(11));
+            var isCrash = story.Rules.All(rule => rule.Durability == Durability.Persisted) && !story.Callers.Any(caller => caller.IsInnocent);
+            _isCrashing = isCrash;
+            await host.RestartAsync((int)timeline.Fate.Between("the silo that restarts", 0, 2), isCrash);
+            _isCrashing = false;
+        }
+    }
+
+    private async Task CallAsync(Caller caller, IThrottle throttle)
+    {
+        await SleepAsync(caller.At);
+        using var cancel = new CancellationTokenSource(caller.CancelsAfter ?? Timeout.InfiniteTimeSpan, Clock);
+        try
+        {
+            var asking = caller.Reserves ? throttle.ReserveAsync(caller.Request, cancel.Token) : throttle.AcquireAsync(caller.Request, cancel.Token);
+            caller.Decision = await asking;
+            caller.MayBeLate = _isCrashing && caller.Decision.Delay == TimeSpan.Zero;
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            return;
+        }
+
+        timeline.Note($"waits: the caller of {caller.At.TotalSeconds} s with {caller.Request.Attributes} is {caller.Decision}");
+        if (caller.Decision.IsAllowed && await WaitOutDelayAsync(caller.Decision, throttle, cancel.Token))
+        {
+            caller.WentAt = host.Now.UtcTicks;
+            await WorkAsync(caller, throttle);
+        }
+    }
+
+    /// <returns>False if the caller has given up, and returned its permits.</returns>
+    private async Task<bool> WaitOutDelayAsync(Decision decision, IThrottle throttle, CancellationToken cancellationToken)
+    {
+        var end = host.Now + decision.Delay;
+        while (end - host.Now is { Ticks: > 0 } left)
+        {
+            if (cancellationToken.IsCancellationRequested || (decision.Lease is { } lease && !await RenewAsync(throttle, lease, end)))
+            {
+                await throttle.ReturnAsync(decision, CancellationToken.None);
+                return false;
+            }
+
+            left = end - host.Now;
+            await SleepAsync(left < BetweenRenewals ? left : BetweenRenewals);
+        }
+
+        return true;
+    }
+
+    /// <summary>A renewal just before the end could make the caller late.</summary>
+    private async Task<bool> RenewAsync(IThrottle throttle, string lease, DateTimeOffset end) =>
+        end - host.Now <= BetweenRenewals || await throttle.RenewLeaseAsync(lease) is not null;
+
+    private async Task WorkAsync(Caller caller, IThrottle throttle)
+    {
+        if (caller.Decision!.Lease is { } lease)
+        {
+            await SleepAsync(caller.Works);
+            await throttle.EndLeaseAsync(lease);
+        }
+    }
+
+    private Task SleepAsync(TimeSpan duration)
+    {
+        var sleep = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        timeline.Add(timeline.Now + Math.Max(0, duration.Ticks), "a caller goes on", sleep.SetResult);
+        return sleep.Task;
+    }
+}
