@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Core.Failures;
 using Throttle.Core.Inline;
 using Throttle.Core.Limiters;
@@ -8,7 +9,9 @@ namespace Throttle.Client;
 /// <summary>An <see cref="ITokenBucketGrain"/> with a limit that travels with each call; see <see cref="ThrottleGrains"/>. Safe for concurrent use.</summary>
 public sealed class InlineBucket
 {
-    private const string Space = "grain";
+    /// <summary>The space of these buckets, under which their owners count the calls.</summary>
+    internal const string Space = "grain";
+
     private static readonly CheckedLimits<LimiterSpec> Checked = new(limit => limit);
     private readonly InlineCall _call;
     private readonly LimitWire _limit;
@@ -42,7 +45,16 @@ public sealed class InlineBucket
         return new(grant.ReturnAsync(cancellationToken));
     }
 
+    /// <summary>Reads the bucket, and takes nothing.</summary>
+    /// <exception cref="FailureException">The bucket could not be read.</exception>
+    public async ValueTask<BucketLevel> InspectAsync(CancellationToken cancellationToken = default)
+    {
+        var state = await GetStateAsync(cancellationToken).ConfigureAwait(false);
+        return new(state.Limit, state.Remaining, state.ResetAfter);
+    }
+
     /// <inheritdoc cref="BucketGrainOperations.GetStateAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async ValueTask<BucketReply> GetStateAsync(CancellationToken cancellationToken = default) =>
         Answered(await AskAsync(InlineAction.Look, 0, cancellationToken).ConfigureAwait(false));
 

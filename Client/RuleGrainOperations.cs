@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using Throttle.Client.Rules;
+using Throttle.Client.Deciding;
 using Throttle.Core.Rules;
 using Throttle.Grains.Interfaces;
 
@@ -54,7 +54,7 @@ public static class RuleGrainOperations
         while (true)
         {
             var current = await grain.GetAsync(cancellationToken);
-            if (CallersRules.Of(grain) is { } cached)
+            if (await CallersEngine.FindRulesAsync(grain) is { } cached)
             {
                 await cached.EnsureAsync(current.Version, cancellationToken);
             }
@@ -77,7 +77,7 @@ public static class RuleGrainOperations
 
     private static async Task<bool> TryReplaceAsync(IRuleGrain grain, RuleSet rules, long version, CancellationToken cancellationToken)
     {
-        if (CallersRules.Of(grain) is not { } cached)
+        if (await CallersEngine.FindRulesAsync(grain) is not { } cached)
         {
             return !(await grain.ReplaceAsync([.. rules.Rules.Select(RuleWire.From)], version, EditNote.Program.Author, null, cancellationToken)).IsConflict;
         }

@@ -45,6 +45,9 @@ internal sealed class StartingThrottle(ThrottleEngine engine, Task ready, Thrott
         return ready.IsCompleted;
     }
 
+    /// <summary>Returns the answer to a request while the rules are unknown.</summary>
+    public Decision Decide(ThrottleRequest request) => Decision.Now(new(RuleOf(UnknownRules), request.Key ?? "", NotConnected));
+
     public ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default) =>
         AskAsync(token => engine.AcquireAsync(request, token), Decide(request), cancellationToken);
 
@@ -104,8 +107,6 @@ internal sealed class StartingThrottle(ThrottleEngine engine, Task ready, Thrott
 
     private async ValueTask<TResult> AskAsync<TResult>(Func<CancellationToken, ValueTask<TResult>> ask, TResult otherwise, CancellationToken cancellationToken) =>
         await IsReadyAsync(cancellationToken).ConfigureAwait(false) ? await ask(cancellationToken).ConfigureAwait(false) : otherwise;
-
-    private Decision Decide(ThrottleRequest request) => Decision.Now(new(RuleOf(UnknownRules), request.Key ?? "", NotConnected));
 
     private Rule RuleOf(string id) => LimitBy.Unlimited(id) with { OnError = options.OnError };
 }

@@ -54,7 +54,7 @@ public static class ThrottleClientServices
             services.Configure(configure);
         }
 
-        if (services.Any(s => s.ServiceType == typeof(UsageReporter)))
+        if (services.Any(s => s.ServiceType == typeof(ClusterHistory)))
         {
             return services;
         }
@@ -69,7 +69,6 @@ public static class ThrottleClientServices
         services.Replace(ServiceDescriptor.Singleton<Prefetcher, Prefetcher>());
         services.AddHostedService(provider => provider.GetRequiredService<Prefetcher>());
         services.AddHostedService(provider => provider.GetRequiredService<PendingReturns>());
-        services.AddSingleton<UsageReporter>();
         services.AddHostedService(provider => provider.GetRequiredService<UsageReporter>());
         services.AddSingleton<ClusterHistory>();
         services.TryAddSingleton<IRuleHistory>(provider => provider.GetRequiredService<ClusterHistory>());
@@ -84,7 +83,8 @@ public static class ThrottleClientServices
     }
 
     /// <summary>
-    /// Registers the <see cref="ClusterThrottle"/> alone, which the queues of a silo ask. It adds no public service and no hosted one.
+    /// Registers the <see cref="ClusterThrottle"/> alone, which the queues and grain calls of a silo ask. It adds no public
+    /// service and no hosted one.
     /// </summary>
     internal static void AddClusterThrottle(IServiceCollection services)
     {
@@ -98,6 +98,7 @@ public static class ThrottleClientServices
         services.TryAddSingleton<LateGrants>();
         services.TryAddSingleton<Dispatcher>();
         services.TryAddSingleton<ClusterCircuit>();
+        services.TryAddSingleton<UsageReporter>();
         services.TryAddSingleton<ClusterThrottle>();
 
         // Without a hosted service, prefetched permits would not go back when the silo stops.

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Client;
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
@@ -7,14 +8,16 @@ using Throttle.Grains.Interfaces;
 
 namespace Orleans;
 
-/// <summary>The methods that applications call on Throttle's grains, beside those of <see cref="ThrottleBucketExtensions"/>.</summary>
+/// <summary>The methods that applications call on Throttle's grains, beside those of <see cref="ThrottleDecisionExtensions"/>.</summary>
 /// <remarks>
+/// Those that take permits ask the bucket alone, like the methods of <see cref="ThrottleBucketExtensions"/>.
 /// A method with the type parameter <c>TGrain</c> has a twin in the namespace <c>Throttle.Client</c>. Without that parameter, a call
 /// would be ambiguous in a file that imports both namespaces.
 /// </remarks>
 public static class ThrottleGrainExtensions
 {
     /// <summary>Takes all of the permits or none, and completes when the caller may use them. Callers are served in order.</summary>
+    /// <inheritdoc cref="ThrottleBucketExtensions" path="/remarks"/>
     /// <param name="grain">The bucket's grain.</param>
     /// <param name="permits">1 or more.</param>
     /// <param name="maxWait">
@@ -31,6 +34,7 @@ public static class ThrottleGrainExtensions
     /// <summary>
     /// Takes permits, and keeps those of a <c>concurrency</c> limit until the result is disposed. A refusal is a result, too.
     /// </summary>
+    /// <inheritdoc cref="ThrottleBucketExtensions" path="/remarks"/>
     /// <param name="grain">The bucket's grain.</param>
     /// <param name="permits">1 or more.</param>
     /// <param name="maxWait">The longest wait for the permits; none by default.</param>
@@ -47,6 +51,11 @@ public static class ThrottleGrainExtensions
     }
 
     /// <summary>Ends the lease of a reply, or gives its permits back. Repeating the call is safe, also from another process.</summary>
+    /// <remarks>
+    /// Credits can be returned for 35 days, a lease until it expires, and other permits for the reply's <see cref="BucketReply.ResetAfter"/>,
+    /// or a minute if that is longer. A closed window takes nothing back. A bucket remembers its last 20,000 returns. A reset or an erasure
+    /// forgets them, and an earlier reply then pays into the new balance.
+    /// </remarks>
     /// <param name="grain">The bucket's grain.</param>
     /// <param name="reply">A reply of this bucket.</param>
     /// <param name="cancellationToken">Stops waiting for the answer. The permits may still come back.</param>
@@ -72,6 +81,7 @@ public static class ThrottleGrainExtensions
         BucketGrainOperations.RunAsync(grain, op, rulesVersion: 0, cancellationToken);
 
     /// <inheritdoc cref="BucketGrainOperations.GetStateAsync"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<BucketReply> GetStateAsync<TGrain>(this TGrain grain, CancellationToken cancellationToken = default)
         where TGrain : IBucketGrain => BucketGrainOperations.GetStateAsync(grain, cancellationToken);
 

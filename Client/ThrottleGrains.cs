@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Throttle.Client.Rules;
 using Throttle.Core;
 using Throttle.Core.Rules;
@@ -8,11 +9,11 @@ namespace Throttle.Client;
 /// <summary>Returns references to Throttle's grains. No method makes a call, so an unknown rule is reported by the first call of the grain.</summary>
 /// <remarks>
 /// A process with <c>AddThrottleClient</c> or <c>AddThrottleGrains</c> knows the rules. It normalizes keys and follows renamed rules as
-/// <see cref="IThrottle"/> does. Any other process uses id and key as they are.
+/// <see cref="IThrottle"/> does. In any other process, only the calls of <see cref="ThrottleDecisionExtensions"/> do that.
 /// </remarks>
 public static class ThrottleGrains
 {
-    /// <summary>Returns a bucket of a rule with any algorithm except <c>queue</c>.</summary>
+    /// <summary>Returns a bucket of a rule with any algorithm except <c>queue</c>, so also <c>leaky-bucket</c>.</summary>
     /// <param name="factory">The cluster client, or a grain's factory.</param>
     /// <param name="rule">The id of the rule.</param>
     /// <param name="key">One value for each key attribute of the rule.</param>
@@ -21,20 +22,27 @@ public static class ThrottleGrains
         Get<ITokenBucketGrain>(factory, rule, key);
 
     /// <summary>Returns a bucket whose limit is given in code, so that the cluster needs no rule for it.</summary>
+    /// <remarks>It is not the bucket of a stored rule with the same id. No override, plan or key conversion applies to it.</remarks>
     /// <param name="factory">The cluster client, or a grain's factory.</param>
     /// <param name="limit">
     /// From <see cref="LimitBy"/>; only its id and its limit count. Id and key identify the bucket. Under another limit, its used permits still count.
     /// </param>
     /// <param name="key">The values that identify the client.</param>
     /// <exception cref="ArgumentException">The limit is out of range, or the key is too long.</exception>
-    public static InlineBucket GetTokenBucket(this IGrainFactory factory, Rule limit, params ReadOnlySpan<string> key)
+    public static InlineBucket GetInlineBucket(this IGrainFactory factory, Rule limit, params ReadOnlySpan<string> key)
     {
         ArgumentNullException.ThrowIfNull(factory);
         ArgumentNullException.ThrowIfNull(limit);
         return new(factory, limit.Limit, KeyOf([limit.Id, .. key]));
     }
 
-    /// <summary>Returns the work queue of a rule with the algorithm <c>queue</c>.</summary>
+    /// <inheritdoc cref="GetInlineBucket"/>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static InlineBucket GetTokenBucket(this IGrainFactory factory, Rule limit, params ReadOnlySpan<string> key) =>
+        GetInlineBucket(factory, limit, key);
+
+    /// <summary>Returns the work queue of a rule from <c>LimitBy.Queue</c>.</summary>
+    /// <remarks>A rule from <c>LimitBy.LeakyBucket</c> counts permits and holds no work, so it needs <c>GetTokenBucket</c>.</remarks>
     /// <param name="factory">The cluster client, or a grain's factory.</param>
     /// <param name="rule">The id of the rule.</param>
     /// <param name="key">One value for each key attribute of the rule.</param>

@@ -11,22 +11,30 @@ namespace Throttle.Grains.Interfaces;
 /// Applications call these extension methods:</para>
 /// <list type="table">
 /// <listheader><term>Call</term><description>Effect</description></listheader>
-/// <item><term>AcquireAsync</term><description>Takes all of the permits or none, and answers at once.</description></item>
-/// <item><term>AcquireEachAsync</term><description>Answers several independent requests in order.</description></item>
-/// <item><term>WaitForPermitsAsync</term><description>Takes permits, and completes when the caller may use them.</description></item>
-/// <item><term>LeaseAsync</term><description>Takes permits, and keeps those of a concurrency limit until disposal.</description></item>
-/// <item><term>ReturnAsync</term><description>Gives the permits of a reply back.</description></item>
-/// <item><term>GetStateAsync</term><description>Reads the bucket, and takes nothing.</description></item>
+/// <item><term>DecideAsync</term><description>Decides a request by the whole rule, and waits if the caller may wait.</description></item>
+/// <item><term>LeaseAsync</term><description>Decides a request, and keeps its place in a concurrency limit until disposal.</description></item>
+/// <item><term>ReturnAsync</term><description>Ends the lease of a decision, or gives its permits back.</description></item>
+/// <item><term>SettleAsync</term><description>Corrects the cost of a request that had an id.</description></item>
+/// <item><term>InspectAsync</term><description>Reads the bucket, and takes nothing.</description></item>
 /// <item><term>ResetAsync</term><description>Makes the bucket like a new one.</description></item>
 /// <item><term>RunAsync</term><description>Runs an operation on the bucket.</description></item>
+/// </list>
+/// <para>These direct calls ask the bucket alone, and ignore some settings of the rule; see <see cref="ThrottleBucketExtensions"/>.</para>
+/// <list type="table">
+/// <listheader><term>Call</term><description>Effect</description></listheader>
+/// <item><term>AcquireAsync</term><description>Takes all of the permits or none, and answers at once.</description></item>
+/// <item><term>AcquireEachAsync</term><description>Answers several independent requests in order.</description></item>
+/// <item><term>ReserveAsync</term><description>Takes permits, and answers at once with the delay before their use.</description></item>
+/// <item><term>WaitForPermitsAsync</term><description>Takes permits, and completes when the caller may use them.</description></item>
+/// <item><term>LeaseAsync</term><description>Without a request: takes permits, and keeps a lease until disposal.</description></item>
 /// </list>
 /// </remarks>
 /// <example>
 /// Here, <c>grains</c> is an <see cref="IGrainFactory"/>. The example of <see cref="IRuleGrain"/> sets the rule.
 /// <code>
 /// var bucket = grains.GetTokenBucket("orders", "ada");
-/// var reply = await bucket.AcquireAsync(permits: 2);
-/// var answer = reply.IsAllowed ? $"{reply.Remaining} left" : $"Retry in {reply.RetryAfter}";
+/// var decision = await bucket.DecideAsync(cost: 2);
+/// var answer = decision.IsAllowed ? $"{decision.Remaining} left" : $"Retry in {decision.RetryAfter}";
 /// </code>
 /// </example>
 [Alias("throttle.ITokenBucketGrain")]

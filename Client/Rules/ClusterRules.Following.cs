@@ -42,6 +42,9 @@ public sealed partial class ClusterRules
         }
     }
 
+    /// <summary>Ends the warnings of failed fetches, because the host is about to leave the cluster.</summary>
+    internal void ExpectDisconnect() => Volatile.Write(ref _warnAgainAt, long.MaxValue);
+
     private async ValueTask<bool> FetchAsync(long version, CancellationToken cancellationToken)
     {
         try

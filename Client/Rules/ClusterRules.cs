@@ -74,6 +74,9 @@ public sealed partial class ClusterRules : IRules, IDisposable
     /// <summary>Completes when the rules are known. It never fails; if they are never fetched, it never completes.</summary>
     public Task Ready => _ready.Task;
 
+    /// <summary>Whether the rules are no longer followed.</summary>
+    internal bool IsStopped => _loops.Stopping.IsCancellationRequested;
+
     // A client can make a reference only after it has connected, and services such as the middleware are created before.
     private IRuleGrain Grain => field ??= _grains.GetRuleGrain();
 

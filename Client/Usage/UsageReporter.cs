@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Throttle.Client.Rules;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Core.Usage;
 using Throttle.Grains.Interfaces;
@@ -49,10 +48,14 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
             ?? FormattableString.Invariant($"{Environment.MachineName}/{Environment.ProcessId}-{Convert.ToHexString(RandomNumberGenerator.GetBytes(4))}");
     }
 
-    /// <summary>Starts to report the counts of a meter.</summary>
+    /// <summary>Starts to report the counts of a meter. A process has one meter, so further calls have no effect.</summary>
     public void Report(UsageMeter meter)
     {
-        _meter = meter;
+        if (Interlocked.CompareExchange(ref _meter, meter, null) is not null)
+        {
+            return;
+        }
+
         _sender = new(meter, _node, _clock.Now);
 
         // Real time, because a virtual clock may stand still while decisions are made.
@@ -72,6 +75,21 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
             // An open stream may have used up the host's time. The silo still takes the report then.
             Task reporting = ReportAsync(isEvenIfNothing: false, CancellationToken.None);
             await reporting.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Sends the last report of a silo, whose host may have stopped this service before.</summary>
+    public Task EndAsync(CancellationToken cancellationToken) => _loops is { Stopping.IsCancellationRequested: true }
+        ? FlushAsync(cancellationToken)
+        : StopAsync(cancellationToken);
+
+    /// <summary>Reports what was decided during a stop. After a failed report it does nothing, so that an outage delays the stop once.</summary>
+    public async Task FlushAsync(CancellationToken cancellationToken)
+    {
+        if (!_hasFailed)
+        {
+            Task reporting = ReportAsync(isEvenIfNothing: false, CancellationToken.None);
+            await reporting.WaitAsync(Patience, _realTime, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -127,12 +145,13 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
     {
         // Not constructor parameters: a host creates this object before its client knows the grains. Before the rules are known there are
         // no decisions, and a joining node has nothing to report.
-        if (_services.GetService<ClusterRules>() is { Ready.IsCompleted: false })
+        var rules = _services.GetRequiredService<ClusterRules>();
+        if (!rules.Ready.IsCompleted)
         {
             return;
         }
 
-        _meter!.Follow(_services.GetRequiredService<IRules>().Current);
+        _meter!.Follow(rules.Current);
         var grain = _services.GetRequiredService<IGrainFactory>().GetThrottleGrain<IUsageGrain>(IUsageGrain.Key);
 
         // Changes during the loop are left for the next report. Under load, the loop would never end.

@@ -178,7 +178,7 @@ internal sealed class KeyRule(ClusterRules rules, IActivation activation, bool i
         {
             { Limit: QueueSpec } => $"Rule '{id}' is a queue, which lives in an ILeakyBucketGrain; call GetLeakyBucket(\"{id}\", key).",
             { } other => $"Rule '{id}' is a {other.Limit.Algorithm}, which counts permits and holds no work; "
-                + $"call GetTokenBucket(\"{id}\", key).AcquireAsync(). ILeakyBucketGrain needs a rule from LimitBy.Queue.",
+                + $"call GetTokenBucket(\"{id}\", key).DecideAsync(). ILeakyBucketGrain needs a rule from LimitBy.Queue.",
             _ when _set!.IndexOf(id) is >= 0 and var index =>
                 $"Rule '{id}' keeps its buckets under the id '{_set.Rules[index].BucketsId}'; use that id in the grain's key.",
             _ => $"There is no rule '{id}' in version {Version} of the rules.",

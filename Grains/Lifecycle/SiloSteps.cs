@@ -1,6 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Throttle.Client;
+using Throttle.Client.Buckets;
 using Throttle.Client.Rules;
+using Throttle.Client.Usage;
+using Throttle.Core.Engine;
 using Throttle.Grains.Buckets;
 using Throttle.Grains.Hosting;
 using Throttle.Grains.Membership;
@@ -133,6 +136,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Start<WorkWaker>(WithRules, waker => waker.Start());
         steps.Start<ProcessorCheck>(WithRules, check => check.Start());
         steps.Start<RegionReporter>(WithRules, region => region.Start());
+        steps.Start<UsageReporter>(WithRules, usage => usage.Report(Get<ThrottleInstruments>().Usage));
         steps.Start<RecordSweep>(WithRules, sweep => sweep.Start());
         steps.Start<IServerSteps>(WithRules, server => server.ReportRules());
     }
@@ -155,6 +159,12 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Stop<ProcessorCheck>(WithRules, check => check.Stop());
         steps.Stop<RegionReporter>(WithRules, (region, token) => region.StopAsync(token));
         steps.Stop<RecordSweep>(WithRules, (sweep, _) => sweep.StopAsync());
+
+        // With AddThrottleClient, the host has waited for the returns already.
+        steps.Stop<PendingReturns>(WithRules, (returns, token) => returns.Stopping.IsCompleted ? Task.CompletedTask : returns.StopAsync(token));
+
+        // Buckets count their direct calls until they are handed over.
+        steps.Stop<UsageReporter>(Active, (usage, token) => usage.EndAsync(token));
 
         steps.Stop<SiloLife>(Active, (life, _) => life.EnterAsync(SiloPhase.Draining));
         steps.Stop<ClockWatch>(Active, (clock, _) => clock.StopAsync());

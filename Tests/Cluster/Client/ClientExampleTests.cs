@@ -46,8 +46,8 @@ public sealed class ClientExampleTests
         Assert.NotNull(orders);
 
         var bucket = grains.GetTokenBucket("orders", "ada");
-        var reply = await bucket.AcquireAsync(permits: 2);
-        var answer = reply.IsAllowed ? $"{reply.Remaining} left" : $"Retry in {reply.RetryAfter}";
+        var decision = await bucket.DecideAsync(cost: 2);
+        var answer = decision.IsAllowed ? $"{decision.Remaining} left" : $"Retry in {decision.RetryAfter}";
         Assert.Equal("8 left", answer);
 
         var queue = grains.GetLeakyBucket("mail", "ada");

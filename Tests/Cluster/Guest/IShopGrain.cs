@@ -17,6 +17,9 @@ public interface IShopGrain : IGrainWithIntegerKey
     [Throttle("orders", Cost = 2)]
     Task<int> OrderAsync();
 
+    [Alias("OrderIfAllowed")]
+    Task<int> OrderIfAllowedAsync(string rule);
+
     [Alias("Search")]
     Task SearchAsync(string text, string? user);
 

@@ -20,6 +20,12 @@ public sealed class ShopGrain : Grain, IShopGrain, IRemindable
         ? throw new InvalidOperationException("The call has left the grain's scheduler.")
         : Task.FromResult(++_orders);
 
+    public async Task<int> OrderIfAllowedAsync(string rule)
+    {
+        var decision = await GrainFactory.GetTokenBucket(rule, "shop").DecideAsync();
+        return decision.IsAllowed ? await OrderAsync() : _orders;
+    }
+
     // snippet: throttled grain method
     [Throttle("searches", KeyParameter = nameof(user))]
     public Task SearchAsync(string text, string? user)

@@ -47,8 +47,6 @@ public sealed class UsageTests
         await using var cluster = await ThrottleCluster.StartAsync(
             new() { Silos = 2, Rules = [LimitBy.Queue("mail", 1, "1/m", "user")], Processor = new Worker() });
 
-        // A silo reports once it has a throttle, as every node has.
-        Assert.All(cluster.Silos, silo => Assert.NotNull(cluster.ThrottleOf(silo)));
         foreach (var id in new[] { "a", "b", "c" })
         {
             await cluster.Queues.EnqueueAsync("mail", "1", new Work(id, "x"u8.ToArray()));
