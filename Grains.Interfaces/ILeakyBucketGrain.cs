@@ -22,11 +22,10 @@ namespace Throttle.Grains.Interfaces;
 /// <item><term>RemoveFailedAsync</term><description>Deletes a dead letter.</description></item>
 /// <item><term>AcquireAsync</term><description>Takes all of the permits or none, and answers at once.</description></item>
 /// <item><term>AcquireEachAsync</term><description>Answers several independent requests in order.</description></item>
-/// <item><term>ReserveAsync</term><description>Takes a place in the queue's rate, and answers at once with its delay.</description></item>
+/// <item><term>ReserveAsync</term><description>Takes permits, and answers at once with the delay before their use.</description></item>
 /// <item><term>WaitForPermitsAsync</term><description>Takes permits, and completes when the caller may use them.</description></item>
 /// <item><term>LeaseAsync</term><description>Takes permits, and keeps those of a concurrency limit until disposal.</description></item>
 /// <item><term>ReturnAsync</term><description>Gives the permits of a reply back.</description></item>
-/// <item><term>GetStateAsync</term><description>Reads the bucket, and takes nothing.</description></item>
 /// <item><term>ResetAsync</term><description>Makes the bucket like a new one.</description></item>
 /// <item><term>RunAsync</term><description>Runs an operation on the bucket.</description></item>
 /// </list>

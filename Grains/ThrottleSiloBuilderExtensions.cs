@@ -29,6 +29,7 @@ using Throttle.Grains.Rules;
 using Throttle.Grains.Snapshots;
 using Throttle.Grains.Storage;
 using Throttle.Grains.Upkeep;
+using Throttle.Grains.Usage;
 using Throttle.Hosting.Checks;
 using Throttle.Hosting.Engines;
 using Throttle.Hosting.Queues;
@@ -133,6 +134,8 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<ParkedQueues>();
         services.TryAddSingleton<Presumptions>();
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<Presumptions>());
+        services.TryAddSingleton<IgnoredSettings>();
+        services.TryAddSingleton<DirectUsage>();
         services.TryAddSingleton<BucketContext>();
         services.TryAddSingleton<IBucketList, ClusterBucketList>();
         services.TryAddSingleton(provider => new RecordCodec(provider.GetRequiredService<Serializer>(), other: null));

@@ -10,6 +10,7 @@ using Throttle.Grains.Ownership;
 using Throttle.Grains.Regions;
 using Throttle.Grains.Shards;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Usage;
 
 namespace Throttle.Grains.Buckets;
 
@@ -43,6 +44,8 @@ internal sealed class BucketContext(
     public RegionReporter? Region { get; } = services.GetService<IPeerExchange>() is null ? null : services.GetRequiredService<RegionReporter>();
 
     public ThrottleInstruments Instruments { get; } = instruments;
+
+    public DirectUsage DirectUsage => field ??= services.GetRequiredService<DirectUsage>();
 
     /// <summary>The buckets on this silo.</summary>
     public OwnedBuckets Owned { get; } = owned;

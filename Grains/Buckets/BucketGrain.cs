@@ -3,6 +3,7 @@ using Orleans.Placement;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 using Throttle.Grains.Storage;
+using Throttle.Grains.Usage;
 
 namespace Throttle.Grains.Buckets;
 
@@ -52,17 +53,27 @@ internal abstract class BucketGrain : IGrainBase, IBucketGrain, IErasableGrain, 
 
         using var call = Admit();
         PermitCalls.CheckPermits(permits, least: 1);
+        var direct = rulesVersion == 0 ? new DirectWait(Context.DirectUsage, PermitCalls.DirectRequestOf(Owner, permits, caller)) : null;
         var (waiting, failure) = await Owner.ExecuteAsync(
             PermitCalls.Request(Owner, maxWait, rulesVersion, caller),
-            transaction => WaitQueue.WaitAsync(Owner, transaction, ticket, permits, maxWait.Ticks, cancellationToken),
+            transaction => WaitQueue.WaitAsync(Owner, transaction, ticket, permits, maxWait.Ticks, direct, cancellationToken),
             cancellationToken);
-        return failure is { } failed ? new(WaitStatus.Answered, failed) : await waiting!;
+        var reply = failure is { } failed ? new(WaitStatus.Answered, failed) : await waiting!;
+        direct?.Count(reply);
+        return reply;
     }
 
     public async ValueTask<WaitReply> AwaitAsync(Guid ticket, CancellationToken cancellationToken)
     {
         using var call = Admit();
-        return Owner.WaitQueue?.Find(ticket) is { } place ? await Owner.WaitQueue.KeepOpenAsync(place, cancellationToken) : new(WaitStatus.Unknown, default);
+        if (Owner.WaitQueue?.Find(ticket) is not { } place)
+        {
+            return new(WaitStatus.Unknown, default);
+        }
+
+        var reply = await Owner.WaitQueue.KeepOpenAsync(place, cancellationToken);
+        place.Direct?.Count(reply);
+        return reply;
     }
 
     public ValueTask<bool> LeaveAsync(Guid ticket, CancellationToken cancellationToken) =>

@@ -46,39 +46,54 @@ internal static class BucketOps
     private static async ValueTask<OpReply> ExecuteAsync(
         BucketOwner owner, ReceivedOp op, long rulesVersion, string? caller, CancellationToken cancellationToken)
     {
-        var (reply, failure) = await owner.ExecuteAsync(new(rulesVersion, caller, Op: op.Op), Run, cancellationToken);
-        return failure is { } failed ? OpReply.FromUnasked(failed) : reply;
-
-        OpReply Run(BucketTransaction transaction)
+        var access = new BucketAccess(rulesVersion, caller, Op: op.Op);
+        var (result, failure) = await owner.ExecuteAsync(access, transaction => Run(owner, transaction, op, caller), cancellationToken);
+        if (failure is { } failed)
         {
-            if (op.Op is PeekOp peek)
-            {
-                return OpReply.Of(peek, transaction.WithEndOfBlock(transaction.Bucket.Run(peek, transaction.Now)), owner.Key.Version);
-            }
-
-            if (transaction.CheckRoom(new(Op: op.Op)) is { } noRoom)
-            {
-                // With an answer, the caller withdraws any other copy of its message.
-                return op.Op is AcquireOnceOp once
-                    ? OpReply.Of(once, new OnceAnswer(OnceOutcome.NoRoom, transaction.Bucket.Peek(0, transaction.Now)), owner.Key.Version)
-                    : OpReply.FromUnasked(noRoom);
-            }
-
-            var result = new PackWriter();
-            var context = new OpContext(owner.Contents.IsFull, owner.Key.PlanOfOp(caller), owner.Durable.PresumedAt)
-            {
-                LastCaller = owner.Key.Followed.Caller,
-                HasOverride = owner.Key.Rule?.Override is not null,
-            };
-            var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, context, out var undo);
-            if (op.Op is AcquireOnceOp && effect == OpEffect.None)
-            {
-                owner.Context.Presumptions.CountRefusal(owner, transaction.Now);
-            }
-
-            transaction.Record(PendingChange.Of(effect, returned, undo));
-            return new(result, owner.Key.Version);
+            return OpReply.FromUnasked(failed);
         }
+
+        if (rulesVersion == 0)
+        {
+            var (bucketsId, key) = owner.Key.Name;
+            owner.Context.DirectUsage.CountReturned(bucketsId, key, op.Op, result.Returned);
+        }
+
+        return result.Reply;
+    }
+
+    /// <returns>The reply, and the permits that the operation has given back.</returns>
+    private static (OpReply Reply, long Returned) Run(BucketOwner owner, BucketTransaction transaction, ReceivedOp op, string? caller)
+    {
+        if (op.Op is PeekOp peek)
+        {
+            var level = transaction.WithEndOfBlock(transaction.Bucket.Run(peek, transaction.Now));
+            return (OpReply.Of(peek, level, owner.Key.Version), 0);
+        }
+
+        if (transaction.CheckRoom(new(Op: op.Op)) is { } noRoom)
+        {
+            // With an answer, the caller withdraws any other copy of its message.
+            var refusal = op.Op is AcquireOnceOp once
+                ? OpReply.Of(once, new OnceAnswer(OnceOutcome.NoRoom, transaction.Bucket.Peek(0, transaction.Now)), owner.Key.Version)
+                : OpReply.FromUnasked(noRoom);
+            return (refusal, 0);
+        }
+
+        var result = new PackWriter();
+        var context = new OpContext(owner.Contents.IsFull, owner.Key.PlanOfOp(caller), owner.Durable.PresumedAt)
+        {
+            LastCaller = owner.Key.Followed.Caller,
+            HasOverride = owner.Key.Rule?.Override is not null,
+        };
+        var (effect, returned) = op.Run(transaction.Bucket, transaction.Now, result, context, out var undo);
+        if (op.Op is AcquireOnceOp && effect == OpEffect.None)
+        {
+            owner.Context.Presumptions.CountRefusal(owner, transaction.Now);
+        }
+
+        transaction.Record(PendingChange.Of(effect, returned, undo));
+        return (new(result, owner.Key.Version), returned);
     }
 
     /// <summary>Returns the reply to a reset that had something to forget.</summary>

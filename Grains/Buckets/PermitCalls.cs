@@ -1,5 +1,6 @@
 using Throttle.Core.Limiters;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Usage;
 
 namespace Throttle.Grains.Buckets;
 
@@ -38,7 +39,26 @@ internal static class PermitCalls
             (permits, maxWait),
             static (transaction, asked) => TakeEach(transaction, asked.permits, asked.maxWait),
             cancellationToken);
-        return failure is null ? replies! : Fail(replies, permits.Length, failure.Value);
+        var answers = failure is null ? replies! : Fail(replies, permits.Length, failure.Value);
+        if (rulesVersion == 0)
+        {
+            for (var i = 0; i < answers.Length; i++)
+            {
+                CountDirect(owner, permits[i], caller, answers[i]);
+            }
+        }
+
+        return answers;
+    }
+
+    /// <summary>Counts the reply to a request that came without a version of the rules; see <see cref="DirectUsage"/>.</summary>
+    public static void CountDirect(BucketOwner owner, long permits, string? caller, in BucketReply reply) =>
+        owner.Context.DirectUsage.Count(DirectRequestOf(owner, permits, caller), reply);
+
+    public static DirectRequest DirectRequestOf(BucketOwner owner, long permits, string? caller)
+    {
+        var (bucketsId, key) = owner.Key.Name;
+        return new(bucketsId, key, permits, caller);
     }
 
     private static BucketReply[] TakeEach(BucketTransaction transaction, long[] permits, TimeSpan maxWait)

@@ -42,11 +42,23 @@ internal sealed class TokenBucketGrain(BucketContext context)
             cancellationToken);
 
         // Answer. After a failure the owner takes the grant back, and the rule's on-error decides.
-        return failure ?? reply;
+        var answer = failure ?? reply;
+        if (rulesVersion == 0)
+        {
+            PermitCalls.CountDirect(Owner, permits, caller, answer);
+        }
+
+        return answer;
     }
 
-    public async ValueTask<BucketReply> AskAsync(InlineCallWire call, CancellationToken cancellationToken) =>
-        (await AskEachAsync([call ?? throw new ArgumentNullException(nameof(call))], cancellationToken))[0];
+    public async ValueTask<BucketReply> AskAsync(InlineCallWire call, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        var replies = await AskEachAsync([call], cancellationToken);
+        var (space, key) = Owner.Key.Name;
+        Context.DirectUsage.Count(space, key, call, replies[0]);
+        return replies[0];
+    }
 
     public ValueTask<BucketReply[]> AskEachAsync(InlineCallWire[] calls, CancellationToken cancellationToken) =>
         InlineCalls.AnswerAsync(Owner, calls ?? throw new ArgumentNullException(nameof(calls)), cancellationToken);

@@ -1,5 +1,6 @@
 using Throttle.Core.Buckets;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Usage;
 
 namespace Throttle.Grains.Buckets;
 
@@ -9,6 +10,9 @@ internal sealed class WaitPlace(Guid ticket, BucketWaiter waiter)
     public Guid Ticket => ticket;
 
     public BucketWaiter Waiter => waiter;
+
+    /// <summary>Counts the request; null if an engine has sent it.</summary>
+    public DirectWait? Direct { get; init; }
 
     /// <summary>The answer, when it is ready for the caller; cancelled after the caller has left.</summary>
     public Task<BucketReply> Answer { get; set; } = null!;

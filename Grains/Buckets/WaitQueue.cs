@@ -1,6 +1,7 @@
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
+using Throttle.Grains.Usage;
 
 namespace Throttle.Grains.Buckets;
 
@@ -26,7 +27,8 @@ internal sealed class WaitQueue(BucketOwner owner)
 
     /// <summary>Answers a caller at once, or gives it a place and keeps its call open.</summary>
     public static Task<WaitReply> WaitAsync(
-        BucketOwner owner, BucketTransaction transaction, Guid ticket, long permits, long maxWaitTicks, CancellationToken cancellationToken)
+        BucketOwner owner, BucketTransaction transaction, Guid ticket, long permits, long maxWaitTicks, DirectWait? direct,
+        CancellationToken cancellationToken)
     {
         // A second call with the same ticket may have arrived while the bucket was loaded.
         if (owner.WaitQueue?.Find(ticket) is not { } place)
@@ -44,7 +46,7 @@ internal sealed class WaitQueue(BucketOwner owner)
             }
 
             var queue = owner.WaitQueue ??= new(owner);
-            place = queue._places[ticket] = new(ticket, waiter);
+            place = queue._places[ticket] = new(ticket, waiter) { Direct = direct };
             place.Answer = queue.AnswerAsync(place);
         }
 
@@ -131,6 +133,13 @@ internal sealed class WaitQueue(BucketOwner owner)
         foreach (var place in _places.Values.Where(place => place.IsPromised && !place.Answer.IsCompleted))
         {
             Count(place, place.Waiter.Decision);
+        }
+
+        // A direct caller that has not fetched its answer yet uses its promise, too.
+        foreach (var place in _places.Values.Where(place => place is { Direct: not null, IsPromised: true, HasLeft: false }))
+        {
+            var promise = new BucketReply(place.Waiter.Decision, owner.Key.Version);
+            place.Direct!.Count(new(WaitStatus.Answered, place.Answer.IsCompletedSuccessfully ? place.Answer.Result : promise));
         }
 
         _closing.Cancel();

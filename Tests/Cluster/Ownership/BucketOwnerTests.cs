@@ -190,7 +190,9 @@ public sealed class BucketOwnerTests
         await bench.AcquireAsync(10);
 
         var (waiting, _) = await bench.Owner.ExecuteAsync(
-            new(1, IsRequest: true), transaction => WaitQueue.WaitAsync(bench.Owner, transaction, Guid.Empty, 1, TimeSpan.TicksPerHour, default), default);
+            new(1, IsRequest: true),
+            transaction => WaitQueue.WaitAsync(bench.Owner, transaction, Guid.Empty, 1, TimeSpan.TicksPerHour, direct: null, default),
+            default);
         Assert.Equal((OwnerState.Ready, TimeSpan.FromMinutes(1), null), (bench.Owner.State, bench.Timer, bench.AskDirectly(0)));
 
         bench.FireTimer();
