@@ -35,8 +35,8 @@ await second.StopAsync();
 static async Task SpendAsync(string name, IHost host)
 {
     var grains = host.Services.GetRequiredService<IClusterClient>();
-    var reply = await grains.GetTokenBucket("credits", "ada").AcquireAsync();
-    Console.WriteLine($"{name} {(reply.IsAllowed ? "spends a credit" : "is refused")}: {reply.Remaining} left.");
+    var decision = await grains.GetTokenBucket("credits", "ada").DecideAsync();
+    Console.WriteLine($"{name} {(decision.IsAllowed ? "spends a credit" : "is refused")}: {decision.Remaining} left.");
 }
 
 async Task<IHost> StartSiloAsync(int siloPort, int gatewayPort)

@@ -18,15 +18,15 @@ public sealed class ThreeGrainsTests
 
         // TokenBucketGrain: take both permits. The next call is refused.
         var bucket = cluster.Client.GetTokenBucket("api", "ada");
-        Assert.True((await bucket.AcquireAsync(2)).IsAllowed);
-        Assert.Equal(TimeSpan.FromMinutes(1), (await bucket.AcquireAsync()).RetryAfter);
+        Assert.True((await bucket.DecideAsync(2)).IsAllowed);
+        Assert.Equal(TimeSpan.FromMinutes(1), (await bucket.DecideAsync()).RetryAfter);
 
         // LeakyBucketGrain: queue one item.
         await cluster.Client.GetLeakyBucket("mail", "ada").EnqueueAsync("welcome", "Hello");
 
         // A minute later, the bucket has a permit and the item is delivered.
         throttle.Clock.Advance(TimeSpan.FromMinutes(1));
-        Assert.True((await bucket.AcquireAsync()).IsAllowed);
+        Assert.True((await bucket.DecideAsync()).IsAllowed);
         Assert.Equal("welcome", (await throttle.NextDeliveryAsync()).Work.Id);
     }
 }

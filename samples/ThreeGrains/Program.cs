@@ -31,15 +31,15 @@ var app = builder.Build();
 app.MapPost("/orders/{user}/{id}", async (string user, string id, IGrainFactory grains) =>
 {
     // TokenBucketGrain decides whether this user may order.
-    var reply = await grains.GetTokenBucket("orders", user).AcquireAsync();
-    if (!reply.IsAllowed)
+    var decision = await grains.GetTokenBucket("orders", user).DecideAsync();
+    if (!decision.IsAllowed)
     {
         return Results.Text("Too many orders.\n", statusCode: 429);
     }
 
     // LeakyBucketGrain hands this user's mail to the Mailer, one a second.
     var mail = await grains.GetLeakyBucket("mail", user).EnqueueAsync(id, $"Thanks for order {id}");
-    return Results.Text($"{reply.Remaining} left. Mail: {mail.Outcome}\n");
+    return Results.Text($"{decision.Remaining} left. Mail: {mail.Outcome}\n");
 });
 
 // RuleGrain changes a rule on every silo. In production, put this behind your login.

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Throttle.Client;
 using Throttle.Client.Connections;
+using Throttle.Core;
 using Throttle.Core.Certificates;
 using Throttle.Core.Limiters;
 using Throttle.Core.Queues;
@@ -64,16 +65,16 @@ internal static class ClientExamples
         // end snippet
     }
 
-    public static async Task<(BucketReply Waited, BucketReply Blocked)> WaitAndBlockAsync(IClusterClient client)
+    public static async Task<(Decision Waited, Decision Blocked)> WaitAndBlockAsync(IClusterClient client)
     {
         // snippet: wait and block
         // using Microsoft.Extensions.DependencyInjection; using Throttle.Client; using Throttle.Core.Limiters; using Throttle.Core.Rules;
         var bucket = client.GetTokenBucket("per-client", "42");
-        var waited = await bucket.WaitForPermitsAsync(20, maxWait: TimeSpan.FromSeconds(5));
+        var waited = await bucket.DecideAsync(20, maxWait: TimeSpan.FromSeconds(5));
 
         var rules = client.ServiceProvider.GetRequiredService<IRules>();
         await rules.SetOverrideAsync(new("per-client", "42", new BlockSpec(), new EditNote("support", "Unpaid invoice")));
-        var blocked = await bucket.AcquireAsync();
+        var blocked = await bucket.DecideAsync();
 
         // end snippet
         return (waited, blocked);
@@ -82,12 +83,13 @@ internal static class ClientExamples
     public static async Task<bool> ReturnAndLeaseAsync(IClusterClient client, Func<Task> export, CancellationToken cancellationToken)
     {
         // snippet: return and lease
-        // using Throttle.Client;
+        // using Throttle.Client; using Throttle.Core;
         var bucket = client.GetTokenBucket("per-client", "42");
-        var reply = await bucket.AcquireAsync(5, plan: "pro", cancellationToken);
-        var isReturned = await bucket.ReturnAsync(reply); // The work did not take place.
+        var decision = await bucket.DecideAsync(5, plan: "pro", cancellationToken: cancellationToken);
+        var isReturned = await bucket.ReturnAsync(decision); // The work did not take place.
 
-        await using var lease = await client.GetTokenBucket("exports", "42").LeaseAsync(maxWait: TimeSpan.FromSeconds(5));
+        var request = new ThrottleRequest { MaxWait = TimeSpan.FromSeconds(5) };
+        await using var lease = await client.GetTokenBucket("exports", "42").LeaseAsync(request);
         if (lease.IsAllowed)
         {
             await export();
@@ -135,7 +137,7 @@ internal static class ClientExamples
         // end snippet
     }
 
-    public static async Task<(BucketReply Reply, WorkReply Queued)> AskThreeGrainsAsync(IClusterClient client)
+    public static async Task<(Decision Decision, WorkReply Queued)> AskThreeGrainsAsync(IClusterClient client)
     {
         // snippet: three grains
         // using Throttle.Client; using Throttle.Core.Rules;
@@ -147,12 +149,12 @@ internal static class ClientExamples
         });
 
         // TokenBucketGrain owns one client's bucket, and refills it lazily.
-        var reply = await client.GetTokenBucket("per-client", "42").AcquireAsync();
+        var decision = await client.GetTokenBucket("per-client", "42").DecideAsync();
 
         // LeakyBucketGrain queues one client's work, and drains it on a grain timer.
         var queued = await client.GetLeakyBucket("mail", "42").EnqueueAsync("job-1", "hello");
 
         // end snippet
-        return (reply, queued);
+        return (decision, queued);
     }
 }
