@@ -18,7 +18,8 @@ namespace Throttle.AspNetCore.Outgoing;
 /// reason phrase <c>Throttled before sending</c> and problem+json, or 503 if a rule could not be asked and its on-error is deny. A gRPC call
 /// gets the status RESOURCE_EXHAUSTED or UNAVAILABLE. The caller gets every answer of the API unchanged. The handler never repeats a call.</para>
 /// <para>Cancelling ends the wait and gives the permits back. A <c>spacing</c> rule keeps calls an interval apart, counted from when they are
-/// sent. A place of a <c>concurrency</c> rule is held until the headers of the answer have come.</para>
+/// sent. A place of a <c>concurrency</c> rule is held until the body of the answer ends, fails or is disposed. If nobody reads the
+/// body for the rule's lease time, the place becomes free.</para>
 /// <para>This process also holds back its calls to the whole API, whichever buckets they have, and even if the throttle does not answer.</para>
 /// </remarks>
 public sealed class ThrottleHandler : DelegatingHandler
@@ -48,6 +49,9 @@ public sealed class ThrottleHandler : DelegatingHandler
 
     /// <summary>The warnings of a client, and their log; null for a handler that was made by hand.</summary>
     internal (HandlerWatch Watch, ILogger Log)? Warnings { get; init; }
+
+    /// <summary>Knows the rules of incoming requests; null for a handler that was made by hand.</summary>
+    internal RuleDirections? Directions { get; init; }
 
     /// <inheritdoc/>
     /// <exception cref="NotSupportedException">Always: waiting would block the caller's thread.</exception>
@@ -91,13 +95,36 @@ public sealed class ThrottleHandler : DelegatingHandler
 
         var asking = _remote?.ReserveAsync(asked, cancellationToken) ?? _throttle.PermitAsync(asked, _options.TimeProvider, cancellationToken);
         await using var permit = await asking.ConfigureAwait(false);
+        Directions?.NoteOutgoing(asked.Rule, permit.Decision);
         if (!permit.Decision.IsAllowed)
         {
             return Refuse(request, ApiProblem.Refused(permit.Decision));
         }
 
         Warnings?.Watch.Check(Warnings.Value.Log, this, asked, permit.Decision);
-        await using var lease = HeldLease.Of(_throttle, permit.Decision, _options.TimeProvider);
+        var lease = HeldLease.Of(_throttle, permit.Decision, _options.TimeProvider);
+        try
+        {
+            var answer = await StartAsync(request, api, asked, permit, cancellationToken).ConfigureAwait(false);
+            if (lease is not null && answer is not null && LeasedContent.IsOpen(answer, request.Method))
+            {
+                answer.Content = new LeasedContent(answer, request.Method, new(lease, permit.Decision, _clock));
+                lease = null;
+            }
+
+            return answer;
+        }
+        finally
+        {
+            await (lease?.DisposeAsync() ?? default).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Sends a call that has its permits, when its turn has come.</summary>
+    /// <returns>The answer; null if the call must start again.</returns>
+    private async Task<HttpResponseMessage?> StartAsync(
+        HttpRequestMessage request, string api, ThrottleRequest asked, CallPermit permit, CancellationToken cancellationToken)
+    {
         await (_remote?.ForAsync(permit.Decision.Delay, cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
 
         // The API may have refused another call in the meantime. Disposing the permit then gives this call's permits back.

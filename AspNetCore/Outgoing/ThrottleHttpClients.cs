@@ -24,6 +24,7 @@ public static class ThrottleHttpClients
     {
         ArgumentNullException.ThrowIfNull(client);
         client.Services.TryAddSingleton<Holds>();
+        client.Services.TryAddSingleton<RuleDirections>();
         StartChecks.AddAttributes(client.Services);
         var watch = new HandlerWatch(client.Name);
         return client.AddHttpMessageHandler(services =>
@@ -33,6 +34,7 @@ public static class ThrottleHttpClients
             return new ThrottleHandler(services.GetRequiredService<IThrottle>(), options, services.GetRequiredService<Holds>())
             {
                 Warnings = (watch, services.GetRequiredService<ILogger<ThrottleHandler>>()),
+                Directions = services.GetRequiredService<RuleDirections>(),
             };
         });
     }

@@ -21,6 +21,7 @@ internal sealed class ThrottleGate
     private readonly RequestMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
+    private readonly RuleDirections? _directions;
 
     public ThrottleGate(
         IThrottle throttle,
@@ -28,8 +29,10 @@ internal sealed class ThrottleGate
         RegisteredParts parts,
         IMeterFactory meters,
         ILogger<ThrottleGate> log,
-        TimeProvider? time = null)
+        TimeProvider? time = null,
+        RuleDirections? directions = null)
     {
+        _directions = directions;
         (_throttle, _options, _parts, _log, _time) = (throttle, options.Value, parts, log, time ?? TimeProvider.System);
         (_metrics, Answers, Logins) = (new(meters, _time), new(_options, _time), new(throttle, _options.CountedStatuses));
     }
@@ -103,6 +106,7 @@ internal sealed class ThrottleGate
 
         if (!last.IsAllowed)
         {
+            _directions?.NoteIncoming(admission.Rule, last);
             await RefuseAsync(context, admission.Rule, last).ConfigureAwait(false);
             return;
         }
@@ -125,6 +129,7 @@ internal sealed class ThrottleGate
         List<StatusRefund>? refunds = null;
         foreach (var (rule, decision) in admission.Taken)
         {
+            _directions?.NoteIncoming(rule, decision);
             var feature = Answers.Note(context, rule, decision);
             if (_options.CountedStatuses.Count > 0 && decision.Rules.Any(answer => _options.CountedStatuses.ContainsKey(answer.Rule.Id)))
             {

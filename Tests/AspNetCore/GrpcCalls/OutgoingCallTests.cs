@@ -39,6 +39,24 @@ public sealed class OutgoingCallTests
         Assert.Equal(3, sent.Count);
     }
 
+    [Fact]
+    public async Task Stream_UnderAConcurrencyRule_HoldsItsPlaceUntilItsTrailers()
+    {
+        await using var app = await StartAsync();
+        await using var throttle = Throttle(app, LimitBy.Concurrency("own", 1, "1m"));
+        var client = Client(app, throttle, web: null, options => options.MaxWait = TimeSpan.Zero);
+        using var call = client.SayAll();
+        await call.RequestStream.WriteAsync(new() { Text = "first" });
+        Assert.True(await call.ResponseStream.MoveNext());
+        Assert.False((await throttle.PeekAsync(new([]))).IsAllowed);
+
+        await call.RequestStream.CompleteAsync();
+
+        Assert.False(await call.ResponseStream.MoveNext());
+        Assert.Equal(StatusCode.OK, call.GetStatus().StatusCode);
+        Assert.True((await throttle.PeekAsync(new([]))).IsAllowed);
+    }
+
     [Theory]
     [InlineData(null)]
     [InlineData(GrpcWebMode.GrpcWeb)]
