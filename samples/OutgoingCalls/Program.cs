@@ -15,8 +15,8 @@ var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddThrottle(LimitBy.TokenBucket("upstream", capacity: 2, refill: "1/3s") with { OnlyByName = true });
 builder.Services.AddThrottleMiddleware();
 
-// Your client needs these two lines.
-builder.Services.AddThrottle(LimitBy.TokenBucket("calls", capacity: 10, refill: "10/s") with { OnlyByName = true });
+// Your client needs these two lines. It expects 10 calls a second, and leaves a margin of 250 ms.
+builder.Services.AddThrottle(LimitBy.SlidingLog("calls", limit: 10, window: "1250ms") with { OnlyByName = true });
 builder.Services.AddHttpClient("upstream").AddThrottle(options => options.Ask = _ => new([]) { Rule = "calls" });
 
 var app = builder.Build();

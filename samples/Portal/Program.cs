@@ -45,7 +45,7 @@ builder.Services.AddSignalR().AddThrottle();
 // end snippet
 
 // snippet: resilient calls
-builder.Services.AddThrottle(LimitBy.TokenBucket("partner", capacity: 5, refill: "5/s") with { OnlyByName = true });
+builder.Services.AddThrottle(LimitBy.SlidingLog("partner", limit: 5, window: "1250ms") with { OnlyByName = true });
 var partner = builder.Services.AddHttpClient("partner");
 partner.AddStandardResilienceHandler();
 partner.AddThrottle(options => (options.Ask, options.MaxWait) = (_ => new([]) { Rule = "partner" }, TimeSpan.FromSeconds(8)));
