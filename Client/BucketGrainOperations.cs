@@ -53,7 +53,7 @@ public static class BucketGrainOperations
     }
 
     /// <summary>Returns the bucket's <see cref="BucketReply.Limit"/>, <see cref="BucketReply.Remaining"/> and <see cref="BucketReply.ResetAfter"/>, and takes nothing.</summary>
-    /// <remarks>The reply's <see cref="BucketReply.IsAllowed"/> is true even for an empty bucket. <c>InspectAsync</c> returns only the state.</remarks>
+    /// <remarks>The reply's <see cref="BucketReply.IsAllowed"/> is true even for an empty bucket. Prefer <c>InspectAsync</c>.</remarks>
     /// <exception cref="FailureException">The bucket could not be read.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<BucketReply> GetStateAsync(this IBucketGrain grain, CancellationToken cancellationToken = default)

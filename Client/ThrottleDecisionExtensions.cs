@@ -63,7 +63,7 @@ public static class ThrottleDecisionExtensions
         return await engine.Throttle.ReturnAsync(decision, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Corrects what a request with an id has taken, when its real cost is known; see <see cref="IThrottle.SettleAsync"/>.</summary>
+    /// <summary>Charges the real cost of a request that had an id; see <see cref="IThrottle.SettleAsync"/>.</summary>
     /// <param name="grain">The bucket's grain.</param>
     /// <param name="decision">The request's decision.</param>
     /// <param name="cost">The real cost; null if it is as estimated. 0 returns everything.</param>

@@ -52,9 +52,9 @@ public static class ThrottleGrainExtensions
 
     /// <summary>Ends the lease of a reply, or gives its permits back. Repeating the call is safe, also from another process.</summary>
     /// <remarks>
-    /// Credits can be returned for 35 days, a lease until it expires, and other permits for the reply's <see cref="BucketReply.ResetAfter"/>,
-    /// or a minute if that is longer. A closed window takes nothing back. A bucket remembers its last 20,000 returns. A reset or an erasure
-    /// forgets them, and an earlier reply then pays into the new balance.
+    /// Credits can be returned for 35 days, a lease until it expires, and other permits for the reply's
+    /// <see cref="BucketReply.ResetAfter"/>, or a minute if that is longer. A closed window takes nothing back. A bucket remembers its
+    /// last 20,000 returns. A reset or an erasure forgets them, and an earlier reply then pays into the new balance.
     /// </remarks>
     /// <param name="grain">The bucket's grain.</param>
     /// <param name="reply">A reply of this bucket.</param>

@@ -12,7 +12,7 @@ namespace Throttle.Grains.Interfaces;
 /// <list type="table">
 /// <listheader><term>Call</term><description>Effect</description></listheader>
 /// <item><term>DecideAsync</term><description>Decides a request by the whole rule, and waits if the caller may wait.</description></item>
-/// <item><term>LeaseAsync</term><description>Decides a request, and keeps its place in a concurrency limit until disposal.</description></item>
+/// <item><term>LeaseAsync</term><description>Decides a request, and keeps its lease until disposal.</description></item>
 /// <item><term>ReturnAsync</term><description>Ends the lease of a decision, or gives its permits back.</description></item>
 /// <item><term>SettleAsync</term><description>Corrects the cost of a request that had an id.</description></item>
 /// <item><term>InspectAsync</term><description>Reads the bucket, and takes nothing.</description></item>

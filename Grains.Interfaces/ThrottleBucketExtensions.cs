@@ -14,7 +14,7 @@ namespace Orleans;
 /// </remarks>
 public static class ThrottleBucketExtensions
 {
-    /// <summary>Takes all of the permits or none from the bucket alone, and answers at once. <c>DecideAsync</c> applies the whole rule.</summary>
+    /// <summary>Takes all of the permits or none, and answers at once. Unlike <c>DecideAsync</c>, it asks the bucket alone.</summary>
     /// <inheritdoc cref="ThrottleBucketExtensions" path="/remarks"/>
     /// <param name="grain">The bucket's grain.</param>
     /// <param name="permits">0 or more; 0 asks without taking.</param>

@@ -122,7 +122,7 @@ public static class ThrottleSiloBuilderExtensions
             provider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains)));
         services.TryAddKeyedSingleton(GrainStorage.StoreKey, (provider, _) => GrainStorage.GetProvider(provider));
         services.AddClusterRules();
-        services.TryAddSingleton(CreateInstruments);
+        AddUsage(services);
         services.AddOwnership();
         services.TryAddSingleton(CreateOverHosts<SiloContext>);
         services.TryAddSingleton<IOverrideFollowers, OverrideFollowers>();
@@ -134,8 +134,6 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<ParkedQueues>();
         services.TryAddSingleton<Presumptions>();
         services.AddSingleton<IHealthWarning>(provider => provider.GetRequiredService<Presumptions>());
-        services.TryAddSingleton<IgnoredSettings>();
-        services.TryAddSingleton<DirectUsage>();
         services.TryAddSingleton<BucketContext>();
         services.TryAddSingleton<IBucketList, ClusterBucketList>();
         services.TryAddSingleton(provider => new RecordCodec(provider.GetRequiredService<Serializer>(), other: null));
@@ -156,6 +154,13 @@ public static class ThrottleSiloBuilderExtensions
         services.TryAddSingleton<WorkWaker>();
         services.TryAddSingleton<ProcessorCheck>();
         services.TryAddSingleton<RegionReporter>();
+    }
+
+    private static void AddUsage(IServiceCollection services)
+    {
+        services.TryAddSingleton(CreateInstruments);
+        services.TryAddSingleton<IgnoredSettings>();
+        services.TryAddSingleton<DirectUsage>();
     }
 
     /// <summary>Adds what a silo needs to know about the others.</summary>

@@ -83,7 +83,7 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
         ? FlushAsync(cancellationToken)
         : StopAsync(cancellationToken);
 
-    /// <summary>Reports what was decided during a stop. After a failed report it does nothing, so that an outage delays the stop once.</summary>
+    /// <summary>Reports the decisions of a stop. After a failed report it does nothing, so that an outage delays the stop once.</summary>
     public async Task FlushAsync(CancellationToken cancellationToken)
     {
         if (!_hasFailed)
@@ -145,8 +145,7 @@ internal sealed partial class UsageReporter : IHostedService, IDisposable
     {
         // Not constructor parameters: a host creates this object before its client knows the grains. Before the rules are known there are
         // no decisions, and a joining node has nothing to report.
-        var rules = _services.GetRequiredService<ClusterRules>();
-        if (!rules.Ready.IsCompleted)
+        if (_services.GetRequiredService<ClusterRules>() is not { Ready.IsCompleted: true } rules)
         {
             return;
         }

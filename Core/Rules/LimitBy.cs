@@ -28,7 +28,7 @@ public static partial class LimitBy
     /// <summary>
     /// Creates a leaky bucket that holds <paramref name="capacity"/> and leaks at <paramref name="leak"/>, such as <c>10/s</c>.
     /// </summary>
-    /// <remarks>It counts permits, and holds no work. The Orleans grain of <c>GetLeakyBucket</c> needs a <see cref="Queue"/>.</remarks>
+    /// <remarks>It counts permits, and holds no work. The Orleans grain of <c>GetLeakyBucket</c> needs <c>LimitBy.Queue</c>.</remarks>
     public static Rule LeakyBucket(string id, long capacity, string leak, params string[] key) =>
         Of(id, new LeakyBucketSpec(capacity, Limiters.Rate.Parse(leak)), key);
 

@@ -161,7 +161,7 @@ internal sealed class SiloSteps(IServiceProvider services) : ILifecycleParticipa
         steps.Stop<RecordSweep>(WithRules, (sweep, _) => sweep.StopAsync());
 
         // With AddThrottleClient, the host has waited for the returns already.
-        steps.Stop<PendingReturns>(WithRules, (returns, token) => returns.Stopping.IsCompleted ? Task.CompletedTask : returns.StopAsync(token));
+        steps.Stop<PendingReturns>(WithRules, (owed, token) => owed.Stopping.IsCompleted ? Task.CompletedTask : owed.StopAsync(token));
 
         // Buckets count their direct calls until they are handed over.
         steps.Stop<UsageReporter>(Active, (usage, token) => usage.EndAsync(token));

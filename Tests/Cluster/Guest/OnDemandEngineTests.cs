@@ -59,6 +59,22 @@ public sealed class OnDemandEngineTests
     }
 
     [Fact]
+    [Trait("Category", "Exhaustive")]
+    public async Task Decide_InAPlainClientWhileASiloIsKilled_NeitherThrowsNorRefuses()
+    {
+        await using var cluster = await PlainCluster.StartAsync(Orders);
+        var victim = await cluster.Host.StartAdditionalSiloAsync();
+        var buckets = Enumerable.Range(0, 200).Select(user => cluster.Client.GetTokenBucket("orders", $"{user}")).ToArray();
+        await Task.WhenAll(buckets.Select(bucket => bucket.DecideAsync().AsTask()));
+
+        var killing = cluster.Host.KillSiloAsync(victim);
+        var decisions = await Task.WhenAll(buckets.Select(bucket => bucket.DecideAsync().AsTask()));
+        await killing;
+
+        Assert.All(decisions, decision => Assert.True(decision.IsAllowed));
+    }
+
+    [Fact]
     public async Task Decide_InAGrainOfASiloWithoutThrottle_StartsAnEngineThere()
     {
         await using var app = new ApplicationCluster(Orders);
