@@ -12,7 +12,8 @@ internal static class CallersRules
         ServicesOf(grain)?.GetService<ClusterRules>() is { Ready.IsCompleted: true } rules ? rules : null;
 
     /// <summary>Returns the services of the host; null if the grain is no reference, such as the mock of a test.</summary>
-    public static IServiceProvider? ServicesOf(IAddressable grain) => grain is GrainReference reference ? CodecsOf(reference).Services : null;
+    public static IServiceProvider? ServicesOf(IAddressable grain) =>
+        grain is GrainReference reference ? CodecsOf(reference).Services : null;
 
     /// <summary>Returns a clock of the host, by one of the <see cref="TimeProviderNames"/>.</summary>
     public static TimeProvider ClockOf(IAddressable grain, string name) =>

@@ -161,7 +161,8 @@ public sealed class GrainCallTests(KitCluster cluster) : IClassFixture<KitCluste
         await Rules.SetAsync(LimitBy.LeakyBucket("leak", 5, "1/s", "user"));
         await Rules.SetAsync(LimitBy.Queue("line", 5, "1/s", "user"));
 
-        await SaysAsync("GetTokenBucket(\"leak\", key).DecideAsync()", async () => await Client.GetLeakyBucket("leak", "ada").AcquireAsync());
+        await SaysAsync(
+            "GetTokenBucket(\"leak\", key).DecideAsync()", async () => await Client.GetLeakyBucket("leak", "ada").AcquireAsync());
         await SaysAsync("LimitBy.Queue", async () => await Client.GetLeakyBucket("leak", "ada").EnqueueAsync("a", ""));
         await SaysAsync("GetLeakyBucket(\"line\", key)", async () => await Client.GetTokenBucket("line", "ada").AcquireAsync());
         await SaysAsync("id and key apart", async () => await Client.GetTokenBucket("leak/ada").AcquireAsync());
