@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
@@ -25,6 +26,12 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
 
     /// <summary>How many of the timers that wait are for callers that were told their turn.</summary>
     public int Turns => Volatile.Read(ref _turns);
+
+    /// <summary>How many callers wait on a timer of this clock. Unlike <see cref="Turns"/>, it leaves out those just served.</summary>
+    public int Sleepers => _dueAt.Keys.Count(timer => timer.HoldsCaller);
+
+    /// <summary>The instants of all timers that wait, in ticks.</summary>
+    public IEnumerable<long> DueTimes => _dueAt.Values;
 
     /// <summary>Whether a timer made by this clock waits for an instant of the common time, in ticks.</summary>
     public bool IsArmedFor(long instant) =>
@@ -75,6 +82,8 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
         /// <summary>False for time-outs. A delivery that waits for another rule uses <c>Task.Delay</c>.</summary>
         public bool WakesWork => !_isDisposed && !_isChanging && (state is Task || Owner?.GrainInstance is IBucketGrain);
 
+        public bool HoldsCaller => !_isChanging && state is TimedWaiter waiter && Volatile.Read(ref StateOf(waiter)) == 0;
+
         public TaskScheduler Creator { get; } = TaskScheduler.Current;
 
         private IGrainContext? Owner => state is IGrainTimer timer ? clock._owners.Find(timer) : null;
@@ -122,6 +131,9 @@ public sealed class TestClock(VirtualTimeProvider time, TimeSpan offset = defaul
             Dispose();
             return ValueTask.CompletedTask;
         }
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_state")]
+        private static extern ref int StateOf(GrantWaiter waiter);
 
         private void Fire()
         {
