@@ -128,6 +128,11 @@ internal static class FieldRows
             Assert.InRange(scene.Seconds.Length, 12, 16);
         }),
 
+        new("prefetch: a small burst passes", [$"id: api, key: [user], durability: memory, prefetch: 4, {Permits(100)}"], async scene =>
+        {
+            await scene.ExpectAsync(scene.Ann, calls: 12, through: 12);
+        }),
+
         new("percent: only its keys are limited", [$"{TwoEach}, percent: 50"], async scene =>
         {
             var customers = Enumerable.Range(0, 100).Select(number => scene.Customer($"c{number}"));
