@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
+using Throttle.Client.Deciding;
 using Throttle.Client.Usage;
 using Throttle.Core;
 using Throttle.Core.Rules;
@@ -8,16 +10,22 @@ using Throttle.Tests.Cluster.Harness;
 namespace Throttle.Tests.Cluster.Acceptance;
 
 /// <summary>The cluster. In its outage, every operation of the store fails.</summary>
-internal sealed class ClusterEngine(ThrottleCluster cluster) : ITableEngine
+/// <param name="cluster">The cluster.</param>
+/// <param name="plainClient">The engine that grain calls have started in the plain client.</param>
+internal sealed class ClusterEngine(ThrottleCluster cluster, CallersEngine plainClient) : ITableEngine
 {
     public IThrottle Throttle => cluster.Throttle;
 
-    public Task BeginAsync(Rule[] rules) => cluster.UseAsync(rules);
+    public async Task BeginAsync(Rule[] rules)
+    {
+        await cluster.UseAsync(rules);
+        await EveryoneHasRulesAsync();
+    }
 
     public async Task EditAsync(Rule[] rules)
     {
-        var set = await cluster.Rules.ReplaceAsync(rules);
-        await cluster.EveryoneHasAsync(set.Version);
+        await cluster.Rules.ReplaceAsync(rules);
+        await EveryoneHasRulesAsync();
     }
 
     public Task BeginOutageAsync()
@@ -34,6 +42,7 @@ internal sealed class ClusterEngine(ThrottleCluster cluster) : ITableEngine
 
     public async Task<UsageReport> UsageAsync()
     {
+        await OwnerOf(plainClient).ReportUsageAsync();
         foreach (var silo in cluster.Silos)
         {
             var reporter = silo.ServiceProvider.GetRequiredService<UsageReporter>();
@@ -41,5 +50,17 @@ internal sealed class ClusterEngine(ThrottleCluster cluster) : ITableEngine
         }
 
         return await cluster.Client.ServiceProvider.GetRequiredService<IUsage>().GetAsync();
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<onDemand>P")]
+    private static extern ref OnDemandClient OwnerOf(CallersEngine engine);
+
+    private async Task EveryoneHasRulesAsync()
+    {
+        var version = cluster.Rules.Current.Version;
+        await cluster.EveryoneHasAsync(version);
+        await Eventually.IsTrueAsync(
+            () => plainClient.Rules.Ready.IsCompleted && plainClient.Rules.Current.Version >= version,
+            $"the plain client has version {version} of the rules");
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Throttle.Client;
+using Throttle.Client.Deciding;
 using Throttle.Core;
 using Throttle.Tests.Cluster.Harness;
 
@@ -53,10 +54,10 @@ public sealed class TableHosts : IAsyncLifetime
         await Cluster.OpenShardsAsync();
         Clock = new(Cluster.Time) { Changed = Cluster.Timers };
         Handler = new(Clock);
-        ClusterEngine = new(Cluster);
         LocalEngine = new(Clock);
         ClientThrottle = new(Cluster.Client.ServiceProvider.GetRequiredService<IThrottle>());
         _plainClient = await PlainClientHost.StartAsync(Cluster, Clock);
+        ClusterEngine = new(Cluster, await CallersEngine.OfAsync(PlainClient.GetTokenBucket(Row.FirstRule)));
         Server = await TableServer.StartAsync(Cluster.Silos[0].ServiceProvider, Clock);
         Application = await TableApplication.StartAsync(this, TimeSpan.Zero);
         WaitingApplication = await TableApplication.StartAsync(this, Caller.LongestWait);

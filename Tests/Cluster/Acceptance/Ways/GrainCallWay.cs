@@ -8,18 +8,13 @@ internal sealed class GrainCallWay(TableHosts hosts) : IWayIn
     public async Task CallAsync(Caller caller)
     {
         var bucket = hosts.PlainClient.GetTokenBucket(Row.FirstRule, caller.User);
-        var reply = caller.Waits
-            ? await bucket.WaitForPermitsAsync(1, caller.MaxWait, caller.Plan)
-            : await bucket.AcquireAsync(1, caller.Plan);
-        if (!reply.IsAllowed)
+        var deciding = caller.Words is null
+            ? bucket.DecideAsync(maxWait: caller.MaxWait, plan: caller.Plan)
+            : bucket.DecideAsync(caller.Request);
+        var decision = await deciding;
+        if (decision.IsAllowed)
         {
-            return;
-        }
-
-        await hosts.Handler.RunAsync(caller);
-        if (caller.WorkSeconds > 0)
-        {
-            await bucket.ReturnAsync(reply);
+            await hosts.Handler.ObeyAsync(caller, decision.Delay, decision.Lease, _ => bucket.ReturnAsync(decision).AsTask());
         }
     }
 }
