@@ -10,5 +10,6 @@ internal sealed record Column(string Name, Func<TableHosts, IWayIn> Open, params
     public Func<TableHosts, ITableEngine> Engine { get; init; } = hosts => hosts.ClusterEngine;
 
     /// <summary>Returns the reason why a row cannot apply; null if it applies.</summary>
-    public string? ReasonAgainst(Row row) => Lacks.Where(lack => row.Needs.Contains(lack.Ability)).Select(lack => lack.Reason).FirstOrDefault();
+    public string? ReasonAgainst(Row row) =>
+        Lacks.Where(lack => row.Needs.Contains(lack.Ability)).Select(lack => lack.Reason).FirstOrDefault();
 }

@@ -16,6 +16,8 @@ internal sealed class ClusterEngine(ThrottleCluster cluster, CallersEngine plain
 {
     public IThrottle Throttle => cluster.Throttle;
 
+    public bool IsInOutage { get; private set; }
+
     public async Task BeginAsync(Rule[] rules)
     {
         await cluster.UseAsync(rules);
@@ -30,12 +32,14 @@ internal sealed class ClusterEngine(ThrottleCluster cluster, CallersEngine plain
 
     public Task BeginOutageAsync()
     {
+        IsInOutage = true;
         cluster.Storage.Break((_, _) => StorageFault.FailsBefore);
         return Task.CompletedTask;
     }
 
     public Task EndOutageAsync()
     {
+        IsInOutage = false;
         cluster.Storage.Break(null);
         return Task.CompletedTask;
     }

@@ -30,7 +30,8 @@ internal static class PlainClientHost
     // The silos of a test cluster have no sockets, and Orleans offers its transport in memory only to its own client.
     private static void UseTransportOf(InProcessTestCluster cluster, IClientBuilder client)
     {
-        var hub = typeof(InProcessTestCluster).GetField("_transportHub", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(cluster)!;
+        var field = typeof(InProcessTestCluster).GetField("_transportHub", BindingFlags.Instance | BindingFlags.NonPublic)!;
+        var hub = field.GetValue(cluster)!;
         var extensions = hub.GetType().Assembly.GetType("Orleans.TestingHost.InMemoryTransport.InMemoryTransportExtensions")!;
         var use = extensions.GetMethod("UseInMemoryConnectionTransport", [typeof(IClientBuilder), hub.GetType()])!;
         use.Invoke(null, [client, hub]);

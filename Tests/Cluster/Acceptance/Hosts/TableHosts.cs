@@ -18,7 +18,8 @@ public sealed class TableHosts : IAsyncLifetime
     /// <summary>The clock of everything outside the cluster and its external client.</summary>
     internal TestClock Clock { get; private set; } = null!;
 
-    internal TestClock ClientClock => (TestClock)Cluster.Client.ServiceProvider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains);
+    internal TestClock ClientClock =>
+        (TestClock)Cluster.Client.ServiceProvider.GetRequiredKeyedService<TimeProvider>(TimeProviderNames.Grains);
 
     internal ProtectedHandler Handler { get; private set; } = null!;
 

@@ -6,6 +6,8 @@ internal static class Rows
     /// <summary>The rule of most rows: each user has two permits, and no permit comes back during a scene. A cluster persists it.</summary>
     public const string TwoEach = "id: api, key: [user], limit: { algorithm: token-bucket, capacity: 2, refill: 1/h }";
 
+    public const string OneASecond = "limit: { algorithm: gcra, burst: 1, rate: 1/s }";
+
     public static IReadOnlyList<Row> All { get; } =
         [.. FieldRows.All, .. TwoRuleRows.All, .. WaitingRows.All, .. LeaseRows.All, .. OutageRows.All, .. UsageRows.All];
 

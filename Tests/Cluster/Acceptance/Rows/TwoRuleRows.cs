@@ -13,7 +13,7 @@ internal static class TwoRuleRows
             await scene.ExpectAsync(scene.Bob, calls: 2, through: 1);
         }, Ability.TwoRules),
 
-        new("two rules: the second refuses for free", [TwoEach, "id: second, limit: { algorithm: gcra, burst: 1, rate: 1/s }"], async scene =>
+        new("two rules: the second refuses for free", [TwoEach, $"id: second, {OneASecond}"], async scene =>
         {
             await scene.ExpectAsync(scene.Ann, calls: 4, through: 1);
             await scene.PassAsync(1);

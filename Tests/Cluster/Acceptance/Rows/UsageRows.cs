@@ -6,8 +6,6 @@ namespace Throttle.Tests.Cluster.Acceptance;
 /// <summary>The usage counts each request once, and agrees with the handler.</summary>
 internal static class UsageRows
 {
-    private const string OneASecond = "limit: { algorithm: gcra, burst: 1, rate: 1/s }";
-
     public static IReadOnlyList<Row> All { get; } =
     [
         new("usage: allowed and refused", [TwoEach], scene => PlayAsync(scene, scene.Ann, allowed: 2, refused: 3)),

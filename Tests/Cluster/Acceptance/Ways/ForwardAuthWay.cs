@@ -20,7 +20,7 @@ internal sealed class ForwardAuthWay(TableHosts hosts) : IWayIn
         }
 
         using var response = await hosts.Http.SendAsync(request);
-        if (response.IsAllowed())
+        if (response.IsAllowed(hosts))
         {
             await hosts.Handler.RunAsync(caller);
         }

@@ -9,7 +9,7 @@ internal sealed class HttpWay(TableHosts hosts) : IWayIn
     public async Task CallAsync(Caller caller)
     {
         using var response = await hosts.Http.PostAsJsonAsync($"{hosts.Server.Address}/v1/acquire", BodyOf(caller));
-        if (!response.IsAllowed())
+        if (!response.IsAllowed(hosts))
         {
             return;
         }

@@ -10,7 +10,7 @@ internal sealed class MiddlewareWay(TableHosts hosts, bool namesRules) : IWayIn
         var application = caller.Waits ? hosts.WaitingApplication : hosts.Application;
         var query = string.Join('&', caller.Attributes.Select(attribute => $"{attribute.Name}={attribute.Value}"));
         using var response = await hosts.Http.GetAsync($"{application.Address}/{PathOf(caller)}?{query}&work={caller.WorkSeconds}");
-        _ = response.IsAllowed();
+        _ = response.IsAllowed(hosts);
     }
 
     private string PathOf(Caller caller)

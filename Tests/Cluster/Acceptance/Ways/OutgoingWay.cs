@@ -5,15 +5,17 @@ using Throttle.Core;
 
 namespace Throttle.Tests.Cluster.Acceptance;
 
-/// <summary>An <see cref="HttpClient"/> that calls an API. The API is the handler: it sends its headers at once, and its work is the body.</summary>
+/// <summary>A client of an API. The API is the handler: it sends its headers at once, and its work is the body.</summary>
 internal sealed class OutgoingWay : IWayIn, IDisposable
 {
     private static readonly HttpRequestOptionsKey<Caller> CallerKey = new("caller");
 
+    private readonly TableHosts _hosts;
     private readonly ServiceProvider _services;
 
     public OutgoingWay(TableHosts hosts)
     {
+        _hosts = hosts;
         var services = new ServiceCollection();
         services.AddSingleton<IThrottle>(hosts.ClientThrottle);
         AddClient(services, hosts, TimeSpan.Zero);
@@ -27,7 +29,7 @@ internal sealed class OutgoingWay : IWayIn, IDisposable
         using var request = new HttpRequestMessage(HttpMethod.Get, "http://api.test/");
         request.Options.Set(CallerKey, caller);
         using var response = await client.SendAsync(request);
-        _ = response.IsAllowed();
+        _ = response.IsAllowed(_hosts);
     }
 
     public void Dispose() => _services.Dispose();
