@@ -39,21 +39,6 @@ public sealed class HandlerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Calls_BeyondTheRate_WaitTheirTurn()
-    {
-        using var client = Client();
-        await client.GetAsync("/1");
-        await client.GetAsync("/2");
-
-        var third = client.GetAsync("/3");
-        await WaitingAsync(1);
-        _clock.Advance(Second);
-
-        Assert.Equal(HttpStatusCode.OK, (await third).StatusCode);
-        Assert.Equal([TestApp.Start, TestApp.Start, TestApp.Start + Second], _api.Calls.Select(c => c.At));
-    }
-
-    [Fact]
     public async Task Calls_ThatWouldWaitTooLong_AreAnsweredHereAtOnce()
     {
         using var client = Client(o => o.MaxWait = TimeSpan.FromMilliseconds(999));

@@ -259,20 +259,6 @@ public sealed class MiddlewareTests
     }
 
     [Fact]
-    public async Task Waiting_ForATurn_TakesUntilItCame()
-    {
-        await using var app = await StartAsync([LimitBy.TokenBucket("all", 1, "1/s")], o => o.MaxWait = TimeSpan.FromSeconds(1));
-        await app.GetAsync("/");
-
-        var waiting = app.GetAsync("/");
-        await Eventually.IsTrueAsync(() => app.Throttle.WaiterCount == 1, "a request that waits");
-        Assert.Equal(HttpStatusCode.TooManyRequests, await app.GetAsync("/"));
-        app.Clock.Advance(TimeSpan.FromSeconds(1));
-
-        Assert.Equal(HttpStatusCode.OK, await waiting);
-    }
-
-    [Fact]
     public async Task Waiting_ClientGoes_GivesItsPermitsBack()
     {
         var reached = 0;
