@@ -46,6 +46,10 @@ public abstract partial class PermitSupply
         static long PerSecond(long permits, Int128 ticks) => Ticks.Saturate((Int128)permits * Ticks.PerSecond / ticks);
     }
 
+    /// <summary>A bucket with more permits than these is not living on its refill. A burst may still fit, however fast it comes.</summary>
+    private static long RefilledInPause(in LimiterDecision level) =>
+        Ticks.Saturate((Int128)(level.Limit - level.Remaining) * ShortestPauseTicks / Math.Max(1, level.ResetAfterTicks));
+
     private async Task RefillAsync()
     {
         if (StartRefill(_all.Now) is not { } op || !EndRefill(await RunAsync(op).ConfigureAwait(false), _all.Now))
@@ -106,7 +110,7 @@ public abstract partial class PermitSupply
             _present = new(decision, _sentAt);
 
             // The callers of this process alone would soon empty the bucket. After a pause, it has permits for several of them.
-            var isShort = decision.Remaining <= _usedInPause;
+            var isShort = decision.Remaining <= Math.Min(_usedInPause, RefilledInPause(decision));
             (_refillBelow, _refillAt) = isShort ? (-1, now + ShortestPauseTicks) : (_left / 2, _sentAt + (lifeTicks / 2));
             _refusedUntil = 0;
             if (isShort)
