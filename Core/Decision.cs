@@ -158,6 +158,9 @@ public sealed partial class Decision
     /// <summary>Explains why waiting does not help, when it does not.</summary>
     internal string NoWaitHelps => _limiter.NoWaitHelps;
 
+    /// <summary>Whether this is a bucket's refusal that ends by itself.</summary>
+    internal bool MayWaitHelp => !IsAllowed && !NeverFits && Error is null;
+
     /// <summary>Whether the decisive rule refuses during a pause of its bucket.</summary>
     internal bool IsPaused => !IsAllowed && _limiter.IsPaused;
 

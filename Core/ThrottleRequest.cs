@@ -38,12 +38,31 @@ public readonly record struct ThrottleRequest(Attributes Attributes, long Cost =
     /// </summary>
     public RequestId? Id { get; init; }
 
-    /// <summary>
-    /// The requests whose buckets this one needs together; null for its own. Each bucket is asked once, as its first part says. Only an
-    /// engine in this process reads them.
-    /// </summary>
-    internal ThrottleRequest[]? Parts { get; private init; }
+    /// <summary>One field for all that few requests have, because every call copies this type.</summary>
+    internal RequestExtras? Extras { get; init; }
 
-    /// <summary>Returns a request for the buckets of several, all or none. They have neither a wait nor an id, and there is at least one.</summary>
-    internal static ThrottleRequest AllOf(ThrottleRequest[] parts) => parts is [var only] ? only : parts[0] with { Parts = parts };
+    /// <inheritdoc cref="RequestExtras.Others"/>
+    internal RequestPart[] Others => Extras?.Others ?? [];
+
+    /// <inheritdoc cref="RequestExtras.IsTrial"/>
+    internal bool IsTrial => Extras is { IsTrial: true };
+
+    /// <summary>Returns a request for the buckets of several, all or none. The first one gives the wait and the id.</summary>
+    internal static ThrottleRequest AllOf(ThrottleRequest[] parts) => parts is [var only]
+        ? only
+        : parts[0] with { Extras = new([.. parts.Skip(1).Select(part => new RequestPart(part.Rule, part.Attributes, part.Cost))]) };
+
+    /// <summary>Returns the request with further rules, which it asks by name.</summary>
+    internal ThrottleRequest WithRules(IEnumerable<string> rules)
+    {
+        RequestPart[] others = [.. rules.Select(rule => new RequestPart(rule))];
+        return others.Length == 0 ? this : this with { Extras = new(others, IsTrial) };
+    }
+
+    /// <summary>Returns this request without its <see cref="Others"/>, and then each of them.</summary>
+    internal ThrottleRequest[] Split()
+    {
+        var whole = this;
+        return [this with { Extras = null }, .. Others.Select(part => part.Of(whole))];
+    }
 }

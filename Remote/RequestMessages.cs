@@ -18,7 +18,9 @@ internal static class RequestMessages
             Wait = MessageTime.Write(request.MaxWait > MaxWait ? MaxWait : request.MaxWait),
             IgnoredSpelling = (uint)request.Attributes.Ignores,
             WithGrants = true,
+            Trial = request.IsTrial,
         };
+        message.MoreRules.Add(request.Others.Select(part => part.Rule).OfType<string>());
         AddTo(message.Attributes, request.Attributes);
         if (request.Rule is { } rule)
         {

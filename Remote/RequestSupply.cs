@@ -35,7 +35,11 @@ internal sealed class RequestSupply(
             return null;
         }
 
-        Interlocked.Increment(ref limiter.IsAllowed ? ref _allowed : ref _refused);
+        if (limiter.IsAllowed || !request.IsTrial)
+        {
+            Interlocked.Increment(ref limiter.IsAllowed ? ref _allowed : ref _refused);
+        }
+
         Interlocked.Add(ref _permits, limiter.Grant.Permits);
         return Decision.Of(
             request, [new(decider.Rule, decider.Key, limiter)], 0, limiter.IsAllowed, TimeSpan.Zero, Ticks.ToInstant(limiter.IsAllowed ? limiter.Grant.ValidAt : now));

@@ -29,7 +29,7 @@ internal sealed class ThrottleHubFilter(IThrottle throttle, IOptions<ThrottleMid
             return await next(invocationContext).ConfigureAwait(false);
         }
 
-        await using var admission = new Admission(throttle, _time);
+        await using var admission = new Admission(throttle, _time, options.Value.CountedStatuses.Keys);
         var request = new ThrottleRequest(AttributesOf(caller, hub.Name, name), 1, options.Value.MaxWait);
         var decision = await admission.AskAsync(request, rules, asked => throttle.AcquireAsync(asked, caller.ConnectionAborted)).ConfigureAwait(false);
         if (!decision.IsAllowed)

@@ -103,11 +103,14 @@ internal sealed class LimiterCore : IDisposable
         if (permitCount == 0 || !_throttle.AnswersAtOnce)
         {
             // A caller that only waits for the answer of another machine does not count as waiting for permits.
-            now = await AskNowAsync(request, permitCount, cancellationToken).ConfigureAwait(false);
-            if (now.IsAllowed || now.NeverFits || now.Error is not null)
+            var first = WithTrial(request, permitCount);
+            now = await AskNowAsync(first, permitCount, cancellationToken).ConfigureAwait(false);
+            if (!now.MayWaitHelp)
             {
                 return LeaseFor(now, permitCount);
             }
+
+            now = first.IsTrial ? null : now;
         }
 
         if (!TryJoin(permitCount))
@@ -154,6 +157,12 @@ internal sealed class LimiterCore : IDisposable
         permitCount == 0
             ? PeekAsync(request, cancellationToken)
             : _throttle.ReserveAsync(For(request, permitCount, TimeSpan.Zero), cancellationToken);
+
+    /// <summary>Marks the first request of a caller that would wait after a refusal, so that it counts only once.</summary>
+    public ThrottleRequest WithTrial(in ThrottleRequest request, int permitCount) =>
+        permitCount > 0 && Options.QueueLimit - Interlocked.Read(ref _queued) >= permitCount
+            ? request with { Extras = RequestExtras.Trial }
+            : request;
 
     /// <summary>The lease for a caller that has waited. A caller that asked for 0 permits gives the permit back.</summary>
     public async ValueTask<RateLimitLease> GrantAsync(Decision decision, int permitCount)

@@ -53,7 +53,8 @@ internal sealed class NewestFirstLine : IDisposable
         Interrupt();
         try
         {
-            var decision = await _core.AskNowAsync(_request, permitCount, cancellationToken).ConfigureAwait(false);
+            var first = _core.WithTrial(_request, permitCount);
+            var decision = await _core.AskNowAsync(first, permitCount, cancellationToken).ConfigureAwait(false);
             if (decision.IsAllowed || decision.NeverFits || decision.Rule is { Limit.HasBuckets: false })
             {
                 return _core.LeaseFor(decision, permitCount);

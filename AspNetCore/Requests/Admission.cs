@@ -4,7 +4,10 @@ using Throttle.Core.Rules;
 namespace Throttle.AspNetCore.Requests;
 
 /// <summary>The permits of one request or hub call. It takes them from all of its rules or from none, and holds their leases until it is disposed.</summary>
-internal sealed class Admission(IThrottle throttle, TimeProvider time) : IAsyncDisposable
+/// <param name="throttle">The throttle.</param>
+/// <param name="time">Measures the wait, and renews the leases.</param>
+/// <param name="apart">The rules that need a decision of their own; null for none.</param>
+internal sealed class Admission(IThrottle throttle, TimeProvider time, ICollection<string>? apart = null) : IAsyncDisposable
 {
     private readonly List<(string? Rule, Decision Decision, HeldLease? Lease)> _taken = new(1);
 
@@ -25,6 +28,7 @@ internal sealed class Admission(IThrottle throttle, TimeProvider time) : IAsyncD
     }
 
     /// <summary>Asks the rules in order, and each of them once. All of them share the request's wait.</summary>
+    /// <remarks>A request that may wait names the later rules, too. A throttle that ignores them is asked for each in its turn.</remarks>
     /// <param name="request">The request, without a rule.</param>
     /// <param name="rules">See <see cref="NamedRules.Of(IThrottleMetadata)"/>; at least one.</param>
     /// <param name="acquire">Asks the throttle.</param>
@@ -43,13 +47,15 @@ internal sealed class Admission(IThrottle throttle, TimeProvider time) : IAsyncD
 
                 var waited = i == 0 ? TimeSpan.Zero : time.GetElapsedTime(startedAt);
                 var asked = request with { Rule = Rule = rules[i], MaxWait = request.MaxWait > waited ? request.MaxWait - waited : TimeSpan.Zero };
-                var decision = await acquire(i < rules.Length - 1 ? IRemoteThrottle.Returnable(throttle, asked) : asked).ConfigureAwait(false);
+                asked = i < rules.Length - 1 ? WithLaterRules(asked, rules[(i + 1)..]) : asked;
+                var decision = await acquire(asked).ConfigureAwait(false);
+                Rule = LastRuleOf(asked, decision);
                 if (!decision.IsAllowed)
                 {
                     return decision;
                 }
 
-                _taken.Add((Rule, decision, HeldLease.Of(throttle, decision, time)));
+                _taken.Add((rules[i], decision, HeldLease.Of(throttle, decision, time)));
             }
 
             isAllowed = true;
@@ -69,6 +75,21 @@ internal sealed class Admission(IThrottle throttle, TimeProvider time) : IAsyncD
             await (lease?.DisposeAsync() ?? default).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Returns the rule that would have been asked last, if the rules of a request had been asked in turn.</summary>
+    private static string? LastRuleOf(in ThrottleRequest asked, Decision decision) =>
+        Array.FindLast(asked.Others, part => decision.IsAllowed || part.Rule == decision.Rule?.Id).Rule ?? asked.Rule;
+
+    /// <summary>Waiting for one rule after the other would let the caller go later than the first has counted it.</summary>
+    private ThrottleRequest WithLaterRules(in ThrottleRequest request, string?[] later)
+    {
+        var returnable = IRemoteThrottle.Returnable(throttle, request);
+        return request.MaxWait == TimeSpan.Zero || IsApart(request.Rule)
+            ? returnable
+            : returnable.WithRules(later.OfType<string>().Where(rule => !IsApart(rule) && !HasAsked(rule)));
+    }
+
+    private bool IsApart(string? rule) => rule is not null && apart?.Contains(rule) == true;
 
     private bool HasAsked(string? rule) => _taken.Exists(taken => taken.Decision.Rules.Any(answer => answer.Rule.Id == rule));
 

@@ -21,6 +21,7 @@ internal sealed class ThrottleGate
     private readonly RequestMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
+    private readonly ICollection<string>? _askedApart;
     private readonly RuleDirections? _directions;
 
     public ThrottleGate(
@@ -35,6 +36,9 @@ internal sealed class ThrottleGate
         _directions = directions;
         (_throttle, _options, _parts, _log, _time) = (throttle, options.Value, parts, log, time ?? TimeProvider.System);
         (_metrics, Answers, Logins) = (new(meters, _time), new(_options, _time), new(throttle, _options.CountedStatuses));
+
+        // Without the scope refund, a server takes back only whole decisions.
+        _askedApart = IRemoteThrottle.IsRemote(throttle) ? _options.CountedStatuses.Keys : null;
     }
 
     public AnswerWriter Answers { get; }
@@ -98,7 +102,7 @@ internal sealed class ThrottleGate
 
     private async Task AdmitAsync(HttpContext context, string?[] rules, RequestDelegate next)
     {
-        await using var admission = new Admission(_throttle, _time);
+        await using var admission = new Admission(_throttle, _time, _askedApart);
         if (await AskAsync(context, admission, rules).ConfigureAwait(false) is not { } last)
         {
             return;

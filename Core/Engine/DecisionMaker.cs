@@ -24,7 +24,7 @@ internal sealed class DecisionMaker(MonotonicClock clock, ThrottleInstruments in
     public Decision? Decide(
         in ThrottleRequest request, ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, OnceRequest? once = null)
     {
-        if (once is null && calls is [{ Rule.Mode: RuleMode.Enforce }] && answers[0].IsAnswered)
+        if (once is null && calls is [{ Rule.Mode: RuleMode.Enforce }] && answers[0].IsAnswered && !request.IsTrial)
         {
             return Decide(calls[0], answers[0].Value);
         }
@@ -39,7 +39,7 @@ internal sealed class DecisionMaker(MonotonicClock clock, ThrottleInstruments in
             return null;
         }
 
-        Count(decision, calls, answers, once);
+        Count(request, decision, calls, answers, once);
         return decision;
     }
 
@@ -55,7 +55,7 @@ internal sealed class DecisionMaker(MonotonicClock clock, ThrottleInstruments in
         var decision = Combine(request, shown, chains);
         if (decision is not null)
         {
-            Count(decision, shown.Calls, shown.Answers, shown.Once);
+            Count(request, decision, shown.Calls, shown.Answers, shown.Once);
         }
 
         return decision;
@@ -69,8 +69,14 @@ internal sealed class DecisionMaker(MonotonicClock clock, ThrottleInstruments in
     }
 
     /// <summary>Counts a request, and the answers of its rules.</summary>
-    private void Count(Decision decision, ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, OnceRequest? once)
+    private void Count(
+        in ThrottleRequest request, Decision decision, ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, OnceRequest? once)
     {
+        if (request.IsTrial && decision.MayWaitHelp)
+        {
+            return;
+        }
+
         Count(calls, answers, decision.IsAllowed, once);
         instruments.Usage.Requests.Count(decision.IsAllowed);
     }

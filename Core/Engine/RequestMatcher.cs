@@ -20,10 +20,10 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
     public BucketCall[]? MatchOnly(RuleSet set, in ThrottleRequest request, out BucketCall only, bool isFree = false)
     {
         Check(request);
-        if (request.Parts is { } parts)
+        if (request.Extras is { Others.Length: > 0 })
         {
             only = default;
-            return MatchParts(set, parts, isFree);
+            return MatchParts(set, request, isFree);
         }
 
         var index = request.Rule is null ? set.MatchOnly(request.Attributes, out var several) : NamedRule(set, request.Rule, out several);
@@ -56,10 +56,10 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
 
     /// <summary>Returns each bucket of any part once, in the order of the rules; none if a part is refused because it matches no rule.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private BucketCall[] MatchParts(RuleSet set, ThrottleRequest[] parts, bool isFree)
+    private BucketCall[] MatchParts(RuleSet set, in ThrottleRequest request, bool isFree)
     {
         var all = new List<BucketCall>();
-        foreach (var part in parts)
+        foreach (var part in request.Split())
         {
             var calls = Match(set, part, isFree);
             if (calls.Length == 0 && part.Rule is null && refusesUnmatched)
@@ -76,7 +76,9 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
     /// <summary>Returns the request, or its first part that leads to a bucket. A target has the key of the rule that names it.</summary>
     private ThrottleRequest PartWith(BucketCall call, in ThrottleRequest request)
     {
-        return request.Parts is { } parts ? Array.Find(parts, part => Array.Exists(Match(call.Set, part, isFree: true), LeadsToCall)) : request;
+        return request.Others.Length == 0
+            ? request
+            : Array.Find(request.Split(), part => Array.Exists(Match(call.Set, part, isFree: true), LeadsToCall));
 
         bool LeadsToCall(BucketCall head) => head.Key == call.Key && OverflowChains.SharePayer(head, call);
     }

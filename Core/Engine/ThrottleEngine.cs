@@ -154,7 +154,7 @@ public sealed partial class ThrottleEngine : IThrottle
 
         if (IsPlain(request) && _buckets.TryAcquire(only, out var answer) && (answer.IsAllowed || only.Rule.Overflow is null))
         {
-            return _decisions.Decide(only, answer);
+            return answer.IsAllowed || !request.IsTrial ? _decisions.Decide(only, answer) : _decisions.Decide(request, [only], [new(answer)]);
         }
 
         calls = [only];

@@ -16,6 +16,8 @@ namespace Throttle.Server.Remote;
 /// <summary>Reads the requests of Throttle's gRPC service. They have the same limits as those of the HTTP API.</summary>
 internal sealed class RemoteRequests(IRules rules)
 {
+    private const int MaxMoreRules = 32;
+
     /// <summary>Reads a request for permits, and checks that its caller may use the rules that match.</summary>
     /// <param name="context">The call.</param>
     /// <param name="request">The request.</param>
@@ -41,6 +43,7 @@ internal sealed class RemoteRequests(IRules rules)
             Rule = request.HasRule ? request.Rule : null,
             Key = request.HasKey ? request.Key : null,
             Id = request.HasId || request.Hold ? IdOf(context, request) : null,
+            Extras = request.Trial ? RequestExtras.Trial : null,
         };
         if (asked.Key is { } key)
         {
@@ -49,7 +52,7 @@ internal sealed class RemoteRequests(IRules rules)
 
         KeyLength.Check(rules.Current, asked.Attributes, path);
         context.CheckRules(rules.Current, asked);
-        return asked;
+        return request.MoreRules.Count == 0 ? asked : WithMoreRules(context, asked, request.MoreRules, path);
     }
 
     /// <summary>Reads several requests.</summary>
@@ -155,4 +158,20 @@ internal sealed class RemoteRequests(IRules rules)
         Lifetime = request.IdLifetime is null ? RequestId.DefaultLifetime : MessageTime.Read(request.IdLifetime),
         OnExpiry = request.ReturnAtEnd ? OnExpiry.Return : OnExpiry.Keep,
     };
+
+    private ThrottleRequest WithMoreRules(HttpContext context, in ThrottleRequest asked, RepeatedField<string> names, string path)
+    {
+        if (names.Count > MaxMoreRules)
+        {
+            throw Invalid($"{path}more_rules", $"{names.Count} rules", $"0 to {MaxMoreRules}");
+        }
+
+        var whole = asked.WithRules(names);
+        foreach (var part in whole.Others)
+        {
+            context.CheckRules(rules.Current, part.Of(whole));
+        }
+
+        return whole;
+    }
 }
