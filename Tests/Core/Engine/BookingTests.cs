@@ -112,6 +112,19 @@ public sealed class BookingTests
         Assert.Equal(15 * Second, bucket.Peek(1, Start).RetryAfterTicks);
     }
 
+    [Fact]
+    public void Withdraw_BelowAReservation_LetsNobodyShareItsInstant()
+    {
+        var bucket = Bucket.Create(LimitBy.TokenBucket("a", 1, "1/s").Limit, Start);
+        var request = new RequestNote(Guid.NewGuid(), Content: 0, Units: 1, 60 * Second, ReturnsAtEnd: false) { Call = 1 };
+        bucket.Run(new AcquireOnceOp(request, 1) { IsWithdrawable = true }, Start);
+        var first = bucket.Acquire(1, Start, 60 * Second);
+
+        bucket.Run(new WithdrawOp(request.Id, request.Call, WithdrawCause.Refused), Start);
+
+        Assert.Equal((Second, 2 * Second), (first.DelayTicks, bucket.Acquire(1, Start, 60 * Second).DelayTicks));
+    }
+
     private static Bucket Booked(LimiterSpec limit, long permits, int seconds)
     {
         var bucket = Bucket.Create(limit, Start);
