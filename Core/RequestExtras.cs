@@ -2,7 +2,7 @@ namespace Throttle.Core;
 
 /// <summary>The parts of a <see cref="ThrottleRequest"/> that only Throttle's own callers set. A custom throttle ignores them.</summary>
 /// <param name="Others">Further rules and keys that the request needs, all or none. A bucket is asked once, by its first part.</param>
-/// <param name="IsTrial">Whether the caller asks again with a wait after a refusal that has an end. That refusal is then not counted.</param>
+/// <param name="IsTrial">Whether the caller would ask again with a wait. A refusal that ends by itself is then not counted.</param>
 internal sealed record RequestExtras(RequestPart[] Others, bool IsTrial = false)
 {
     public static RequestExtras Trial { get; } = new([], IsTrial: true);

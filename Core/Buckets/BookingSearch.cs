@@ -3,7 +3,7 @@ using Throttle.Core.Time;
 
 namespace Throttle.Core.Buckets;
 
-/// <summary>Finds the first instant at which a bucket has room for a call, and afterwards still has room for each of its bookings.</summary>
+/// <summary>Finds the first instant at which a bucket has room for a call, and afterwards for each of its bookings.</summary>
 /// <remarks>It plays the future on a copy of the state, so it serves every algorithm.</remarks>
 internal struct BookingSearch<TState>
     where TState : struct

@@ -59,7 +59,7 @@ public abstract partial class Bucket
     /// <summary>Charges the permits of all bookings now, and forgets their instants.</summary>
     internal abstract void ChargeBookings(long now);
 
-    /// <summary>Returns the bytes of <see cref="Save"/> with the <see cref="Log"/> and the bookings. Version 0.3.0 cannot restore them.</summary>
+    /// <summary>Returns the bytes of <see cref="Save"/> with the <see cref="Log"/> and the bookings, for this process only.</summary>
     internal byte[] Pack()
     {
         // Only a known request is compared with the start more exactly than by its second.

@@ -11,7 +11,7 @@ namespace Throttle.Core.Buckets;
 /// </summary>
 internal static class BucketFormat
 {
-    /// <summary>The format of <see cref="Bookings{TState}"/>. Version 0.4.0 does not know it, so records keep it beside the state.</summary>
+    /// <summary>The format of <see cref="Bookings{TState}"/>. Records keep it apart, because 0.4.0 does not know it.</summary>
     public static readonly StateKind Booked = new(207, "bookings");
 
     private static readonly StateKind First = new(200, "bucket with ids");

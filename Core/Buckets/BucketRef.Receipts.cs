@@ -134,8 +134,9 @@ public ref partial struct BucketRef<TState>
         if (refund.Unbooked > 0)
         {
             var grant = new Grant(refund.Unbooked, refund.GrantedAt);
+            var allowed = LimiterDecision.Allowed(Limiter.Limit, 0, 0, Math.Max(0, grant.ValidAt - Now), grant);
             _waiting ??= new();
-            _waiting.Book(LimiterDecision.Allowed(Limiter.Limit, 0, 0, Math.Max(0, grant.ValidAt - Now), grant), Limiter, waiter: null, Now);
+            _waiting.Book(allowed, Limiter, waiter: null, Now);
             CountBeside(grant.Permits, grant.ValidAt);
         }
 

@@ -22,7 +22,7 @@ public ref partial struct BucketRef<TState>
 
     private readonly BookingCalendar<TState> Calendar => new(ref _state, _shared, _waiting, Now);
 
-    /// <summary>Takes permits for the first instant with room after a delay. It does not matter when a balance or a lease is taken.</summary>
+    /// <summary>Takes permits for the first instant with room after a delay. A balance or a lease is taken now.</summary>
     internal LimiterDecision Book(long permits, long notBeforeTicks, long maxWaitTicks) =>
         CountsUse || Limiter is LeakyQueue ? Book(permits, notBeforeTicks, maxWaitTicks, waiter: null) : Acquire(permits);
 

@@ -60,7 +60,8 @@ public ref partial struct BucketRef<TState>
 
     /// <inheritdoc cref="Bucket.IsUnused"/>
     internal readonly bool IsUnused =>
-        Limiter.IsFresh(_state, Now) && _waiting is null or { Prefetched: null, Bookings: null } && _waiting?.Reservations?.HasAny(Now) != true;
+        Limiter.IsFresh(_state, Now) && _waiting is null or { Prefetched: null, Bookings: null }
+        && _waiting?.Reservations?.HasAny(Now) != true;
 
     /// <summary>The permits that the present limit counts, which can be more than it allows.</summary>
     internal readonly long Used => UsedOf(_state, Limiter, Now) + BookedPermits;

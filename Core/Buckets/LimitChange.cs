@@ -27,14 +27,7 @@ internal static class LimitChange
             return bucket.ChangeTo(limit, onChange, now);
         }
 
-        // A quota that rests or is counted anew must include its bookings.
-        if (bucket.Spec.Kind != limit.Kind || IsQuota(bucket.Spec) || IsQuota(limit) || bucket.Resting is not null)
-        {
-            bucket.ChargeBookings(now);
-        }
-
-        // The cycle of the last caller is not stored, so it must not decide anything.
-        bucket.ChangeTo(default(BillingCycle).ApplyTo(bucket.Spec), onChange, now);
+        Prepare(bucket, limit, onChange, now);
         var hasUse = !bucket.IsUnused(now) || bucket.Resting is { HasQuotas: true };
         if (onChange == OnChange.Reset && (hasUse || !isStay))
         {
@@ -79,6 +72,19 @@ internal static class LimitChange
             bucket.Run(new ResetOp(), now);
             bucket.Ledger = Ledger.Of(resting is null ? ids?.CopyLasting() : ids, resting, pause: null);
         }
+    }
+
+    /// <summary>Takes from a bucket what a conversion could not carry.</summary>
+    private static void Prepare(Bucket bucket, LimiterSpec next, OnChange onChange, long now)
+    {
+        // Bookings keep their instants only between short limits. A quota that rests or is counted anew must include them.
+        if (bucket.Spec.Kind != next.Kind || IsQuota(bucket.Spec) || IsQuota(next) || bucket.Resting is not null)
+        {
+            bucket.ChargeBookings(now);
+        }
+
+        // The cycle of the last caller is not stored, so it must not decide anything.
+        bucket.ChangeTo(default(BillingCycle).ApplyTo(bucket.Spec), onChange, now);
     }
 
     /// <summary>Returns the log that a bucket hands on to its next limit, with the marks for a <see cref="RefundBound"/>.</summary>

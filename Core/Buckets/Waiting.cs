@@ -62,7 +62,7 @@ internal sealed class Waiting<TState>
     /// <summary>The number of waiting callers.</summary>
     public int Count => (Detached?.Count ?? 0) + (Reservations?.WaiterCount ?? 0) + (Line?.Count ?? 0);
 
-    /// <summary>The next instant at which a caller or a booking is due, or prefetched permits expire; else <see cref="Ticks.Never"/>.</summary>
+    /// <summary>The next instant at which a caller, a booking or an expiry is due; <see cref="Ticks.Never"/> for none.</summary>
     public long NextDueAt => Math.Min(
         Math.Min(Prefetched?.NextExpiryAt ?? Ticks.Never, Bookings?[0].At ?? Ticks.Never),
         Math.Min(
@@ -110,7 +110,7 @@ internal sealed class Waiting<TState>
         Reservations?.CompleteDue(now);
     }
 
-    /// <summary>Forgets all reservations and bookings, because the bucket is reset or removed. Waiting callers keep their instants.</summary>
+    /// <summary>Forgets all reservations and bookings, at a reset or a removal. Waiting callers keep their instants.</summary>
     public void ForgetReservations(long now)
     {
         Detached = DetachWaiters(now);

@@ -15,7 +15,8 @@ namespace Throttle.Core.Engine;
 internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
 {
     /// <summary>Whether a request waits in line for leases before it takes its other permits.</summary>
-    public static bool WaitsForLeases(BucketCall[] calls, long maxWaitTicks) => maxWaitTicks > 0 && Array.Exists(calls, call => call.IsLeased);
+    public static bool WaitsForLeases(BucketCall[] calls, long maxWaitTicks) =>
+        maxWaitTicks > 0 && Array.Exists(calls, call => call.IsLeased);
 
     /// <summary>Answers requests whose rules are all enforced. It waits only for leases; see <see cref="WaitUntilDueAsync"/>.</summary>
     public ValueTask AcquireAsync(BucketRequests all, CancellationToken cancellationToken) =>
@@ -113,7 +114,7 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
             all.Answers[i] = await peeking.ConfigureAwait(false);
         }));
 
-    /// <summary>Gives a single request and its chains the answers that they would get now. A call that has failed is not asked again.</summary>
+    /// <summary>Gives a single request and its chains the answers that they would get now. A failure stays.</summary>
     public async Task PeekAsync(BucketRequests all, CancellationToken cancellationToken)
     {
         var places = all.Where(place => all.Answers[place].Error is null);

@@ -17,7 +17,8 @@ internal static class BookingCalls
     /// <param name="once">The id of the request; null if it has none.</param>
     /// <param name="cancellationToken">Lets the caller go. Its permits are returned.</param>
     public static ValueTask<Answer<LimiterDecision>> BookAsync(
-        this IBuckets buckets, BucketCall call, long notBeforeTicks, long maxWaitTicks, OnceRequest? once, CancellationToken cancellationToken)
+        this IBuckets buckets, BucketCall call, long notBeforeTicks, long maxWaitTicks, OnceRequest? once,
+        CancellationToken cancellationToken)
     {
         // With an id of its own, a message can be repeated, and withdrawn if its answer is lost. An id without units is not remembered.
         once ??= new(buckets, new(Guid.NewGuid(), Content: 0, Units: buckets.MayLoseAnswers ? 1 : 0, IdLifeTicks, ReturnsAtEnd: false));

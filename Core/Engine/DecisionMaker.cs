@@ -70,7 +70,8 @@ internal sealed class DecisionMaker(MonotonicClock clock, ThrottleInstruments in
 
     /// <summary>Counts a request, and the answers of its rules.</summary>
     private void Count(
-        in ThrottleRequest request, Decision decision, ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers, OnceRequest? once)
+        in ThrottleRequest request, Decision decision, ReadOnlySpan<BucketCall> calls, ReadOnlySpan<Answer<LimiterDecision>> answers,
+        OnceRequest? once)
     {
         if (request.IsTrial && decision.MayWaitHelp)
         {

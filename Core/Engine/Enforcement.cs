@@ -14,7 +14,9 @@ internal sealed class Enforcement(IBuckets buckets, MonotonicClock clock, AllOrN
     /// <summary>Answers requests. A stale answer tells that a request must be matched and asked again.</summary>
     /// <returns>The calls to show, with their answers: <paramref name="all"/>, unless it has overflow chains.</returns>
     public ValueTask<BucketRequests> AnswerAsync(BucketRequests all, CancellationToken cancellationToken) =>
-        Array.Exists(all.Calls, ShadowRules.IsShadow) ? AnswerWithShadowsAsync(all, cancellationToken) : EnforceAsync(all, cancellationToken);
+        Array.Exists(all.Calls, ShadowRules.IsShadow)
+            ? AnswerWithShadowsAsync(all, cancellationToken)
+            : EnforceAsync(all, cancellationToken);
 
     /// <summary>Gives one request the answers that it would get, and takes nothing.</summary>
     /// <returns>The same as <see cref="AnswerAsync"/>.</returns>
@@ -59,7 +61,8 @@ internal sealed class Enforcement(IBuckets buckets, MonotonicClock clock, AllOrN
         if (all is { IsSingle: true, Calls.Length: 1, Once: null, Chains: null })
         {
             // Only here does a caller wait in the bucket's own queue, where it moves up if others leave.
-            all.Answers[0] = await buckets.AcquireAsync(all.Calls[0], all.MaxWaitTicks, all.WaitUntilDue, cancellationToken).ConfigureAwait(false);
+            var asking = buckets.AcquireAsync(all.Calls[0], all.MaxWaitTicks, all.WaitUntilDue, cancellationToken);
+            all.Answers[0] = await asking.ConfigureAwait(false);
         }
         else if (JointWait.IsNeeded(others))
         {

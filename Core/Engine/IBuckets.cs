@@ -116,7 +116,8 @@ public interface IBuckets
                 }
 
                 var calls = count == all.Calls.Length ? all.Calls : all.Calls[request];
-                (await AcquireAllAsync(calls, all.MaxWaitTicks, waitUntilDue: false, cancellationToken).ConfigureAwait(false)).CopyTo(all.Answers, start);
+                var answers = await AcquireAllAsync(calls, all.MaxWaitTicks, waitUntilDue: false, cancellationToken).ConfigureAwait(false);
+                answers.CopyTo(all.Answers, start);
             }
         }
 

@@ -1,6 +1,5 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
-using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;

@@ -58,7 +58,8 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
         var restPlaces = request.Where(place => !request.Calls[place].IsLeased);
         var leases = request.Only(leasePlaces);
         var rest = request.Only(restPlaces) with { Chains = request.Chains };
-        await Task.WhenAll(allOrNone.PeekAsync(leases, cancellationToken), allOrNone.PeekAsync(rest, cancellationToken)).ConfigureAwait(false);
+        Task[] looks = [allOrNone.PeekAsync(leases, cancellationToken), allOrNone.PeekAsync(rest, cancellationToken)];
+        await Task.WhenAll(looks).ConfigureAwait(false);
         if (!rest.IsStopped && !Array.Exists(leases.Answers, answer => answer.Value.NeverFits))
         {
             await AlternateAsync(leases, rest, cancellationToken).ConfigureAwait(false);
@@ -92,8 +93,11 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
                 return;
             }
 
-            var taking = rest.WaitUntilDue ? TakeNowAsync(rest, cancellationToken).AsTask() : TakeWithoutLeasesAsync(rest, cancellationToken);
-            needsInstant = !await KeepIfGrantedAsync(leases, taking, rest).ConfigureAwait(false) && rest.WaitUntilDue && CanWait(rest);
+            var taking = rest.WaitUntilDue
+                ? TakeNowAsync(rest, cancellationToken).AsTask()
+                : TakeWithoutLeasesAsync(rest, cancellationToken);
+            var isGranted = await KeepIfGrantedAsync(leases, taking, rest).ConfigureAwait(false);
+            needsInstant = !isGranted && rest.WaitUntilDue && CanWait(rest);
             if (!needsInstant)
             {
                 return;
@@ -106,13 +110,20 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
     private async Task<bool> TakeAtInstantAsync(BucketRequests leases, BucketRequests rest, CancellationToken cancellationToken)
     {
         await BookAsync(rest, cancellationToken).ConfigureAwait(false);
-        return rest.IsStopped || await KeepIfGrantedAsync(rest, WaitAndLeaseAsync(), leases).ConfigureAwait(false) || !CanWait(leases);
+        if (rest.IsStopped)
+        {
+            return true;
+        }
+
+        var isGranted = await KeepIfGrantedAsync(rest, WaitAndLeaseAsync(), leases).ConfigureAwait(false);
+        return isGranted || !CanWait(leases);
 
         async Task WaitAndLeaseAsync()
         {
             if (rest.DelayTicks > 0)
             {
-                await GrantedWait.UntilAsync(clock.Time, clock, Ticks.Add(clock.Now, rest.DelayTicks), cancellationToken).ConfigureAwait(false);
+                var dueAt = Ticks.Add(clock.Now, rest.DelayTicks);
+                await GrantedWait.UntilAsync(clock.Time, clock, dueAt, cancellationToken).ConfigureAwait(false);
                 rest.ShortenDelays(0);
             }
 

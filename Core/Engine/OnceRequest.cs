@@ -33,7 +33,8 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
             : AskAsync(call, OpFor(call, maxWaitTicks), cancellationToken);
 
     /// <summary>Takes permits for the first instant with room between two delays; see <see cref="BookingCalls"/>.</summary>
-    public ValueTask<Answer<LimiterDecision>> BookAsync(BucketCall call, long notBeforeTicks, long maxWaitTicks, CancellationToken cancellationToken)
+    public ValueTask<Answer<LimiterDecision>> BookAsync(
+        BucketCall call, long notBeforeTicks, long maxWaitTicks, CancellationToken cancellationToken)
     {
         var op = OpFor(call, maxWaitTicks) with { Request = request.Again(), NotBeforeTicks = notBeforeTicks };
         return AskAsync(call, op, cancellationToken);

@@ -16,7 +16,8 @@ internal static class OverflowAnswers
         Join(others, others.Chains!.Heads.SelectMany(head => head.IsRefused ? head.Path.Select(EntryOf) : [AllowedEntryOf(head)]));
 
     /// <summary>Shows the one bucket that answers for each chain.</summary>
-    public static BucketRequests ShowDecisive(BucketRequests others) => Join(others, others.Chains!.Heads.Select(head => EntryOf(head.Decisive)));
+    public static BucketRequests ShowDecisive(BucketRequests others) =>
+        Join(others, others.Chains!.Heads.Select(head => EntryOf(head.Decisive)));
 
     /// <summary>Adds the shadow rules of a request to the answers of its enforced ones.</summary>
     public static BucketRequests WithShadows(BucketRequests enforced, BucketRequests all) =>

@@ -247,7 +247,8 @@ internal sealed class OverflowChains
         {
             var when = link.IsBeforeChosen ? PassOn.Always : PassOn.IfLacking;
             var passOn = mayPassOn ? when : PassOn.Never;
-            var (answer, isPassedOn) = await once.AcquireAsync(call, notBefore, maxWaitTicks, passOn, cancellationToken).ConfigureAwait(false);
+            var asking = once.AcquireAsync(call, notBefore, maxWaitTicks, passOn, cancellationToken);
+            var (answer, isPassedOn) = await asking.ConfigureAwait(false);
             link.Answer = isPassedOn ? new(answer.Value.AsRefusal(answer.Value)) : answer;
             link.IsHeld = isPassedOn || answer.IsGranted();
             link.IsPassedOn = isPassedOn && mayPassOn;

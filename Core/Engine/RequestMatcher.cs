@@ -54,7 +54,7 @@ internal sealed class RequestMatcher(KeyOverrides overrides, MonotonicClock cloc
         return index >= 0 && head.Set.Rules[index].Key == head.Rule.Key ? TargetAt(head.Set, index, request) : null;
     }
 
-    /// <summary>Returns each bucket of any part once, in the order of the rules; none if a part is refused because it matches no rule.</summary>
+    /// <summary>Returns each bucket of any part once, in the order of the rules; none if an unmatched part is refused.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private BucketCall[] MatchParts(RuleSet set, in ThrottleRequest request, bool isFree)
     {

@@ -154,12 +154,16 @@ public sealed partial class ThrottleEngine : IThrottle
 
         if (IsPlain(request) && _buckets.TryAcquire(only, out var answer) && (answer.IsAllowed || only.Rule.Overflow is null))
         {
-            return answer.IsAllowed || !request.IsTrial ? _decisions.Decide(only, answer) : _decisions.Decide(request, [only], [new(answer)]);
+            return answer.IsAllowed || !request.IsTrial ? _decisions.Decide(only, answer) : DecideTrial(request, only, answer);
         }
 
         calls = [only];
         return null;
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private Decision? DecideTrial(in ThrottleRequest request, in BucketCall call, in LimiterDecision refusal) =>
+        _decisions.Decide(request, [call], [new(refusal)]);
 
     // This is a method of its own, because its variables would have to be cleared for every request.
     [MethodImpl(MethodImplOptions.NoInlining)]

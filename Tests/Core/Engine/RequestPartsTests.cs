@@ -52,8 +52,11 @@ public sealed class RequestPartsTests
         await using var throttle = Start(LimitBy.FixedWindow("by-path", 3_000, "1h", "path"));
         string[] keys = [.. Enumerable.Range(0, 8).Select(number => $"{number}")];
 
-        var threads = new[] { Paths(keys), Paths([.. keys.Reverse()]) }.Select(request => Task.Run(
-            () => Enumerable.Range(0, 2_000).Count(_ => throttle.ReserveAsync(request).AsTask() is { IsCompleted: true, Result.IsAllowed: true })));
+        ThrottleRequest[] requests = [Paths(keys), Paths([.. keys.Reverse()])];
+        int CountAllowed(ThrottleRequest request) =>
+            Enumerable.Range(0, 2_000).Count(_ => throttle.ReserveAsync(request).AsTask() is { IsCompleted: true, Result.IsAllowed: true });
+
+        var threads = requests.Select(request => Task.Run(() => CountAllowed(request)));
 
         Assert.Equal(3_000, (await Task.WhenAll(threads).WaitAsync(Patience.OfTest)).Sum());
     }

@@ -9,7 +9,8 @@ namespace Throttle.Tests.Simulation.Waits;
 internal sealed class WaitCheck(WaitStory story, long start)
 {
     /// <returns>The broken promise; null if there is none.</returns>
-    public string? FindViolation() => story.Rules.Select(FindExcess).Append(FindHeldUp()).Append(FindSlowBatch()).FirstOrDefault(text => text is not null);
+    public string? FindViolation() =>
+        story.Rules.Select(FindExcess).Append(FindHeldUp()).Append(FindSlowBatch()).FirstOrDefault(text => text is not null);
 
     /// <summary>Whether a rule counts a caller that has gone. Only the answer can tell who has paid for an overflow.</summary>
     private static bool Counts(Rule rule, Caller caller)

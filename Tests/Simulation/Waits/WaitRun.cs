@@ -33,7 +33,8 @@ internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline
         if (story.Engine == WaitEngine.RestartingSilos)
         {
             await SleepAsync(TimeSpan.FromSeconds(11));
-            var isCrash = story.Rules.All(rule => rule.Durability == Durability.Persisted) && !story.Callers.Any(caller => caller.IsInnocent);
+            var isCrash = story.Rules.All(rule => rule.Durability == Durability.Persisted)
+                && !story.Callers.Any(caller => caller.IsInnocent);
             _isCrashing = isCrash;
             await host.RestartAsync((int)timeline.Fate.Between("the silo that restarts", 0, 2), isCrash);
             _isCrashing = false;
@@ -46,7 +47,9 @@ internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline
         using var cancel = new CancellationTokenSource(caller.CancelsAfter ?? Timeout.InfiniteTimeSpan, Clock);
         try
         {
-            var asking = caller.Reserves ? throttle.ReserveAsync(caller.Request, cancel.Token) : throttle.AcquireAsync(caller.Request, cancel.Token);
+            var asking = caller.Reserves
+                ? throttle.ReserveAsync(caller.Request, cancel.Token)
+                : throttle.AcquireAsync(caller.Request, cancel.Token);
             caller.Decision = await asking;
             caller.MayBeLate = _isCrashing && caller.Decision.Delay == TimeSpan.Zero;
         }

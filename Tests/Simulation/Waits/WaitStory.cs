@@ -8,6 +8,6 @@ internal sealed record WaitStory(WaitEngine Engine, Rule[] Rules, Caller[] Calle
     /// <summary>Whether the callers are a batch of equal calls, which must end almost as early as the rules allow.</summary>
     public bool IsBatch { get; init; }
 
-    /// <summary>How much later than its granted instant a caller may go, in ticks. An answer needs time for its write and its way.</summary>
+    /// <summary>How much later than its granted instant a caller may go, in ticks. Writes and messages take time.</summary>
     public long Slack => Engine == WaitEngine.SlowSilos ? 30 * TimeSpan.TicksPerMillisecond : 0;
 }

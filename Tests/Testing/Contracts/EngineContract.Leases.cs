@@ -141,7 +141,8 @@ public abstract partial class EngineContract
     private static async Task IsBookedAsync(EngineHarness engine)
     {
         await Eventually.IsTrueAsync(
-            async () => (await engine.Throttle.InspectAsync("rate", ""))!.Value.ResetAfter > TimeSpan.FromSeconds(10), "the turn is booked");
+            async () => (await engine.Throttle.InspectAsync("rate", ""))!.Value.ResetAfter > TimeSpan.FromSeconds(10),
+            "the turn is booked");
         await engine.SettleAsync();
     }
 
