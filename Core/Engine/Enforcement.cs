@@ -64,6 +64,10 @@ internal sealed class Enforcement(IBuckets buckets, MonotonicClock clock, AllOrN
             var asking = buckets.AcquireAsync(all.Calls[0], all.MaxWaitTicks, all.WaitUntilDue, cancellationToken);
             all.Answers[0] = await asking.ConfigureAwait(false);
         }
+        else if (all is { Calls.Length: 1, MaxWaitTicks: 0, Once: { } once, Chains: null })
+        {
+            all.Answers[0] = await once.AcquireAsync(all.Calls[0], 0, cancellationToken).ConfigureAwait(false);
+        }
         else if (JointWait.IsNeeded(others))
         {
             await _jointWait.TakeAsync(others, cancellationToken).ConfigureAwait(false);
