@@ -10,6 +10,9 @@ namespace Throttle.Core.Buckets;
 internal readonly record struct Booking<TState>(long At, long Permits, ILimiter<TState>? Member = null)
     where TState : struct
 {
+    /// <summary>The <see cref="Bookings{TState}.Version"/> that began with this booking.</summary>
+    public long Version { get; init; }
+
     /// <summary>Returns the booking of a grant.</summary>
     public static Booking<TState> Of(in Grant grant, ILimiter<TState> limiter) =>
         new(grant.ValidAt - LeadOf(grant.Permits, limiter), grant.Permits, limiter is FairShare ? limiter : null);

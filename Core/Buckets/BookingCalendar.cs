@@ -111,6 +111,11 @@ internal readonly ref struct BookingCalendar<TState>
             return from;
         }
 
+        if (_waiting is { Prefetched: null, Bookings: { } bookings })
+        {
+            return BookingSearch<TState>.FindByMarks(_state, Limiter, bookings, new(from, permits), _now, out freshAt);
+        }
+
         var state = Limiter.Clone(_state);
         _waiting?.Prefetched?.LeaveRoom(ref state, Limiter);
         return new BookingSearch<TState>(state, Limiter, Bookings).Find(permits, from, out freshAt);

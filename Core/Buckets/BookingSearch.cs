@@ -17,12 +17,31 @@ internal struct BookingSearch<TState>
 
     /// <param name="state">A copy of the state, which the search changes.</param>
     /// <param name="limiter">The limiter.</param>
-    /// <param name="bookings">The bookings that the state does not count yet.</param>
-    public BookingSearch(TState state, ILimiter<TState> limiter, Bookings<TState> bookings)
+    /// <param name="bookings">The bookings.</param>
+    /// <param name="passed">The number of bookings that the state counts already.</param>
+    public BookingSearch(TState state, ILimiter<TState> limiter, Bookings<TState> bookings, int passed = 0)
     {
         _state = state;
+        _next = passed;
         _limiter = limiter;
         _bookings = bookings;
+    }
+
+    /// <summary>Like <see cref="Find"/>, but skips what earlier searches have played. It does not change the state.</summary>
+    public static long FindByMarks(
+        in TState state, ILimiter<TState> limiter, Bookings<TState> bookings, in Booking<TState> call, long now, out long freshAt)
+    {
+        var marks = bookings.MarksOf(state, limiter, now);
+        var mark = marks.Find(call.Permits, call.At);
+        var search = new BookingSearch<TState>(limiter.Clone(mark?.State ?? state), limiter, bookings, mark?.Passed ?? 0);
+        var at = search.Find(call.Permits, Math.Max(call.At, mark?.At ?? 0), out freshAt);
+        if (at != Ticks.Never)
+        {
+            var fullFrom = mark is not null && mark.Covers(call.Permits, call.At) ? mark.FullFrom : call.At;
+            marks.Add(new(search._state, at, fullFrom, call.Permits, bookings.Version) { Passed = search._next });
+        }
+
+        return at;
     }
 
     /// <summary>Returns the first instant from <paramref name="from"/> on; <see cref="Ticks.Never"/> if there is none.</summary>

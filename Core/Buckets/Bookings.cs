@@ -11,10 +11,8 @@ namespace Throttle.Core.Buckets;
 internal sealed class Bookings<TState>
     where TState : struct
 {
-    // The buckets of a request book instants that differ by the time of a message. A return by the request knows only the latest.
-    private const long MostLagTicks = 100 * TimeSpan.TicksPerMillisecond;
-
     private Ring<Booking<TState>> _items;
+    private SearchMarks<TState>? _marks;
 
     public int Count => _items.Count;
 
@@ -66,10 +64,22 @@ internal sealed class Bookings<TState>
     /// <param name="freshAt">The instant at which its permits stop counting.</param>
     public void Add(in Booking<TState> booking, long freshAt)
     {
-        _items.Insert(CountUpTo(booking.At), booking);
+        Version++;
+        _items.Insert(CountUpTo(booking.At), booking with { Version = Version });
+        _marks?.NoteAdded(booking);
         Permits += booking.Permits;
         FreshAt = Math.Max(FreshAt, freshAt);
-        Version++;
+    }
+
+    /// <summary>Returns the marks of earlier searches, or new ones if the state has changed since.</summary>
+    public SearchMarks<TState> MarksOf(in TState state, ILimiter<TState> limiter, long now)
+    {
+        if (_marks?.Follow(state, limiter, now) != true)
+        {
+            _marks = new(state, limiter);
+        }
+
+        return _marks;
     }
 
     /// <summary>Gives back the permits of a booking, or a part of them.</summary>
@@ -84,6 +94,7 @@ internal sealed class Bookings<TState>
 
         Version++;
         Permits -= booked.Permits;
+        _marks?.NoteReturned(_items[place]);
         _items[place] = _items[place] with { Permits = _items[place].Permits - booked.Permits };
         if (_items[place].Permits == 0)
         {
@@ -101,6 +112,7 @@ internal sealed class Bookings<TState>
         while (Count > 0 && _items[0].At <= now)
         {
             _items[0].Charge(ref state, limiter, _items[0].At);
+            _marks?.NoteCharged(_items[0]);
             Permits -= _items[0].Permits;
             _items.RemoveFirst();
         }
@@ -109,9 +121,16 @@ internal sealed class Bookings<TState>
     /// <summary>Charges all bookings as early as possible, for an owner that does not know this list. Their instants are lost.</summary>
     public void ChargeAll(ref TState state, ILimiter<TState> limiter)
     {
+        // One call for many bookings, because a limiter may need time for each reservation that it has.
+        long permits = 0;
         for (var i = 0; i < Count; i++)
         {
-            _items[i].Charge(ref state, limiter, now: 0);
+            permits += _items[i].Permits;
+            if (i + 1 == Count || permits + _items[i + 1].Permits > limiter.Limit)
+            {
+                new Booking<TState>(0, permits).Charge(ref state, limiter, now: 0);
+                permits = 0;
+            }
         }
     }
 
@@ -127,13 +146,34 @@ internal sealed class Bookings<TState>
     /// <summary>Returns the number of bookings up to an instant, inclusive.</summary>
     public int CountUpTo(long instant)
     {
-        var count = Count;
-        while (count > 0 && _items[count - 1].At > instant)
+        var low = 0;
+        var high = Count;
+        while (low < high)
         {
-            count--;
+            var middle = (low + high) / 2;
+            if (_items[middle].At > instant)
+            {
+                high = middle;
+            }
+            else
+            {
+                low = middle + 1;
+            }
         }
 
-        return count;
+        return low;
+    }
+
+    /// <summary>Returns the instants of the bookings in an interval, with both ends, that hold at least some permits.</summary>
+    public IEnumerable<long> InstantsOf(long permits, long from, long to)
+    {
+        for (var i = CountUpTo(from - 1); i < Count && _items[i].At <= to; i++)
+        {
+            if (_items[i].Permits >= permits)
+            {
+                yield return _items[i].At;
+            }
+        }
     }
 
     /// <summary>Returns the permits that are booked before an instant.</summary>
@@ -152,23 +192,18 @@ internal sealed class Bookings<TState>
         return (long)Int128.Min(permits, Limits.MaxPermits);
     }
 
-    /// <summary>Finds a booking: one of the same size if possible, or else the latest one that is large enough.</summary>
+    /// <summary>Finds a booking at the same instant: one of the same size if possible, or else one that is large enough.</summary>
     private int PlaceOf(in Booking<TState> booked)
     {
         var found = -1;
-        var earliest = booked.At - MostLagTicks;
-        for (var i = CountUpTo(booked.At) - 1; i >= 0 && _items[i].At >= earliest && booked.Permits > 0; i--)
+        for (var i = CountUpTo(booked.At) - 1; i >= 0 && _items[i].At == booked.At && booked.Permits > 0; i--)
         {
             if (_items[i].Permits == booked.Permits)
             {
                 return i;
             }
 
-            if (found < 0 && _items[i].Permits > booked.Permits)
-            {
-                found = i;
-                earliest = _items[i].At;
-            }
+            found = _items[i].Permits > booked.Permits ? i : found;
         }
 
         return found;

@@ -263,6 +263,15 @@ public ref partial struct BucketRef<TState>
 
     private bool GiveBackUnknown(RefundOp op)
     {
+        if (op is { IsDated: true, Grant.Permits: > 0 } && op.Grant.ValidAt > Now && _waiting?.FindInstant(op.Grant, Limiter) is { } instant)
+        {
+            op = op with { Grant = op.Grant with { ValidAt = instant } };
+        }
+        else if (MayMeanBooking(op))
+        {
+            return false;
+        }
+
         var bound = HasLog ? RefundBound.Of(op, _log) : default;
         if (op.Payer == RefundPayer.ClosedWindow)
         {
@@ -270,6 +279,17 @@ public ref partial struct BucketRef<TState>
         }
 
         return IsOfBalance(op) is { } isOfBalance ? Return(op.Grant, isOfBalance, bound) : Return(op.Grant);
+    }
+
+    /// <summary>Booked permits are not charged yet. If a refund gave them to the limiter, they could be used twice.</summary>
+    private readonly bool MayMeanBooking(RefundOp op)
+    {
+        if (!HasBookings || op.ResetAfterTicks is not null || IsOfBalance(op) == true)
+        {
+            return false;
+        }
+
+        return op.IsDated ? op.Grant.ValidAt > Now && Limiter is not (FixedWindow or BillingWindow) : HasLevel && !_shared.IsQuota;
     }
 
     /// <summary>Returns the balance, or the permits that the present limit has left.</summary>

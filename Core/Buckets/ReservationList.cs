@@ -7,6 +7,9 @@ namespace Throttle.Core.Buckets;
 internal sealed class ReservationList<TState>
     where TState : struct
 {
+    // Serving a longer line anew for each cancellation would stall the bucket.
+    private const int MostServedAnew = 100;
+
     private Ring<Reservation<TState>> _items;
 
     // Whether a returned reservation may be in the list. While it is false, newcomers need not search for one.
@@ -109,6 +112,18 @@ internal sealed class ReservationList<TState>
 
     /// <summary>Whether a grant is a reservation whose holder waits elsewhere.</summary>
     public bool Contains(in Grant grant) => PlaceOf(grant) >= 0;
+
+    /// <summary>Returns the instants in an interval, with both ends, for which callers elsewhere have reserved so many permits.</summary>
+    public IEnumerable<long> InstantsOf(long permits, long from, long to)
+    {
+        for (var i = 0; i < _items.Count && _items[i].Grant.ValidAt <= to; i++)
+        {
+            if (_items[i] is { Waiter: null, IsReturned: false, Grant: var grant } && grant.Permits == permits && grant.ValidAt >= from)
+            {
+                yield return grant.ValidAt;
+            }
+        }
+    }
 
     /// <summary>Removes one reservation for each of these instants, whose holder waits elsewhere. The permits stay taken.</summary>
     public void Forget(HashSet<long> instants)
@@ -242,8 +257,8 @@ internal sealed class ReservationList<TState>
     }
 
     /// <summary>
-    /// Returns a reservation. If every caller behind it waits here, all of them are served again without it, and no permit is lost.
-    /// Otherwise some callers rely on instants that they were told, or were served under other numbers. Then callers that wait here move up
+    /// Returns a reservation. If a few callers are behind it and all wait here, they are served again without it, and no permit is lost.
+    /// Otherwise some rely on instants that they were told, were served under other numbers, or are too many. Then callers here move up
     /// to earlier reservations of the same size. A reservation that stays free can be taken by newcomers until its instant. Its permits go
     /// back to the bucket when no reservation is behind it.
     /// </summary>
@@ -252,7 +267,8 @@ internal sealed class ReservationList<TState>
         _items[place].IsReturned = true;
         _items[place].Waiter = null;
         _mayHaveFree = true;
-        if (_items.FindIndex(r => (r.Waiter is null && !r.IsReturned) || r.IsFixed, place) < 0)
+        var areFew = _items.Count - place <= MostServedAnew;
+        if (areFew && _items.FindIndex(r => (r.Waiter is null && !r.IsReturned) || r.IsFixed, place) < 0)
         {
             ServeAnew(place, ref state, limiter, now);
         }

@@ -103,6 +103,18 @@ internal sealed class Waiting<TState>
         }
     }
 
+    /// <summary>Returns the reserved or booked instant that a refund means; null if there is none.</summary>
+    /// <remarks>JSON numbers round an instant. And a decision names the latest of its instants, which differ by a message's time.</remarks>
+    public long? FindInstant(Grant grant, ILimiter<TState> limiter)
+    {
+        var from = grant.ValidAt - (100 * TimeSpan.TicksPerMillisecond);
+        var to = grant.ValidAt + TimeSpan.TicksPerMillisecond;
+        var lead = Booking<TState>.LeadOf(grant.Permits, limiter);
+        var booked = Bookings?.InstantsOf(grant.Permits, from - lead, to - lead).Select(at => at + lead) ?? [];
+        var reserved = Reservations?.InstantsOf(grant.Permits, from, to) ?? [];
+        return booked.Concat(reserved).OrderBy(at => Math.Abs(at - grant.ValidAt)).Cast<long?>().FirstOrDefault();
+    }
+
     /// <summary>Serves the callers whose instants have come, in order.</summary>
     public void CompleteDue(long now)
     {

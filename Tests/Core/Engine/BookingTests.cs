@@ -125,6 +125,100 @@ public sealed class BookingTests
         Assert.Equal((Second, 2 * Second), (first.DelayTicks, bucket.Acquire(1, Start, 60 * Second).DelayTicks));
     }
 
+    [Theory]
+    [InlineData(true, -3)]
+    [InlineData(true, 3)]
+    [InlineData(false, -3)]
+    [InlineData(false, 3)]
+    public void Refund_WithARoundedInstant_FreesExactlyThatTurn(bool isBooked, long errorTicks)
+    {
+        var bucket = Bucket.Create(LimitBy.TokenBucket("a", 1, "1/10s").Limit, Start);
+        bucket.Acquire(1, Start);
+        if (isBooked)
+        {
+            Book(bucket, permits: 1, seconds: 10);
+        }
+        else
+        {
+            bucket.Acquire(1, Start, 60 * Second);
+        }
+
+        var refund = bucket.Run(new RefundOp(new Grant(1, Start + (10 * Second) + errorTicks), default, 1) { IsDated = true }, Start);
+
+        Assert.Equal((true, 10 * Second), (refund.IsReturned, bucket.Acquire(1, Start, 60 * Second).DelayTicks));
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 7)]
+    public void Refund_ThatMayMeanABookingButNamesNone_GivesNothing(bool isDated, int seconds)
+    {
+        var bucket = Bucket.Create(LimitBy.TokenBucket("a", 1, "1/10s").Limit, Start);
+        bucket.Acquire(1, Start);
+        Book(bucket, permits: 1, seconds: 10);
+
+        var refund = bucket.Run(new RefundOp(new Grant(1, Start + (seconds * Second)), default, 1) { IsDated = isDated }, Start);
+
+        Assert.Equal((false, false), (refund.IsReturned, bucket.Acquire(1, Start).IsAllowed));
+    }
+
+    /// <summary>A restored bucket has no marks of earlier searches, so it plays all bookings.</summary>
+    [Theory]
+    [InlineData("log")]
+    [InlineData("level")]
+    [InlineData("window")]
+    [InlineData("sliding")]
+    public void Book_AfterOtherSearchesAndReturns_AnswersAsARestoredBucket(string kind)
+    {
+        var limit = kind switch
+        {
+            "log" => LimitBy.SlidingLog("a", 5, "3s").Limit,
+            "level" => LimitBy.TokenBucket("a", 4, "2/s").Limit,
+            "window" => LimitBy.FixedWindow("a", 5, "3s").Limit,
+            _ => LimitBy.SlidingWindow("a", 5, "3s").Limit,
+        };
+        var random = new Random(1);
+        var bucket = Bucket.Create(limit, Start);
+        var granted = new List<Grant>();
+        var now = Start;
+        for (var step = 0; step < 3_000; step++)
+        {
+            now += random.Next(4) == 0 ? random.Next(8) * Second / 2 : 0;
+            var op = BookingOf(random.Next(1, 3), random.Next(2) * random.Next(60) * Second / 2, maxWaitTicks: 40 * Second);
+            var expected = Bucket.Restore(limit, bucket.Pack()).Run(op, now).Decision;
+
+            var decision = bucket.Run(op, now).Decision;
+
+            Assert.Equal((step, expected.Grant, expected.RetryAfterTicks), (step, decision.Grant, decision.RetryAfterTicks));
+            granted.Add(decision.Grant);
+            if (random.Next(3) == 0)
+            {
+                var place = Math.Max(0, granted.Count - 1 - random.Next(4));
+                bucket.Return(granted[place], now);
+                granted.RemoveAt(place);
+            }
+        }
+    }
+
+    [Fact]
+    public void Leave_FromTheFrontOfALongLine_MovesEverybodyUp()
+    {
+        var bucket = Bucket.Create(LimitBy.SlidingLog("a", 1, "1s").Limit, Start);
+        bucket.Acquire(1, Start);
+        var waiters = Enumerable.Range(0, 500).Select(_ => bucket.Wait(1, Start, 3_600 * Second)).ToArray();
+
+        Array.ForEach(waiters[..200], waiter => bucket.Leave(waiter, Start));
+
+        Assert.Equal(Enumerable.Range(1, 300).Select(turn => Start + (turn * Second)), waiters[200..].Select(waiter => waiter.DueAt));
+        Assert.Equal(301 * Second, bucket.Peek(1, Start, 3_600 * Second).DelayTicks);
+    }
+
+    private static AcquireOnceOp BookingOf(long permits, long notBeforeTicks, long maxWaitTicks)
+    {
+        var unremembered = new RequestNote(Guid.NewGuid(), Content: 0, Units: 0, Second, ReturnsAtEnd: false);
+        return new(unremembered, permits, maxWaitTicks) { NotBeforeTicks = notBeforeTicks };
+    }
+
     private static Bucket Booked(LimiterSpec limit, long permits, int seconds)
     {
         var bucket = Bucket.Create(limit, Start);
@@ -134,8 +228,7 @@ public sealed class BookingTests
 
     private static void Book(Bucket bucket, long permits, int seconds)
     {
-        var unremembered = new RequestNote(Guid.NewGuid(), Content: 0, Units: 0, Second, ReturnsAtEnd: false);
-        var op = new AcquireOnceOp(unremembered, permits, seconds * Second) { NotBeforeTicks = seconds * Second };
+        var op = BookingOf(permits, seconds * Second, seconds * Second);
 
         Assert.Equal(seconds * Second, bucket.Run(op, Start).Decision.DelayTicks);
     }
