@@ -102,8 +102,8 @@ internal readonly ref struct BookingCalendar<TState>
 
     private long Find(long permits, long from, out long freshAt)
     {
-        // Permits that are there now for everybody are there in any order.
-        var isPlenty = _waiting?.Prefetched is null && Limiter is not FairShare
+        // Permits that are there now for everybody are there in any order. That does not hold for a share, or for a gap between slots.
+        var isPlenty = _waiting?.Prefetched is null && Limiter is not (FairShare or Spacing)
             && Limiter.Peek(_state, 0, _now).Remaining >= Bookings.Permits + permits;
         if (isPlenty)
         {

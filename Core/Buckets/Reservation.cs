@@ -14,7 +14,7 @@ internal sealed class Reservation<TState>(Grant grant, TState before, GrantWaite
     /// <summary>Whether restoring <see cref="Before"/> would undo only this reservation and later ones.</summary>
     public bool IsBeforeValid { get; set; } = true;
 
-    /// <summary>Whether the reservation was made under other numbers or in a pause. It cannot be made again then, and keeps its instant.</summary>
+    /// <summary>Whether the reservation cannot be made again, and keeps its instant: after an edit, a pause or a booking.</summary>
     public bool IsFixed { get; set; }
 
     /// <summary>Whether the bucket was charged the full cost, so that the reservation can be returned.</summary>

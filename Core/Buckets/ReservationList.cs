@@ -280,6 +280,15 @@ internal sealed class ReservationList<TState>
         TakeBack(ref state, limiter, now);
     }
 
+    /// <summary>Keeps all reservations at their instants. Serving them anew could put one on the instant of a booking.</summary>
+    public void Fix()
+    {
+        for (var i = 0; i < _items.Count; i++)
+        {
+            _items[i].IsFixed = true;
+        }
+    }
+
     /// <summary>Marks the saved states from an index on as invalid, because permits below them were returned or charged.</summary>
     public void ForgetBefore(int place = 0)
     {

@@ -93,6 +93,7 @@ internal sealed class Waiting<TState>
     /// <param name="now">The current time in ticks.</param>
     public void Book(in LimiterDecision allowed, ILimiter<TState> limiter, GrantWaiter? waiter, long now)
     {
+        Reservations?.Fix();
         _bookings = Bookings ?? new();
         _bookings.Add(Booking<TState>.Of(allowed.Grant, limiter), freshAt: Ticks.Add(now, allowed.ResetAfterTicks));
         if (waiter is not null)
