@@ -153,6 +153,12 @@ public ref partial struct BucketRef<TState>
                 var isReliedOn = HasLevel && request.Grant.ValidAt <= Now && _waiting?.Reservations?.HasAny(Now) == true;
                 var cancels = op.Cause == WithdrawCause.Refused && request.State == RequestState.Open && !isReliedOn;
                 var ended = Apply(request, cancels ? RequestEvent.Cancel : RequestEvent.Withdraw);
+                if (ended.State == RequestState.Settled)
+                {
+                    // Its window keeps the permits. A repeat must not go by that grant, whose instant is over.
+                    Remember(ended with { State = RequestState.Cancelled, Settlement = default });
+                }
+
                 return request.Grant.LeaseId == default ? request.Cost - ended.Cost : 0;
             }
 

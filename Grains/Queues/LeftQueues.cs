@@ -63,6 +63,7 @@ internal sealed partial class LeftQueues(SiloContext silo)
             {
                 Limit = bucket.Limit,
                 State = bucket.State,
+                Booked = bucket.Booked,
                 RulesVersion = bucket.RulesVersion,
                 WrittenAt = silo.Clock.Now,
             };

@@ -142,6 +142,6 @@ internal sealed record PackedShards(byte[][] Blocks, long RulesVersion)
 
         var bucket = ClockSetBack.Continue(Bucket.Restore(moved.Limit.ToSpec(), moved.State), storedAt, now);
         var presumedAt = Math.Max(0, moved.PresumedAt - (storedAt - now));
-        return item with { Bucket = moved with { State = bucket.Save(), PresumedAt = presumedAt } };
+        return item with { Bucket = moved with { State = bucket.Save(), Booked = null, PresumedAt = presumedAt } };
     }
 }
