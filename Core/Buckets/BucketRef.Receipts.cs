@@ -289,7 +289,13 @@ public ref partial struct BucketRef<TState>
             return false;
         }
 
-        return op.IsDated ? op.Grant.ValidAt > Now && Limiter is not (FixedWindow or BillingWindow) : HasLevel && !_shared.IsQuota;
+        if (op.IsDated)
+        {
+            return op.Grant.ValidAt > Now && Limiter is not (FixedWindow or BillingWindow);
+        }
+
+        // A quota that covers its bookings has the right sum either way.
+        return HasLevel && (!_shared.IsQuota || Limiter.Peek(_state, 0, Now).Remaining < BookedPermits);
     }
 
     /// <summary>Returns the balance, or the permits that the present limit has left.</summary>

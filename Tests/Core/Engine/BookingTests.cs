@@ -162,6 +162,20 @@ public sealed class BookingTests
         Assert.Equal((false, false), (refund.IsReturned, bucket.Acquire(1, Start).IsAllowed));
     }
 
+    [Theory]
+    [InlineData(7, false)]
+    [InlineData(2, true)]
+    public void Refund_WithoutAnInstant_PaysAQuotaOnlyIfItCoversItsBookings(long used, bool isReturned)
+    {
+        var bucket = Bucket.Create(LimitBy.TokenBucket("a", 7, "7/120s").Limit, Start);
+        bucket.Acquire(used, Start);
+        Book(bucket, permits: 2, seconds: 60);
+
+        var refund = bucket.Run(new RefundOp(new Grant(2, Start), default, 1), Start);
+
+        Assert.Equal((isReturned, isReturned), (refund.IsReturned, bucket.Acquire(2, Start).IsAllowed));
+    }
+
     /// <summary>A restored bucket has no marks of earlier searches, so it plays all bookings.</summary>
     [Theory]
     [InlineData("log")]
