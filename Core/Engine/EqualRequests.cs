@@ -9,16 +9,20 @@ internal sealed class EqualRequests
     /// <summary>Runs a search when the earlier ones for the same buckets have ended.</summary>
     /// <param name="request">The request.</param>
     /// <param name="search">The search.</param>
+    /// <param name="deadline">Starts the search out of turn.</param>
     /// <param name="cancellationToken">Ends the wait for the earlier ones.</param>
-    public async Task RunAsync(BucketRequests request, Func<Task> search, CancellationToken cancellationToken)
+    public async Task RunAsync(BucketRequests request, Func<Task> search, CancellationToken deadline, CancellationToken cancellationToken)
     {
         var name = NameOf(request);
         var line = Join(name);
         var hasTurn = false;
         try
         {
-            await line.Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
-            hasTurn = true;
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline, cancellationToken);
+            var waiting = line.Turn.WaitAsync(either.Token);
+            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            hasTurn = waiting.IsCompletedSuccessfully;
+            cancellationToken.ThrowIfCancellationRequested();
             await search().ConfigureAwait(false);
         }
         finally

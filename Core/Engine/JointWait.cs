@@ -1,5 +1,6 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
@@ -7,7 +8,11 @@ namespace Throttle.Core.Engine;
 /// <summary>Answers a request that may wait under several rules, so that each of them holds at the instant when the caller goes.</summary>
 internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone)
 {
-    private readonly EqualRequests _equals = new();
+    // A timer cannot wait for much longer.
+    private const long LongestTurnWait = 40 * TimeSpan.TicksPerDay;
+
+    private readonly EqualRequests _searching = new();
+    private readonly EqualRequests _leasing = new();
 
     /// <summary>Whether one bucket could make the caller wait while another one counts it too early.</summary>
     public static bool IsNeeded(BucketRequests request)
@@ -48,7 +53,7 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
     private Task BookAsync(BucketRequests request, CancellationToken cancellationToken)
     {
         var search = new InstantSearch(buckets, clock, allOrNone, request);
-        return _equals.RunAsync(request, () => search.RunAsync(cancellationToken), cancellationToken);
+        return _searching.RunAsync(request, () => search.RunAsync(cancellationToken), CancellationToken.None, cancellationToken);
     }
 
     /// <summary>A lease has no instant that could be booked, so the caller waits for its leases and its other permits in turn.</summary>
@@ -82,7 +87,7 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
         var needsInstant = rest.WaitUntilDue && rest.DelayTicks > 0;
         while (true)
         {
-            if (needsInstant && await TakeAtInstantAsync(leases, rest, cancellationToken).ConfigureAwait(false))
+            if (needsInstant && await TakeInTurnAsync(leases, rest, cancellationToken).ConfigureAwait(false))
             {
                 return;
             }
@@ -105,10 +110,40 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
         }
     }
 
+    /// <summary>
+    /// Lets one of equal callers book at a time. A caller that finds no lease at its instant goes later, and bookings for the next
+    /// window would leave no room for that.
+    /// </summary>
+    /// <returns>See <see cref="TakeAtInstantAsync"/>.</returns>
+    private async Task<bool> TakeInTurnAsync(BucketRequests leases, BucketRequests rest, CancellationToken cancellationToken)
+    {
+        // These limit the number of waiting callers, so they must know all of them.
+        if (Array.Exists(rest.Calls, call => call.Rule.Limit is QueueSpec or SpacingSpec))
+        {
+            return await TakeAtInstantAsync(leases, rest, cancellationToken).ConfigureAwait(false);
+        }
+
+        var left = Math.Min(rest.From(clock.Now).MaxWaitTicks, LongestTurnWait);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromTicks(left), clock.Time);
+        var isFinal = false;
+        await _leasing.RunAsync(rest, TakeAsync, deadline.Token, cancellationToken).ConfigureAwait(false);
+        return isFinal;
+
+        async Task TakeAsync() => isFinal = await TakeAtInstantAsync(leases, rest, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Waits for the other permits, and then takes the leases if they are free.</summary>
     /// <returns>Whether the answers are final. If not, the request holds nothing.</returns>
     private async Task<bool> TakeAtInstantAsync(BucketRequests leases, BucketRequests rest, CancellationToken cancellationToken)
     {
+        // Free permits are taken after the leases. Two callers that took them in opposite orders would refuse each other again and again.
+        rest.Chains?.Restart();
+        await allOrNone.PeekAsync(rest.From(clock.Now), cancellationToken).ConfigureAwait(false);
+        if (!rest.IsStopped && rest.DelayTicks == 0)
+        {
+            return false;
+        }
+
         await BookAsync(rest, cancellationToken).ConfigureAwait(false);
         if (rest.IsStopped)
         {

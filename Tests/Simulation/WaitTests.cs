@@ -3,16 +3,22 @@ namespace Throttle.Tests.Simulation;
 public sealed class WaitTests
 {
     [Fact]
-    public Task Callers_UnderSeveralRules_KeepEachAndLoseNoTime() => RunAsync(seeds: 40);
+    public Task Callers_UnderSeveralRules_KeepEachAndLoseNoTime() => RunAsync("1-40", count: 40);
 
     [Fact]
     [Trait("Category", "Exhaustive")]
-    public Task Callers_InManyStories_KeepEachRuleAndLoseNoTime() => RunAsync(seeds: 400);
+    public Task Callers_InManyStories_KeepEachRuleAndLoseNoTime() => RunAsync("41-400", count: 360);
 
-    private static async Task RunAsync(int seeds)
+    [Theory]
+    [InlineData("573,699,100670", 3)]
+    [InlineData("2200030,2200353,2201558", 3)] // Bookings and withdrawn requests through a restart.
+    [InlineData("2204263,2204763,2207881", 3)] // Callers that find no lease at their instant.
+    public Task Callers_InRareStories_KeepEachRuleAndLoseNoTime(string seeds, int count) => RunAsync(seeds, count);
+
+    private static async Task RunAsync(string seeds, int count)
     {
-        var output = await SimulatedSeeds.RunAsync("waits", "--seeds", $"1-{seeds}");
+        var output = await SimulatedSeeds.RunAsync("waits", "--seeds", seeds);
 
-        Assert.True(output.Contains($"{seeds} seeds, 0 broken", StringComparison.Ordinal), output);
+        Assert.True(output.Contains($"{count} seeds, 0 broken", StringComparison.Ordinal), output);
     }
 }

@@ -22,6 +22,9 @@ internal sealed record Caller(TimeSpan At, ThrottleRequest Request)
     /// <summary>Whether every rule has room for the call at once.</summary>
     public bool IsInnocent { get; init; }
 
+    /// <summary>The instant of the answer, in ticks; null if the call was cancelled.</summary>
+    public long? AnsweredAt { get; set; }
+
     /// <summary>The instant at which the caller has gone, in ticks; null if it has not.</summary>
     public long? WentAt { get; set; }
 
@@ -30,4 +33,8 @@ internal sealed record Caller(TimeSpan At, ThrottleRequest Request)
 
     /// <summary>The answer; null if the call was cancelled.</summary>
     public Decision? Decision { get; set; }
+
+    public override string ToString() =>
+        $"the call at {At.TotalSeconds} s in process {Process} ({Request.Attributes}, cost {Request.Cost}, rule {Request.Rule ?? "any"}, "
+        + $"id {Request.Id?.Text ?? "none"}, wait {Request.MaxWait.TotalSeconds} s, cancels after {CancelsAfter?.TotalSeconds} s)";
 }

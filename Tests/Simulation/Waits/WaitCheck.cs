@@ -10,7 +10,7 @@ internal sealed class WaitCheck(WaitStory story, long start)
 {
     /// <returns>The broken promise; null if there is none.</returns>
     public string? FindViolation() =>
-        story.Rules.Select(FindExcess).Append(FindHeldUp()).Append(FindSlowBatch()).FirstOrDefault(text => text is not null);
+        story.Rules.Select(FindExcess).Concat([FindHeldUp(), FindOverdue(), FindSlowBatch()]).FirstOrDefault(text => text is not null);
 
     /// <summary>Whether a rule counts a caller that has gone. Only the answer can tell who has paid for an overflow.</summary>
     private static bool Counts(Rule rule, Caller caller)
@@ -101,6 +101,15 @@ internal sealed class WaitCheck(WaitStory story, long start)
     {
         var late = Array.Find(story.Callers, caller => caller.IsInnocent && !(caller.WentAt <= start + caller.At.Ticks + story.Slack));
         return late is null ? null : $"The caller of {late.At.TotalSeconds} s is held up by another key: {late.Decision}.";
+    }
+
+    /// <summary>A restart delays answers. Otherwise a caller learns its fate by the end of its wait.</summary>
+    private string? FindOverdue()
+    {
+        var slack = story.Slack + TimeSpan.TicksPerMillisecond;
+        var late = Array.Find(story.Callers, caller => caller.AnsweredAt > start + (caller.At + caller.Request.MaxWait).Ticks + slack);
+        var isOverdue = late is not null && story.Engine != WaitEngine.RestartingSilos;
+        return isOverdue ? $"The answer comes at {Seconds(late!.AnsweredAt!.Value)} s for {late}." : null;
     }
 
     private string? FindSlowBatch()

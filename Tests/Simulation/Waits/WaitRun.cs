@@ -51,6 +51,7 @@ internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline
                 ? throttle.ReserveAsync(caller.Request, cancel.Token)
                 : throttle.AcquireAsync(caller.Request, cancel.Token);
             caller.Decision = await asking;
+            caller.AnsweredAt = host.Now.UtcTicks;
             caller.MayBeLate = _isCrashing && caller.Decision.Delay == TimeSpan.Zero;
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -58,7 +59,7 @@ internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline
             return;
         }
 
-        timeline.Note($"waits: the caller of {caller.At.TotalSeconds} s with {caller.Request.Attributes} is {caller.Decision}");
+        timeline.Note($"waits: {caller} is {caller.Decision}");
         if (caller.Decision.IsAllowed && await WaitOutDelayAsync(caller.Decision, throttle, cancel.Token))
         {
             caller.WentAt = host.Now.UtcTicks;
