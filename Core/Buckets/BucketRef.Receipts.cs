@@ -263,7 +263,8 @@ public ref partial struct BucketRef<TState>
 
     private bool GiveBackUnknown(RefundOp op)
     {
-        if (op is { IsDated: true, Grant.Permits: > 0 } && op.Grant.ValidAt > Now && _waiting?.FindInstant(op.Grant, Limiter) is { } instant)
+        var isAhead = op is { IsDated: true, Grant.Permits: > 0 } && op.Grant.ValidAt > Now;
+        if (isAhead && _waiting?.FindInstant(op.Grant, Limiter) is { } instant)
         {
             op = op with { Grant = op.Grant with { ValidAt = instant } };
         }

@@ -29,7 +29,8 @@ internal sealed class SearchMarks<TState>
         && limiter.IsAtLeastAsStrict(state, _expected, now);
 
     /// <summary>Returns the furthest mark before which a call has no instant; null if there is none.</summary>
-    public Mark? Find(long permits, long from) => _marks.Where(mark => mark.At <= from || mark.Covers(permits, from)).MaxBy(mark => mark.At);
+    public Mark? Find(long permits, long from) =>
+        _marks.Where(mark => mark.At <= from || mark.Covers(permits, from)).MaxBy(mark => mark.At);
 
     public void Add(Mark mark)
     {
