@@ -32,8 +32,8 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
     /// <summary>The rules of a single request that have an overflow, with their targets; null if there are none.</summary>
     public OverflowChains? Chains { get; init; }
 
-    /// <summary>The instant for which the chains must book their permits, in ticks; null for now.</summary>
-    public long? BookedFor { get; init; }
+    /// <summary>The instant for which the chains must book their permits, in ticks; 0 for now.</summary>
+    public long BookedFor { get; init; }
 
     /// <summary>Whether a rule or a chain stops a single request.</summary>
     public bool IsStopped => IsRefused(Range.All) || Chains?.IsRefused == true;

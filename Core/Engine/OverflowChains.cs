@@ -237,7 +237,7 @@ internal sealed class OverflowChains
     {
         var call = link.Call;
         link.IsPassedOn = false;
-        var notBefore = call.IsTimed && _request.BookedFor is { } instant ? Math.Max(0, instant - _clock.Now) : (long?)null;
+        var notBefore = call.IsTimed && _request.BookedFor > 0 ? Math.Max(0, _request.BookedFor - _clock.Now) : (long?)null;
         maxWaitTicks = notBefore ?? maxWaitTicks;
         if (_isLooking)
         {
