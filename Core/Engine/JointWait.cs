@@ -111,14 +111,16 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
     }
 
     /// <summary>
-    /// Lets one of equal callers book at a time. A caller that finds no lease at its instant goes later, and bookings for the next
-    /// window would leave no room for that.
+    /// Lets one of equal callers book a sliding log at a time. A caller that finds no lease at its instant goes later, and bookings
+    /// for the next window would leave no room for that.
     /// </summary>
     /// <returns>See <see cref="TakeAtInstantAsync"/>.</returns>
     private async Task<bool> TakeInTurnAsync(BucketRequests leases, BucketRequests rest, CancellationToken cancellationToken)
     {
-        // These limit the number of waiting callers, so they must know all of them.
-        if (Array.Exists(rest.Calls, call => call.Rule.Limit is QueueSpec or SpacingSpec))
+        // A queue and a spacing limit the number of waiting callers, so they must know all of them.
+        var countsWaiters = Array.Exists(rest.Calls, call => call.Rule.Limit is QueueSpec or SpacingSpec);
+        var hasLog = Array.Exists(rest.Calls, call => call.Rule.Limit is SlidingLogSpec);
+        if (countsWaiters || !hasLog)
         {
             return await TakeAtInstantAsync(leases, rest, cancellationToken).ConfigureAwait(false);
         }
