@@ -80,10 +80,17 @@ public sealed class DirectCallTests(PlainCluster cluster) : IClassFixture<PlainC
 
         await cluster.Host.DeactivateAsync(bucket);
         await Eventually.IsTrueAsync(async () => (await cluster.UsageOfAsync("moved")).Allowed > 1, "the promise is counted");
-        cluster.Time.Advance(TimeSpan.FromSeconds(10));
-        await waiting.WaitAsync(Patience.OfTest);
+        await Eventually.IsTrueAsync(AdvanceAsync, "the caller goes");
+        await waiting;
 
         Assert.Equal(new UsageCounts(2, 0, 0, 0, 2), await cluster.UsageOfAsync("moved"));
+
+        // The caller starts its timer when the promise arrives, which can be after it was counted.
+        Task<bool> AdvanceAsync()
+        {
+            cluster.Time.Advance(TimeSpan.FromSeconds(1));
+            return Task.FromResult(waiting.IsCompleted);
+        }
     }
 
     [Fact]

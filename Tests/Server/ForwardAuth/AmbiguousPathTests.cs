@@ -45,7 +45,7 @@ public sealed class AmbiguousPathTests
     }
 
     [Theory]
-    [InlineData("", "\"files\";r=0;t=3600, \"all\";r=9;t=3600")]
+    [InlineData("", "\"all\";r=9;t=3600, \"files\";r=0;t=3600")]
     [InlineData("rule=files", "\"files\";r=0;t=3600")]
     public async Task Path_AsAKeyThatOneReadingHasSpent_IsRefusedAndCostsNothing(string query, string field)
     {
