@@ -28,7 +28,8 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         var (order, leases, deadline) = (all.PlacesOf(Range.All), 0, Ticks.Add(all.AskedAt, all.MaxWaitTicks));
         if (all.Once is null || WaitsForLeases(all.Calls, all.MaxWaitTicks))
         {
-            (order, leases) = ([.. order.OrderBy(i => !all.Calls[i].IsLeased)], all.Calls.Count(call => call.IsLeased));
+            order = [.. order.OrderBy(i => !all.Calls[i].IsLeased)];
+            leases = all.Calls.Count(call => call.IsLeased);
             if (await IsRefusedAsync(all, order[leases..], cancellationToken).ConfigureAwait(false))
             {
                 return;

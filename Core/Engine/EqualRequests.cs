@@ -31,7 +31,7 @@ internal sealed class EqualRequests
         }
     }
 
-    // Requests whose hashes collide only wait for each other's messages.
+    // Requests whose hashes collide share a line. That can delay them, but breaks no limit.
     private static int NameOf(BucketRequests request)
     {
         var hash = default(HashCode);
