@@ -45,6 +45,9 @@ public sealed class ServerBuilder
     /// <summary>Adds services before those of the engine. Only tests set it.</summary>
     internal Action<IServiceCollection>? AddServices { get; init; }
 
+    /// <summary>Replaces the measurement that tells when to shed load. Only tests set it.</summary>
+    internal Func<bool>? IsBehind { get; init; }
+
     internal bool LogsJson => LogFormat.IsJson(_configuration);
 
     /// <summary>Returns the options of one part of the server, by their type.</summary>

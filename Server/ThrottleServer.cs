@@ -195,7 +195,7 @@ public sealed partial class ThrottleServer : IAsyncDisposable
         // The builder reads no configuration, so that no setting of the environment can open another port.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         var delay = new PoolDelay();
-        var room = new HttpRoom(_options, () => delay.IsTooLong);
+        var room = new HttpRoom(_options, options.IsBehind ?? (() => delay.IsTooLong));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(HeaderLimits.ApplyTo).ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

@@ -38,7 +38,9 @@ internal sealed class TableServer : IAsyncDisposable
             builder.Services.AddSingleton(silo.GetRequiredService<IThrottle>());
             builder.Services.AddSingleton(silo.GetRequiredService<IInlineLimits>());
         });
-        var server = new ServerBuilder(engine);
+
+        // The thread pool serves other tests, too. Its delay would let the server shed the callers of a batch.
+        var server = new ServerBuilder(engine) { IsBehind = () => false };
         server.Options.Urls = ["http://127.0.0.1:0"];
         server.Get<RedisOptions>().EndPoint = new(IPAddress.Loopback, 0);
         GrpcCaller.Listen(server);
