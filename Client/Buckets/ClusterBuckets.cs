@@ -22,7 +22,7 @@ internal sealed partial class ClusterBuckets(
 
     (TimeSpan Longest, TimeProvider Time)? IBuckets.ShadowWait => (Timeouts.OfStep(calls.Shares.Shadows, calls.Time), calls.Time);
 
-    bool IBuckets.MayLoseAnswers => true;
+    bool IBuckets.AreRemote => true;
 
     public bool TryAcquire(in BucketCall call, out LimiterDecision decision) =>
         owned?.TryAcquire(call, out decision) == true || TryAnswerWithoutBucket(call, out decision)

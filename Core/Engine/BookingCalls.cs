@@ -21,7 +21,7 @@ internal static class BookingCalls
         CancellationToken cancellationToken)
     {
         // With an id of its own, a message can be repeated, and withdrawn if its answer is lost. An id without units is not remembered.
-        once ??= new(buckets, new(Guid.NewGuid(), Content: 0, Units: buckets.MayLoseAnswers ? 1 : 0, IdLifeTicks, ReturnsAtEnd: false));
+        once ??= new(buckets, new(Guid.NewGuid(), Content: 0, Units: buckets.AreRemote ? 1 : 0, IdLifeTicks, ReturnsAtEnd: false));
         return once.BookAsync(call, notBeforeTicks, maxWaitTicks, cancellationToken);
     }
 }

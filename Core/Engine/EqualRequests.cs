@@ -1,74 +1,133 @@
+using Throttle.Core.Time;
+
 namespace Throttle.Core.Engine;
 
 /// <summary>Lets requests for the same buckets look for an instant one after the other, so that they do not take each other's.</summary>
 /// <remarks>It only saves messages and gaps. The limits hold without it, as they do between processes.</remarks>
-internal sealed class EqualRequests
+internal sealed class EqualRequests(MonotonicClock clock)
 {
-    private readonly Dictionary<int, Line> _lines = [];
+    // A timer cannot wait for much longer.
+    private const long LongestWaitTicks = 40 * TimeSpan.TicksPerDay;
 
-    /// <summary>Runs a search when the earlier ones for the same buckets have ended.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="search">The search.</param>
-    /// <param name="deadline">Starts the search out of turn.</param>
-    /// <param name="cancellationToken">Ends the wait for the earlier ones.</param>
-    public async Task RunAsync(BucketRequests request, Func<Task> search, CancellationToken deadline, CancellationToken cancellationToken)
+    private readonly Dictionary<BucketList, Line> _lines = [];
+
+    /// <summary>Lets a request ask for the present instant at once. The first search of a line waits for all such requests.</summary>
+    /// <remarks>Until its answers are final, a request holds permits that may go back, and lacks others that a search could book.</remarks>
+    public async Task TakeAsync(BucketRequests request, Func<Task> take)
     {
-        var name = NameOf(request);
-        var line = Join(name);
+        var line = JoinTakers(new(request));
+        try
+        {
+            await take().ConfigureAwait(false);
+        }
+        finally
+        {
+            if (line is not null)
+            {
+                LeaveTakers(line);
+            }
+        }
+    }
+
+    /// <summary>Runs a search when the earlier ones for the same buckets have ended, or when the request may wait no longer.</summary>
+    public async Task SearchAsync(BucketRequests request, Func<Task> search, CancellationToken cancellationToken)
+    {
+        var line = JoinSearchers(new(request));
         var hasTurn = false;
         try
         {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline, cancellationToken);
-            var waiting = line.Turn.WaitAsync(either.Token);
-            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            hasTurn = waiting.IsCompletedSuccessfully;
+            hasTurn = await WaitForTurnAsync(line, request, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             await search().ConfigureAwait(false);
         }
         finally
         {
-            Leave(name, line, hasTurn, hasFailed: hasTurn && request.HasFailure);
+            LeaveSearchers(line, hasTurn, hasFailed: hasTurn && request.HasFailure);
         }
     }
 
-    // Requests whose hashes collide share a line. That can delay them, but breaks no limit.
-    private static int NameOf(BucketRequests request)
+    private async Task<bool> WaitForTurnAsync(Line line, BucketRequests request, CancellationToken cancellationToken)
     {
-        var hash = default(HashCode);
-        foreach (var call in request.Calls.Concat(request.Chains?.Heads.Select(head => head.Call) ?? []))
+        if (line.Turn.Wait(0, CancellationToken.None))
         {
-            hash.Add(call.Bucket);
+            return true;
         }
 
-        return hash.ToHashCode();
+        var left = Math.Min(request.From(clock.Now).MaxWaitTicks, LongestWaitTicks);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromTicks(left), clock.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var waiting = line.Turn.WaitAsync(either.Token);
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return waiting.IsCompletedSuccessfully;
     }
 
-    private Line Join(int name)
+    /// <summary>The takers of a line hold its turn together.</summary>
+    /// <returns>Null if the line has searchers, which a stream of takers must not hold up.</returns>
+    private Line? JoinTakers(BucketList name)
     {
         lock (_lines)
         {
             if (!_lines.TryGetValue(name, out var line))
             {
-                line = new();
+                line = new(name, turns: 0);
                 _lines.Add(name, line);
             }
 
-            line.Members++;
+            if (line.Searchers > 0)
+            {
+                return null;
+            }
+
+            line.Takers++;
+            return line;
+        }
+    }
+
+    private void LeaveTakers(Line line)
+    {
+        lock (_lines)
+        {
+            line.Takers--;
+            if (line.Takers > 0)
+            {
+                return;
+            }
+
+            if (line.Searchers == 0)
+            {
+                Forget(line);
+            }
+        }
+
+        line.Turn.Release();
+    }
+
+    private Line JoinSearchers(BucketList name)
+    {
+        lock (_lines)
+        {
+            if (!_lines.TryGetValue(name, out var line))
+            {
+                line = new(name, turns: 1);
+                _lines.Add(name, line);
+            }
+
+            line.Searchers++;
             return line;
         }
     }
 
     /// <summary>After a failure, all go on at once. Otherwise each would wait for the time-outs of all before it.</summary>
-    private void Leave(int name, Line line, bool hasTurn, bool hasFailed)
+    private void LeaveSearchers(Line line, bool hasTurn, bool hasFailed)
     {
         int turns;
         lock (_lines)
         {
-            line.Members--;
-            turns = hasFailed ? line.Members : 1;
-            if ((hasFailed || line.Members == 0) && _lines.GetValueOrDefault(name) == line)
+            line.Searchers--;
+            turns = hasFailed ? line.Searchers : 1;
+            if (hasFailed || line is { Searchers: 0, Takers: 0 })
             {
-                _lines.Remove(name);
+                Forget(line);
             }
         }
 
@@ -78,10 +137,35 @@ internal sealed class EqualRequests
         }
     }
 
-    private sealed class Line
+    private void Forget(Line line)
     {
-        public SemaphoreSlim Turn { get; } = new(1);
+        if (_lines.GetValueOrDefault(line.Name) == line)
+        {
+            _lines.Remove(line.Name);
+        }
+    }
 
-        public int Members { get; set; }
+    private sealed class Line(BucketList name, int turns)
+    {
+        public BucketList Name => name;
+
+        public SemaphoreSlim Turn { get; } = new(turns);
+
+        public int Takers { get; set; }
+
+        public int Searchers { get; set; }
+    }
+
+    /// <summary>The buckets that a request asks first.</summary>
+    private sealed class BucketList(BucketRequests request) : IEquatable<BucketList>
+    {
+        private readonly (int Rule, string Key)[] _buckets =
+            [.. request.Calls.Concat(request.Chains?.Heads.Select(head => head.Call) ?? []).Select(call => call.Bucket)];
+
+        public bool Equals(BucketList? other) => other is not null && _buckets.AsSpan().SequenceEqual(other._buckets);
+
+        public override bool Equals(object? obj) => Equals(obj as BucketList);
+
+        public override int GetHashCode() => _buckets.Aggregate(0, HashCode.Combine);
     }
 }

@@ -17,8 +17,8 @@ public interface IBuckets
     /// <summary>How long a decision waits for its shadow rules, and on which clock; null if they answer without a message.</summary>
     internal (TimeSpan Longest, TimeProvider Time)? ShadowWait => null;
 
-    /// <summary>Whether a bucket can grant permits without its answer reaching the caller.</summary>
-    internal bool MayLoseAnswers => false;
+    /// <summary>Whether buckets are asked by messages, which can overtake each other, and whose answers can be lost.</summary>
+    internal bool AreRemote => false;
 
     /// <summary>
     /// Takes permits from one bucket without waiting, if the bucket can answer at once. This is the fast path for buckets in this process.

@@ -8,11 +8,8 @@ namespace Throttle.Core.Engine;
 /// <summary>Answers a request that may wait under several rules, so that each of them holds at the instant when the caller goes.</summary>
 internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone)
 {
-    // A timer cannot wait for much longer.
-    private const long LongestTurnWait = 40 * TimeSpan.TicksPerDay;
-
-    private readonly EqualRequests _searching = new();
-    private readonly EqualRequests _leasing = new();
+    private readonly EqualRequests _searching = new(clock);
+    private readonly EqualRequests _leasing = new(clock);
 
     /// <summary>Whether one bucket could make the caller wait while another one counts it too early.</summary>
     public static bool IsNeeded(BucketRequests request)
@@ -35,25 +32,78 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
     private static bool CanWait(BucketRequests request) =>
         request.Where(request.Stops).TrueForAll(request.IsRefusal) && request.Chains?.Refusal is null or { IsAnswered: true };
 
+    /// <summary>Returns how many such calls an unused bucket grants at once.</summary>
+    private static long BurstOf(BucketCall call) => call.Rule.Limit.Quota.Permits / Math.Max(1, call.Permits);
+
+    /// <summary>Whether a caller that goes a little after its instant needs room that other bookings would have taken.</summary>
+    private static bool MustBookInTurn(BucketRequests leases, BucketRequests rest)
+    {
+        // A wait queue that is shorter than the callers with a lease must know all of them, so that it can refuse the excess.
+        var atOnce = leases.Calls.Min(BurstOf);
+        var countsWaiters = Array.Exists(rest.Calls, call => WaitersOf(call.Rule.Limit) < atOnce);
+        return !countsWaiters && Array.Exists(rest.Calls, CountsInstants);
+    }
+
+    private static bool CountsInstants(BucketCall call) => call.IsTimed && call.Rule.Limit is not (FixedWindowSpec or SlidingWindowSpec);
+
+    private static long WaitersOf(LimiterSpec limit) => limit switch
+    {
+        QueueSpec queue => queue.Capacity,
+        SpacingSpec spacing => spacing.Reservations,
+        _ => long.MaxValue,
+    };
+
     private async Task TakeWithoutLeasesAsync(BucketRequests request, CancellationToken cancellationToken)
     {
-        await TakeNowAsync(request, cancellationToken).ConfigureAwait(false);
+        await _searching.TakeAsync(request, () => TakeNowAsync(request, cancellationToken)).ConfigureAwait(false);
         if (request.IsStopped && CanWait(request))
         {
             await BookAsync(request, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private ValueTask TakeNowAsync(BucketRequests request, CancellationToken cancellationToken)
+    private Task TakeNowAsync(BucketRequests request, CancellationToken cancellationToken)
     {
         request.Chains?.Restart();
-        return allOrNone.AcquireAsync(request with { MaxWaitTicks = 0 }, cancellationToken);
+        var now = request with { MaxWaitTicks = 0 };
+        var mayRace = buckets.AreRemote && request.Calls.Count(call => call.IsTimed) > 1;
+        return mayRace ? TakeScarcestFirstAsync(now, cancellationToken) : allOrNone.AcquireAsync(now, cancellationToken).AsTask();
+    }
+
+    /// <summary>
+    /// If a batch asked all buckets at once, refused callers would hold their permits for a moment. Callers of other processes would
+    /// find those buckets empty, and book later instants than they need.
+    /// </summary>
+    private async Task TakeScarcestFirstAsync(BucketRequests request, CancellationToken cancellationToken)
+    {
+        var scarcest = request.Where(place => request.Calls[place].IsTimed).MinBy(place => BurstOf(request.Calls[place]));
+        var first = request.Only([scarcest]);
+        await allOrNone.AcquireAsync(first, cancellationToken).ConfigureAwait(false);
+        var restPlaces = request.Where(place => place != scarcest);
+        if (!first.IsStopped)
+        {
+            var rest = request.Only(restPlaces) with { Chains = request.Chains };
+            await KeepIfGrantedAsync(first, allOrNone.AcquireAsync(rest, cancellationToken).AsTask(), rest).ConfigureAwait(false);
+            request.CopyAnswers(rest.Answers, restPlaces);
+        }
+        else if (first.HasFailure)
+        {
+            await allOrNone.PeekAsync(request, restPlaces, isWithPermits: false, cancellationToken).ConfigureAwait(false);
+        }
+
+        request.CopyAnswers(first.Answers, [scarcest]);
     }
 
     private Task BookAsync(BucketRequests request, CancellationToken cancellationToken)
     {
         var search = new InstantSearch(buckets, clock, allOrNone, request);
-        return _searching.RunAsync(request, () => search.RunAsync(cancellationToken), CancellationToken.None, cancellationToken);
+
+        // A search that will only find a refusal needs no turn. Otherwise a flood of such requests would fill the line.
+        var left = request.From(clock.Now).MaxWaitTicks;
+        var isHopeless = Array.Exists(request.Answers, answer => answer.Value.NeverFits || answer.Value.RetryAfterTicks > left);
+        return isHopeless
+            ? search.RunAsync(cancellationToken)
+            : _searching.SearchAsync(request, () => search.RunAsync(cancellationToken), cancellationToken);
     }
 
     /// <summary>A lease has no instant that could be booked, so the caller waits for its leases and its other permits in turn.</summary>
@@ -99,7 +149,7 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
             }
 
             var taking = rest.WaitUntilDue
-                ? TakeNowAsync(rest, cancellationToken).AsTask()
+                ? TakeNowAsync(rest, cancellationToken)
                 : TakeWithoutLeasesAsync(rest, cancellationToken);
             var isGranted = await KeepIfGrantedAsync(leases, taking, rest).ConfigureAwait(false);
             needsInstant = !isGranted && rest.WaitUntilDue && CanWait(rest);
@@ -111,24 +161,19 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
     }
 
     /// <summary>
-    /// Lets one of equal callers book a sliding log at a time. A caller that finds no lease at its instant goes later, and bookings
-    /// for the next window would leave no room for that.
+    /// Lets one of equal callers book at a time. A caller that finds no lease at its instant goes later, and the bookings of the
+    /// others would leave no room for that.
     /// </summary>
     /// <returns>See <see cref="TakeAtInstantAsync"/>.</returns>
     private async Task<bool> TakeInTurnAsync(BucketRequests leases, BucketRequests rest, CancellationToken cancellationToken)
     {
-        // A queue and a spacing limit the number of waiting callers, so they must know all of them.
-        var countsWaiters = Array.Exists(rest.Calls, call => call.Rule.Limit is QueueSpec or SpacingSpec);
-        var hasLog = Array.Exists(rest.Calls, call => call.Rule.Limit is SlidingLogSpec);
-        if (countsWaiters || !hasLog)
+        if (!MustBookInTurn(leases, rest))
         {
             return await TakeAtInstantAsync(leases, rest, cancellationToken).ConfigureAwait(false);
         }
 
-        var left = Math.Min(rest.From(clock.Now).MaxWaitTicks, LongestTurnWait);
-        using var deadline = new CancellationTokenSource(TimeSpan.FromTicks(left), clock.Time);
         var isFinal = false;
-        await _leasing.RunAsync(rest, TakeAsync, deadline.Token, cancellationToken).ConfigureAwait(false);
+        await _leasing.SearchAsync(rest, TakeAsync, cancellationToken).ConfigureAwait(false);
         return isFinal;
 
         async Task TakeAsync() => isFinal = await TakeAtInstantAsync(leases, rest, cancellationToken).ConfigureAwait(false);

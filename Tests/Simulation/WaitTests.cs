@@ -12,7 +12,8 @@ public sealed class WaitTests
     [Theory]
     [InlineData("573,699,100670", 3)]
     [InlineData("2200030,2200353,2201558", 3)] // Bookings and withdrawn requests through a restart.
-    [InlineData("2204263,2204763,2207881", 3)] // Callers that find no lease at their instant.
+    [InlineData("2204263,2204763,2207881,2222581,2241343", 5)] // Callers that find no lease at their instant.
+    [InlineData("2200702,2201262,2201303,2300123,2300703", 5)] // Callers that book while others still ask for the present.
     public Task Callers_InRareStories_KeepEachRuleAndLoseNoTime(string seeds, int count) => RunAsync(seeds, count);
 
     private static async Task RunAsync(string seeds, int count)

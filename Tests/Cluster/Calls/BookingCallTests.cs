@@ -50,7 +50,8 @@ public sealed class BookingCallTests : IAsyncLifetime
             await call.Invoke();
             if ($"{call.TargetId.Key}".StartsWith("quota", StringComparison.Ordinal))
             {
-                throw new TimeoutException();
+                // A time-out would be repeated for as long as a call may take.
+                throw new IOException("The answer is lost.");
             }
         };
 
@@ -60,6 +61,34 @@ public sealed class BookingCallTests : IAsyncLifetime
 
         Assert.False(refused.IsAllowed);
         Assert.Equal(TimeSpan.FromMinutes(1), (await Throttle.ReserveAsync(Patient)).Delay);
+    }
+
+    [Fact]
+    public async Task Reserve_BehindAStalledSearch_IsAnsweredByTheEndOfItsWait()
+    {
+        var isStalled = new TaskCompletionSource();
+        var goesOn = new TaskCompletionSource();
+        _sendBooking = async call =>
+        {
+            _sendBooking = later => later.Invoke();
+            isStalled.SetResult();
+            await goesOn.Task;
+            await call.Invoke();
+        };
+        var stalled = Throttle.ReserveAsync(Patient).AsTask();
+        await isStalled.Task.WaitAsync(Patience.OfTest);
+
+        var hopeless = await Throttle.ReserveAsync(Patient with { MaxWait = TimeSpan.FromSeconds(59) }).AsTask().WaitAsync(Patience.OfTest);
+        var inLine = Throttle.ReserveAsync(Patient with { MaxWait = TimeSpan.FromSeconds(61) }).AsTask();
+        var deadline = _cluster.Time.GetTimestamp() + TimeSpan.FromSeconds(61).Ticks;
+        await Eventually.IsTrueAsync(() => ThrottleCluster.ClockOf(_cluster.Silos[0]).DueTimes.Contains(deadline), "the caller is in line");
+        _cluster.Time.Advance(TimeSpan.FromSeconds(61));
+        var overdue = await inLine.WaitAsync(Patience.OfTest);
+        goesOn.SetResult();
+        await stalled;
+
+        Assert.False(hopeless.IsAllowed);
+        Assert.Equal((true, TimeSpan.Zero), (overdue.IsAllowed, overdue.Delay));
     }
 
     private async Task<long> ReadQuotaAsync() => (await Throttle.InspectAsync("quota", ""))!.Value.Limiter.Remaining;
