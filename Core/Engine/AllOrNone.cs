@@ -25,7 +25,8 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     /// <summary>Answers one request step by step. Leases come first if the caller waits for them, so that it holds no other permits meanwhile.</summary>
     public async ValueTask AcquireInTurnAsync(BucketRequests all, CancellationToken cancellationToken)
     {
-        var (order, leases, deadline) = (all.PlacesOf(Range.All), 0, Ticks.Add(all.AskedAt, all.MaxWaitTicks));
+        var order = all.PlacesOf(Range.All);
+        var leases = 0;
         if (all.Once is null || WaitsForLeases(all.Calls, all.MaxWaitTicks))
         {
             order = [.. order.OrderBy(i => !all.Calls[i].IsLeased)];
@@ -40,9 +41,10 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         {
             count = all.Once is null && done >= leases ? order.Count - done : 1;
             var step = order.GetRange(done, count);
+            var left = WaitLeft(all, all.Calls[step[0]]);
             try
             {
-                await TakeAsync(all, step, all.MaxWaitTicks == 0 ? 0 : Math.Max(0, deadline - clock.Now), cancellationToken).ConfigureAwait(false);
+                await TakeAsync(all, step, left, cancellationToken).ConfigureAwait(false);
             }
             catch
             {
@@ -173,6 +175,10 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
             open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
+
+    /// <summary>A paused bucket must see that a caller can wait, even if its time has run out; see <see cref="Pause"/>.</summary>
+    private long WaitLeft(BucketRequests all, in BucketCall call) =>
+        all.MaxWaitTicks == 0 ? 0 : Math.Max(call.IsLeased ? 0 : 1, all.From(clock.Now).MaxWaitTicks);
 
     /// <summary>Whether a rule without leases refuses already, so that waiting for leases is pointless.</summary>
     private async Task<bool> IsRefusedAsync(BucketRequests all, List<int> others, CancellationToken cancellationToken)

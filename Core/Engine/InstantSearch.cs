@@ -58,7 +58,7 @@ internal sealed class InstantSearch(IBuckets buckets, MonotonicClock clock, AllO
         }
 
         // The choosing bucket knows its instant more exactly than an answer that has travelled.
-        var delay = timed.Where(place => place != _choosing).Select(DelayOf).Append(request.Chains?.DelayTicks ?? 0).Max();
+        var delay = request.Where(place => place != _choosing).Select(DelayOf).Append(request.Chains?.DelayTicks ?? 0).Max();
         _instant = Math.Max(_instant, Ticks.Add(clock.Now, delay));
         return true;
     }
@@ -117,7 +117,11 @@ internal sealed class InstantSearch(IBuckets buckets, MonotonicClock clock, AllO
     private async Task<bool> TakeRestAsync(CancellationToken cancellationToken)
     {
         var places = request.Where(place => request.Answers[place].Error is null && !request.Calls[place].IsTimed);
-        var rest = request.Only(places) with { MaxWaitTicks = 0, Chains = request.Chains, BookedFor = _instant };
+        var rest = request.Only(places) with { Chains = request.Chains, BookedFor = _instant };
+
+        // After a pause, a balance can make its callers wait, too.
+        var now = clock.Now;
+        rest = rest with { AskedAt = now, MaxWaitTicks = Math.Max(1, _instant - now) };
         await allOrNone.AcquireAsync(rest, cancellationToken).ConfigureAwait(false);
         request.CopyAnswers(rest.Answers, places);
         return !rest.IsStopped;

@@ -20,7 +20,14 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
         }
 
         var timed = request.Calls.Count(call => call.IsTimed) + (request.Chains?.Heads.Count ?? 0);
-        return timed > 1 || (timed == 1 && request.WaitUntilDue && Array.Exists(request.Calls, call => call.IsLeased));
+        if (timed != 1)
+        {
+            return timed > 1;
+        }
+
+        // A balance is charged last, and the delay of the other rule runs meanwhile.
+        var hasBalance = Array.Exists(request.Calls, call => call.Rule.Limit is CreditsSpec);
+        return hasBalance || (request.WaitUntilDue && Array.Exists(request.Calls, call => call.IsLeased));
     }
 
     /// <summary>Takes all permits or none. The answers may have a delay, which is the same for all.</summary>
@@ -65,7 +72,9 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
     private Task TakeNowAsync(BucketRequests request, CancellationToken cancellationToken)
     {
         request.Chains?.Restart();
-        var now = request with { MaxWaitTicks = 0 };
+
+        // The shortest wait tells a bucket that the caller can wait. After a pause, such callers go one by one.
+        var now = request with { MaxWaitTicks = Array.Exists(request.Calls, call => call.IsLeased) ? 0 : 1 };
         var mayRace = buckets.AreRemote && request.Calls.Count(call => call.IsTimed) > 1;
         return mayRace ? TakeScarcestFirstAsync(now, cancellationToken) : allOrNone.AcquireAsync(now, cancellationToken).AsTask();
     }

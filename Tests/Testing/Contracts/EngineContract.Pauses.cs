@@ -186,6 +186,24 @@ public abstract partial class EngineContract
         Assert.Equal([0, 0.5, 1], (await Task.WhenAll(waiting).WaitAsync(Patience.OfTest)).Select(decision => decision.Delay.TotalSeconds).Order());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Pause_UnderTwoRates_ResumesOneByOne(bool isOfBalance)
+    {
+        var paused = isOfBalance ? LimitBy.Credits("own", 10, 10, "host") : LimitBy.TokenBucket("own", 3, "2/s", "host");
+        await using var engine = await StartAsync(LimitBy.TokenBucket("all", 3, "2/s"), LimitBy.SlidingLog("log", 50, "10s"), paused);
+        var request = new ThrottleRequest([("host", "one.test")], MaxWait: TimeSpan.FromMinutes(1));
+        await engine.Throttle.PauseAsync(request, Ban);
+        var waiting = Enumerable.Range(0, 3).Select(_ => engine.Throttle.ReserveAsync(request).AsTask()).ToArray();
+        await engine.SettleAsync();
+
+        await engine.AdvanceAsync(Ban);
+
+        var decisions = await Task.WhenAll(waiting).WaitAsync(Patience.OfTest);
+        Assert.Equal([0, 0.5, 1], decisions.Select(decision => decision.Delay.TotalSeconds).Order());
+    }
+
     [Fact]
     public async Task Pause_CallerIsCancelled_LeavesAndTakesNothing()
     {
