@@ -1,5 +1,7 @@
 using Throttle.Core;
 using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.AspNetCore.Outgoing;
@@ -10,6 +12,8 @@ namespace Throttle.AspNetCore.Outgoing;
 /// </summary>
 internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
 {
+    private readonly Lateness _lateness = new(clock);
+
     /// <summary>Waits until no pause holds a request back, unless it may not wait that long.</summary>
     /// <returns>Whether it has waited.</returns>
     public async ValueTask<bool> ForPauseAsync(ThrottleRequest request, CancellationToken cancellationToken)
@@ -36,6 +40,22 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
     public async ValueTask<CallPermit> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken) =>
         new(throttle, await throttle.ReserveAsync(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false), clock.Time);
 
-    public Task ForAsync(TimeSpan delay, CancellationToken cancellationToken) =>
+    /// <summary>Waits for the delay of a decision.</summary>
+    /// <returns>False if the process has stalled so long that the call must ask again.</returns>
+    public async ValueTask<bool> ForInstantAsync(Decision decision, CancellationToken cancellationToken)
+    {
+        if (decision.Delay == TimeSpan.Zero)
+        {
+            return true;
+        }
+
+        var dueAt = Ticks.Add(clock.Now, decision.Delay.Ticks);
+        await GrantedWait.UntilAsync(clock.Time, clock, dueAt, cancellationToken).ConfigureAwait(false);
+        var lateTicks = clock.Now - dueAt;
+        var limits = decision.Rules.Where(answer => answer.Rule.Mode == RuleMode.Enforce).Select(answer => answer.Rule.Limit);
+        return limits.All(limit => limit.Quota.WindowTicks == 0 || lateTicks <= _lateness.ToleranceOf(limit));
+    }
+
+    private Task ForAsync(TimeSpan delay, CancellationToken cancellationToken) =>
         delay > TimeSpan.Zero ? GrantedWait.UntilAsync(clock.Time, clock, Ticks.Add(clock.Now, delay.Ticks), cancellationToken) : Task.CompletedTask;
 }

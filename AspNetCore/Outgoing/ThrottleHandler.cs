@@ -125,10 +125,10 @@ public sealed class ThrottleHandler : DelegatingHandler
     private async Task<HttpResponseMessage?> StartAsync(
         HttpRequestMessage request, string api, ThrottleRequest asked, CallPermit permit, CancellationToken cancellationToken)
     {
-        await (_remote?.ForAsync(permit.Decision.Delay, cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+        var isInTime = _remote is null || await _remote.ForInstantAsync(permit.Decision, cancellationToken).ConfigureAwait(false);
 
-        // The API may have refused another call in the meantime. Disposing the permit then gives this call's permits back.
-        if (HoldOf(api, _clock.Now) > 0)
+        // The API may have refused another call in the meantime. Disposing the permit gives this call's permits back.
+        if (!isInTime || HoldOf(api, _clock.Now) > 0)
         {
             return null;
         }

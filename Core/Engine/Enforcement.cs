@@ -10,6 +10,7 @@ internal sealed class Enforcement(IBuckets buckets, MonotonicClock clock, AllOrN
 {
     private readonly PlainFallback _fallback = new(allOrNone);
     private readonly JointWait _jointWait = new(buckets, clock, allOrNone);
+    private readonly DueCallers _due = new(buckets, clock, allOrNone, pauses);
 
     /// <summary>Answers requests. A stale answer tells that a request must be matched and asked again.</summary>
     /// <returns>The calls to show, with their answers: <paramref name="all"/>, unless it has overflow chains.</returns>
@@ -105,20 +106,22 @@ internal sealed class Enforcement(IBuckets buckets, MonotonicClock clock, AllOrN
         return shown;
     }
 
-    /// <summary>Waits for the granted instant, or for the end of a pause. After a pause, the request must be asked again.</summary>
+    /// <summary>Waits for the granted instant, or for the end of a pause. After a pause or a stall, the request is asked again.</summary>
     private async Task WaitAsync(BucketRequests others, BucketRequests shown, CancellationToken cancellationToken)
     {
-        var deciding = shown;
-        if (!others.IsStopped)
+        bool mustAskAgain;
+        if (others.IsStopped)
+        {
+            var deciding = others.Chains is null ? shown : OverflowAnswers.ShowDecisive(others);
+            mustAskAgain = await pauses.MustAskAgainAsync(deciding, cancellationToken).ConfigureAwait(false);
+        }
+        else
         {
             await allOrNone.WaitUntilDueAsync(shown, cancellationToken).ConfigureAwait(false);
-        }
-        else if (others.Chains is not null)
-        {
-            deciding = OverflowAnswers.ShowDecisive(others);
+            mustAskAgain = await _due.MustAskAgainAsync(shown).ConfigureAwait(false);
         }
 
-        if (await pauses.MustAskAgainAsync(deciding, cancellationToken).ConfigureAwait(false))
+        if (mustAskAgain)
         {
             shown.Answers[0] = Answer<LimiterDecision>.Stale;
         }

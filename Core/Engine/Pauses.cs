@@ -7,14 +7,16 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Engine;
 
 /// <summary>Pauses buckets, and lets callers wait for the end of a pause. They hold no permits meanwhile, and then ask again.</summary>
-internal sealed class Pauses(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone)
+internal sealed class Pauses(IBuckets buckets, MonotonicClock clock)
 {
     private const string Host = "host";
 
-    // A caller that was answered sooner has not waited. A pause since then is like one that begins while its call is on the way.
-    private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
-
     private volatile bool _mayBePaused = true;
+
+    /// <summary>Whether any bucket may be paused.</summary>
+    public bool MayExist => _mayBePaused;
+
+    public static bool CanPause(BucketCall call) => call.Rule is { Mode: RuleMode.Enforce, Limit.HasBuckets: true };
 
     /// <summary>Declares that no other engine uses the buckets. Until this one pauses any, it then need not ask them for a pause.</summary>
     public void AssumeNoOtherEngine() => _mayBePaused = false;
@@ -51,19 +53,10 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock, AllOrNone a
         return (await Task.WhenAll(asking).ConfigureAwait(false)).Select(answer => answer.Value.RetryAfterTicks).DefaultIfEmpty().Max();
     }
 
-    /// <summary>Handles the answers to a request that may wait, if a pause has refused it, or has begun while its caller waited.</summary>
-    /// <returns>Whether the caller must ask again. It then has no permits.</returns>
-    public ValueTask<bool> MustAskAgainAsync(BucketRequests request, CancellationToken cancellationToken)
-    {
-        if (request.IsRefused(Range.All) && request.Where(request.IsRefusal) is [_, ..] refusing)
-        {
-            return WaitIfPausedAsync(request, refusing, cancellationToken);
-        }
-
-        return _mayBePaused && request.WaitUntilDue && clock.Now - request.AskedAt >= LeastWaitTicks ? ReturnIfPausedAsync(request) : new(false);
-    }
-
-    private static bool CanPause(BucketCall call) => call.Rule is { Mode: RuleMode.Enforce, Limit.HasBuckets: true };
+    /// <summary>Waits for the end of a pause that has refused a request which may wait.</summary>
+    /// <returns>Whether the caller must ask again.</returns>
+    public ValueTask<bool> MustAskAgainAsync(BucketRequests request, CancellationToken cancellationToken) =>
+        request.Where(request.IsRefusal) is [_, ..] refusing ? WaitIfPausedAsync(request, refusing, cancellationToken) : new(false);
 
     private static bool DependsOnHost(Rule rule) => rule.Key.Any(part => part.Attribute == Host) || rule.Match.Any(condition => condition.Attribute == Host);
 
@@ -84,17 +77,5 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock, AllOrNone a
         }
 
         return left > 0 || clock.Now >= Ticks.Add(request.AskedAt, retryAfter);
-    }
-
-    private async ValueTask<bool> ReturnIfPausedAsync(BucketRequests request)
-    {
-        var granted = request.Where(i => request.Answers[i].IsGranted());
-        if (await ReadAsync(granted.Select(i => request.Calls[i]), CancellationToken.None).ConfigureAwait(false) == 0)
-        {
-            return false;
-        }
-
-        await allOrNone.ReturnAsync(request, granted).ConfigureAwait(false);
-        return true;
     }
 }

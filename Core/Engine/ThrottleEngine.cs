@@ -55,7 +55,7 @@ public sealed partial class ThrottleEngine : IThrottle
         _matcher = new(rules.Overrides, clock, watch.Refuses);
         _decisions = new(clock, instruments, rules, watch);
         var allOrNone = new AllOrNone(buckets, clock);
-        Pauses = new(buckets, clock, allOrNone);
+        Pauses = new(buckets, clock);
         _enforcement = new(buckets, clock, allOrNone, new(buckets, allOrNone, _decisions), Pauses);
         _formerPayers = new(buckets, _matcher, clock);
         _excess = new(buckets, rules.Overrides, clock, instruments);

@@ -21,10 +21,15 @@ internal static class PackedAdditions
             pack.Add(isOfBalance);
         }
 
-        if (op.HasReceipt)
+        if (op.HasReceipt || op.IsOverdue)
         {
             pack.Add(op.ReceiptTicks);
             pack.Add(op.ReceiptId);
+        }
+
+        if (op.IsOverdue)
+        {
+            pack.Add(op.IsOverdue);
         }
     }
 
@@ -36,7 +41,13 @@ internal static class PackedAdditions
         }
 
         op = op with { IsOfBalance = flag != 0 };
-        return pack.TryNumber(out var ticks) ? op with { ReceiptTicks = Math.Max(0, ticks), ReceiptId = pack.Guid() } : op;
+        if (!pack.TryNumber(out var ticks))
+        {
+            return op;
+        }
+
+        op = op with { ReceiptTicks = Math.Max(0, ticks), ReceiptId = pack.Guid() };
+        return op with { IsOverdue = pack.TryNumber(out var overdue) && overdue != 0 };
     }
 
     public static void AddMore(this PackWriter pack, AcquireOnceOp op)

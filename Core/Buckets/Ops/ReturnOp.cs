@@ -18,6 +18,9 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     /// <summary>Whether no caller knows of these permits, so that nobody else can return them.</summary>
     internal bool IsOwed { get; private init; }
 
+    /// <summary>Whether the instant of the permits has passed unused. Only the part that has not refilled since goes back.</summary>
+    internal bool IsOverdue { get; init; }
+
     /// <summary>The receipt that keeps owed credits from coming back twice; empty for none.</summary>
     internal Guid ReceiptId { get; init; }
 
@@ -42,6 +45,12 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
         if (HasReceipt)
         {
             return new(bucket.ReturnOnce(Grant, ReceiptId, ReceiptTicks), bucket.Peek(0));
+        }
+
+        if (IsOverdue)
+        {
+            bucket.TakeBack(Grant, isOfBalance: false);
+            return new(true, bucket.Peek(0));
         }
 
         if (IsOfBalance == true && bucket.IsBalanceNew())

@@ -134,6 +134,10 @@ public sealed class PackedOperationTests
             $"return {PackedGrant} 1 6 {PackedId}",
             (new(true, Allowed), $"1 {PackedAllowed}")),
         Of(
+            new ReturnOp(Granted) { IsOfBalance = false, IsOverdue = true },
+            $"return {PackedGrant} 0 0 0 0 1",
+            (new(true, Allowed), $"1 {PackedAllowed}")),
+        Of(
             new ChargeExcessOp(Id, -5, 7, 90),
             $"excess {PackedId} -5 7 90",
             (new(null, 0, Allowed) { IsPassedOn = true, Request = Id, KnownUntil = 9 }, $"0 0 {PackedAllowed} 0 0 1 {PackedId} 9")),

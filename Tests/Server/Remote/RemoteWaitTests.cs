@@ -1,3 +1,5 @@
+using System.Net;
+using Throttle.AspNetCore.Outgoing;
 using Throttle.Core;
 using Throttle.Core.Rules;
 using Throttle.Tests.Server.Protocols;
@@ -21,6 +23,42 @@ public sealed class RemoteWaitTests
         }
 
         Assert.Equal([0, 0, 1, 1, 10, 10, 11, 11], delays);
+    }
+
+    [Fact]
+    public async Task Handler_StalledBeyondItsInstant_AsksAgainAndPaysOnce()
+    {
+        var time = new StallingTime();
+        await using var engine = await RemoteHarness.StartAsync(LimitBy.SlidingLog("rate", 1, "1s"), LimitBy.Credits("paid", 9, 9));
+        using var api = new OkApi();
+        using var client = new HttpClient(new ThrottleHandler(engine.Throttle, new() { TimeProvider = time }) { InnerHandler = api });
+        await engine.Local.AcquireAsync([]);
+        var waits = time.NextTimer();
+        var call = client.GetAsync(new Uri("http://api.test/"));
+        await waits.WaitAsync(Patience.OfTest);
+
+        await PassAsync(3);
+        Assert.True((await engine.Local.AcquireAsync([])).IsAllowed);
+        waits = time.NextTimer();
+        await Eventually.IsTrueAsync(() => FireUntil(Task.WhenAny(waits, call)), "the call wakes");
+        Assert.False(call.IsCompleted);
+        await PassAsync(1);
+        await Eventually.IsTrueAsync(() => FireUntil(call), "the call is sent");
+
+        Assert.Equal(HttpStatusCode.OK, (await call).StatusCode);
+        Assert.Equal(6, (await engine.Local.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
+
+        Task PassAsync(int seconds)
+        {
+            time.Pass(TimeSpan.FromSeconds(seconds));
+            return engine.AdvanceAsync(TimeSpan.FromSeconds(seconds));
+        }
+
+        bool FireUntil(Task task)
+        {
+            time.FireDue();
+            return task.IsCompleted;
+        }
     }
 
     [Theory]
@@ -51,5 +89,11 @@ public sealed class RemoteWaitTests
 
         var counts = Assert.Single((await engine.Local.Usage.GetAsync()).Rows).Counts;
         Assert.Equal((false, 1, counted), (refused.IsAllowed, counts.Allowed, counts.Refused));
+    }
+
+    private sealed class OkApi : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK));
     }
 }

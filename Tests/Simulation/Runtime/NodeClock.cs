@@ -1,7 +1,9 @@
+using Throttle.Core.Time;
+
 namespace Throttle.Tests.Simulation.Runtime;
 
 /// <summary>The clock of one process. It can be off, and run faster or slower than the others.</summary>
-internal sealed class NodeClock(Node node) : TimeProvider
+internal sealed class NodeClock(Node node) : TimeProvider, IRealTime
 {
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 

@@ -91,6 +91,8 @@ internal sealed class SimulatedBookHost : IBookHost, ILawHost
         return (node.Throttle, node.Rules, node.Clock);
     }
 
+    public void StallClient(TimeSpan duration) => _cluster.Pause(_client, duration.Ticks, stopsClock: false);
+
     public async Task EditAsync(Func<IRules, Task> edit)
     {
         await edit(_client.Rules);

@@ -28,8 +28,7 @@ internal sealed record Caller(TimeSpan At, ThrottleRequest Request)
     /// <summary>The instant at which the caller has gone, in ticks; null if it has not.</summary>
     public long? WentAt { get; set; }
 
-    /// <summary>Whether the caller got its answer while a crashed silo was replaced. It may have taken seconds.</summary>
-    public bool MayBeLate { get; set; }
+    public AllowedLateness Lateness { get; set; }
 
     /// <summary>The answer; null if the call was cancelled.</summary>
     public Decision? Decision { get; set; }

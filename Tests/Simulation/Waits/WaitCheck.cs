@@ -20,10 +20,19 @@ internal sealed class WaitCheck(WaitStory story, long start)
         return payer == rule.Id || (isAsked && (payer is null || rule.Overflow is null));
     }
 
-    /// <summary>A crash can delay an answer, and with it the caller; see docs/failures.md.</summary>
-    private static Caller AsGranted(Rule rule, Caller caller) => rule.Limit is ConcurrencySpec
-        ? caller
-        : caller with { WentAt = caller.Decision!.Rules.First(answer => answer.Rule.Id == rule.Id).Limiter.Grant.ValidAt };
+    /// <summary>Counts a caller at its granted instant, if it may be as late as it is.</summary>
+    private static Caller AsCounted(Rule rule, Caller caller)
+    {
+        if (caller.Lateness == AllowedLateness.None || rule.Limit is ConcurrencySpec)
+        {
+            return caller;
+        }
+
+        var granted = caller.Decision!.Rules.First(answer => answer.Rule.Id == rule.Id).Limiter.Grant.ValidAt;
+        var tolerance = Int128.Max(100 * TimeSpan.TicksPerMillisecond, rule.Limit.Quota.WindowTicks / 10);
+        var isInTime = caller.Lateness == AllowedLateness.Any || caller.WentAt - granted <= tolerance;
+        return isInTime ? caller with { WentAt = granted } : caller;
+    }
 
     /// <summary>Returns the most permits in an interval with both ends, by the table of guarantees.</summary>
     private static long MostIn(LimiterSpec limit, long ticks) => limit switch
@@ -44,7 +53,7 @@ internal sealed class WaitCheck(WaitStory story, long start)
     private string? FindExcess(Rule rule)
     {
         var gone = story.Callers.Where(caller => caller.WentAt is not null && Counts(rule, caller))
-            .Select(caller => caller.MayBeLate ? AsGranted(rule, caller) : caller)
+            .Select(caller => AsCounted(rule, caller))
             .OrderBy(caller => caller.WentAt);
         foreach (var bucket in gone.GroupBy(caller => rule.KeyOf(caller.Request.Attributes)))
         {
@@ -122,6 +131,11 @@ internal sealed class WaitCheck(WaitStory story, long start)
         if (Array.Find(story.Callers, caller => caller.WentAt is null) is { } refused)
         {
             return $"A caller of the batch is {refused.Decision}.";
+        }
+
+        if (story.Stall > TimeSpan.Zero)
+        {
+            return null;
         }
 
         var end = story.Callers.Max(caller => caller.WentAt!.Value);

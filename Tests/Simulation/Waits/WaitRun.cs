@@ -1,16 +1,17 @@
 using Throttle.Core;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
-using Throttle.Testing.Book;
 using Throttle.Tests.Simulation.Runtime;
+using Throttle.Tests.Simulation.Stories;
 
 namespace Throttle.Tests.Simulation.Waits;
 
 /// <summary>Plays the callers of a story, and notes when each one goes.</summary>
-internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline)
+internal sealed class WaitRun(WaitStory story, SimulatedBookHost host, Timeline timeline)
 {
     private static readonly TimeSpan BetweenRenewals = TimeSpan.FromSeconds(1);
 
+    private bool _isRestarting;
     private bool _isCrashing;
 
     private TimeProvider Clock => host.ProcessOf(0).Clock;
@@ -23,7 +24,7 @@ internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline
         await SleepAsync(TimeSpan.FromMilliseconds(timeline.Fate.Between("the start of the story", 1000, 9000)));
         var start = host.Now.UtcTicks;
         var calls = story.Callers.Select(caller => CallAsync(caller, local ?? host.ProcessOf(caller.Process).Throttle));
-        await Task.WhenAll([.. calls, RestartAsync()]);
+        await Task.WhenAll([.. calls, RestartAsync(), StallAsync()]);
         return new WaitCheck(story, start).FindViolation();
     }
 
@@ -35,9 +36,20 @@ internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline
             await SleepAsync(TimeSpan.FromSeconds(11));
             var isCrash = story.Rules.All(rule => rule.Durability == Durability.Persisted)
                 && !story.Callers.Any(caller => caller.IsInnocent);
+            _isRestarting = true;
             _isCrashing = isCrash;
             await host.RestartAsync((int)timeline.Fate.Between("the silo that restarts", 0, 2), isCrash);
+            _isRestarting = false;
             _isCrashing = false;
+        }
+    }
+
+    private async Task StallAsync()
+    {
+        if (story.Stall > TimeSpan.Zero)
+        {
+            await SleepAsync(TimeSpan.FromMilliseconds(timeline.Fate.Between("the start of the stall", 100, 10_000)));
+            host.StallClient(story.Stall);
         }
     }
 
@@ -52,7 +64,7 @@ internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline
                 : throttle.AcquireAsync(caller.Request, cancel.Token);
             caller.Decision = await asking;
             caller.AnsweredAt = host.Now.UtcTicks;
-            caller.MayBeLate = _isCrashing && caller.Decision.Delay == TimeSpan.Zero;
+            caller.Lateness = LatenessOf(caller);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -65,6 +77,17 @@ internal sealed class WaitRun(WaitStory story, IBookHost host, Timeline timeline
             caller.WentAt = host.Now.UtcTicks;
             await WorkAsync(caller, throttle);
         }
+    }
+
+    private AllowedLateness LatenessOf(Caller caller)
+    {
+        var waitsInThrottle = !caller.Reserves && caller.Request.MaxWait > TimeSpan.Zero;
+        if (waitsInThrottle)
+        {
+            return _isRestarting || story.Stall > TimeSpan.Zero ? AllowedLateness.Tolerance : AllowedLateness.None;
+        }
+
+        return _isCrashing && caller.Decision!.Delay == TimeSpan.Zero ? AllowedLateness.Any : AllowedLateness.None;
     }
 
     /// <returns>False if the caller has given up, and returned its permits.</returns>

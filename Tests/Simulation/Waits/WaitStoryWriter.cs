@@ -56,8 +56,24 @@ internal sealed class WaitStoryWriter(ulong seed)
         var callers = Enumerable.Range(0, _random.Next(30, 60))
             .Select(_ => new Caller(TimeSpan.Zero, request) { Process = DrawProcess(), Reserves = reserves, Works = works });
 
-        // A restart takes time, in which no lease is handed on.
-        return new(_engine == WaitEngine.RestartingSilos ? WaitEngine.Silos : _engine, rules, [.. callers]) { IsBatch = true };
+        var story = new WaitStory(_engine, rules, [.. callers]) { IsBatch = true };
+        if (_engine != WaitEngine.RestartingSilos)
+        {
+            return story;
+        }
+
+        // A restart takes time, in which no lease is handed on. So every second such batch has a stall instead.
+        story = story with { Engine = WaitEngine.Silos };
+        return seed / 20 % 2 == 0 ? WithStall(story) : story;
+    }
+
+    /// <summary>A caller that waits itself would have to notice the stall itself.</summary>
+    private WaitStory WithStall(WaitStory story)
+    {
+        var rule = OneIn(3) ? story.Rules[0].Id : null;
+        var callers = story.Callers.Select(caller => caller with { Reserves = false, Request = caller.Request with { Rule = rule } });
+        var engine = OneIn(3) ? WaitEngine.InProcess : story.Engine;
+        return story with { Engine = engine, Callers = [.. callers], Stall = Milliseconds(50, 3500) };
     }
 
     /// <summary>One user waits for minutes. Others come in between, when the shared rule has room.</summary>

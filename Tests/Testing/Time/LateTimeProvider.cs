@@ -1,12 +1,12 @@
 using Throttle.Core.Time;
 
-namespace Throttle.Tests.Core.Engine;
+namespace Throttle.Testing;
 
 /// <summary>
 /// A clock whose timers fire only when told, however late, and which accepts delays no longer than the system's timers do:
 /// what a busy machine does to callers, made repeatable.
 /// </summary>
-public sealed class LateTimeProvider : TimeProvider
+public class LateTimeProvider : TimeProvider
 {
     private readonly Lock _gate = new();
     private readonly List<LateTimer> _timers = [];

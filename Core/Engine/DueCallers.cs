@@ -1,0 +1,85 @@
+using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Limiters;
+using Throttle.Core.Time;
+
+namespace Throttle.Core.Engine;
+
+/// <summary>The last check before a caller that may wait goes: a pause may have begun, or its instant may be long past.</summary>
+internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, Pauses pauses)
+{
+    // A caller that was answered sooner has not waited. A pause since then is like one that begins while its call is on the way.
+    private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
+
+    private readonly Lateness _lateness = new(clock);
+
+    /// <summary>Checks a granted request whose instant has come.</summary>
+    /// <returns>Whether the caller must ask again. It then has no permits.</returns>
+    public ValueTask<bool> MustAskAgainAsync(BucketRequests request)
+    {
+        var waited = clock.Now - request.AskedAt;
+        var mayBePaused = pauses.MayExist && waited >= LeastWaitTicks;
+        return request.WaitUntilDue && (mayBePaused || waited > _lateness.LeastTicks) ? CheckAsync(request) : new(false);
+    }
+
+    /// <summary>If a bucket has room before and after, nobody waits for the caller, which is then like one that does not wait.</summary>
+    private static bool IsContested(in BucketCall call, in LimiterDecision granted, in Answer<LimiterDecision> level) =>
+        Math.Min(granted.Remaining, level.Value.Remaining) < call.Permits;
+
+    private async ValueTask<bool> CheckAsync(BucketRequests request)
+    {
+        var granted = request.Where(place => request.Answers[place].IsGranted());
+        var pausable = granted.FindAll(place => Pauses.CanPause(request.Calls[place]));
+        var readAt = clock.Now;
+        var reading = pausable.Select(place => buckets.RunAsync(request.Calls[place], PauseOp.Read, CancellationToken.None).AsTask());
+        var levels = await Task.WhenAll(reading).ConfigureAwait(false);
+        if (Array.Exists(levels, level => level.Value.RetryAfterTicks > 0))
+        {
+            await allOrNone.ReturnAsync(request, granted).ConfigureAwait(false);
+            return true;
+        }
+
+        List<int> late = [.. pausable.Where((place, i) => IsLate(request, place, levels[i], readAt))];
+        if (late.Count == 0)
+        {
+            return false;
+        }
+
+        await Task.WhenAll(late.Select(place => TakeBackAsync(request, place))).ConfigureAwait(false);
+        await allOrNone.ReturnAsync(request, [.. granted.Except(late)], WithdrawCause.Refused).ConfigureAwait(false);
+        return true;
+    }
+
+    private bool IsLate(BucketRequests request, int place, in Answer<LimiterDecision> level, long readAt)
+    {
+        var call = request.Calls[place];
+        var granted = request.Answers[place].Value;
+        var failsOpen = !level.IsAnswered && !level.Stops(call.Rule);
+        if (!call.IsTimed || granted.Grant.Permits == 0 || failsOpen || !CanWithdraw(request, call))
+        {
+            return false;
+        }
+
+        // The bucket's clock measures the time until the read, and this one the rest. So the two may differ.
+        var now = clock.Now;
+        var untilRead = level.IsAnswered ? Math.Max(0, level.Value.Grant.ValidAt - granted.Grant.ValidAt) : 0;
+        var lateTicks = Math.Min(untilRead + (now - readAt), now - request.AskedAt);
+        return _lateness.IsTooLate(call, lateTicks) && IsContested(call, granted, level);
+    }
+
+    /// <summary>A repeat has the permits of an earlier call. If the buckets have forgotten its id, a request would pay twice.</summary>
+    private bool CanWithdraw(BucketRequests request, in BucketCall call) =>
+        request.Once is not { } once || (!once.IsRepeated(call) && clock.Now - request.AskedAt < once.Request.LifeTicks);
+
+    /// <summary>Permits that have refilled since must stay taken. Otherwise each late caller would just get its own again.</summary>
+    private Task TakeBackAsync(BucketRequests request, int place)
+    {
+        if (request.Once is { } once)
+        {
+            return once.WithdrawAsync(request.Calls[place], WithdrawCause.Failed);
+        }
+
+        var op = new ReturnOp(request.Answers[place].Value.Grant) { IsOfBalance = false, IsOverdue = true };
+        return buckets.RunAsync(request.Calls[place], op, CancellationToken.None).AsTask();
+    }
+}

@@ -1,0 +1,132 @@
+using Throttle.Core;
+using Throttle.Core.Engine;
+using Throttle.Core.Local;
+using Throttle.Core.Rules;
+
+namespace Throttle.Tests.Core.Engine;
+
+/// <summary>Callers whose process stands still beyond their instant.</summary>
+public sealed class StalledCallerTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly ThrottleRequest Patient = new([], 1, TimeSpan.FromMinutes(30));
+
+    private static readonly Dictionary<string, Rule> OneASecond = new()
+    {
+        ["token-bucket"] = LimitBy.TokenBucket("rate", 1, "1/s"),
+        ["gcra"] = LimitBy.Gcra("rate", "1/s", 1),
+        ["leaky-bucket"] = LimitBy.LeakyBucket("rate", 1, "1/s"),
+        ["fixed-window"] = LimitBy.FixedWindow("rate", 1, "1s"),
+        ["sliding-log"] = LimitBy.SlidingLog("rate", 1, "1s"),
+        ["queue"] = LimitBy.Queue("rate", 10, "1/s"),
+    };
+
+    private static readonly Rule[] Payers =
+        [LimitBy.FixedWindow("day", 100, "1d"), LimitBy.TokenBucket("month", 100, "100/30d"), LimitBy.Credits("paid", 100, 100)];
+
+    private readonly StallingTime _time = new();
+
+    public static TheoryData<string, bool, bool> Kinds()
+    {
+        var kinds = new TheoryData<string, bool, bool>();
+        foreach (var algorithm in OneASecond.Keys)
+        {
+            kinds.Add(algorithm, false, false);
+            kinds.Add(algorithm, false, true);
+            kinds.Add(algorithm, true, false);
+            kinds.Add(algorithm, true, true);
+        }
+
+        return kinds;
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Acquire_LongAfterItsInstant_WaitsForAnotherAndPaysOnce(string algorithm, bool hasPayers, bool hasId)
+    {
+        Rule[] payers = hasPayers ? Payers : [];
+        using var throttle = Throttle([OneASecond[algorithm], .. payers]);
+        await throttle.AcquireAsync([]);
+        var stalled = throttle.AcquireAsync(Patient with { Id = hasId ? new("stalled") : null }).AsTask();
+        _time.Pass(TimeSpan.FromMinutes(4));
+        var newcomer = await throttle.AcquireAsync([]);
+
+        var waitsAgain = _time.NextTimer();
+        _time.FireDue();
+        Assert.Same(waitsAgain, await Task.WhenAny(stalled, waitsAgain).WaitAsync(Patience.OfTest));
+        _time.Pass(Second);
+        await Eventually.IsTrueAsync(() => HasGone(stalled), "the caller goes");
+
+        var decision = await stalled;
+        Assert.Equal((true, true, newcomer.At + Second), (newcomer.IsAllowed, decision.IsAllowed, decision.At));
+        foreach (var payer in payers)
+        {
+            Assert.Equal(97, (await throttle.InspectAsync(payer.Id, ""))!.Value.Limiter.Remaining);
+        }
+    }
+
+    [Fact]
+    public async Task Acquire_StalledBeyondTheLifeOfItsId_PaysOnce()
+    {
+        using var throttle = Throttle([OneASecond["sliding-log"], .. Payers]);
+        await throttle.AcquireAsync([]);
+        var stalled = throttle.AcquireAsync(Patient with { Id = new("stalled") }).AsTask();
+
+        _time.Pass(RequestId.DefaultLifetime + Second);
+        _time.FireDue();
+
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(98, (await throttle.InspectAsync("day", ""))!.Value.Limiter.Remaining);
+    }
+
+    [Theory]
+    [InlineData("1s", 1000, 100)]
+    [InlineData("10ms", 10, 100)]
+    [InlineData("1m", 60_000, 6000)]
+    public async Task Acquire_WithinTheTolerance_KeepsItsInstant(string window, int dueMs, int lateMs)
+    {
+        using var throttle = Throttle(LimitBy.SlidingLog("rate", 1, window));
+        var first = await throttle.AcquireAsync([]);
+        var waiting = throttle.AcquireAsync(Patient).AsTask();
+
+        _time.Pass(TimeSpan.FromMilliseconds(dueMs + lateMs));
+        _time.FireDue();
+
+        Assert.Equal(first.At.AddMilliseconds(dueMs), (await waiting.WaitAsync(Patience.OfTest)).At);
+    }
+
+    [Fact]
+    public async Task Acquire_AfterItsWaitInAnUnusedBucket_GoesAndCountsThen()
+    {
+        using var throttle = Throttle(OneASecond["token-bucket"]);
+        await throttle.AcquireAsync([]);
+        var stalled = throttle.AcquireAsync(Patient with { MaxWait = Second }).AsTask();
+
+        _time.Pass(5 * Second);
+        _time.FireDue();
+
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(Second, (await throttle.AcquireAsync([])).RetryAfter);
+    }
+
+    [Fact]
+    public void Lateness_OfAllCallersForSomeTime_IsUsualUntilOneIsPunctual()
+    {
+        var lateness = new Lateness(new(_time));
+        var call = new BucketCall(new LocalRules([OneASecond["sliding-log"]]).Current, 0, "", 1);
+        bool IsTooLate(int milliseconds) => lateness.IsTooLate(call, milliseconds * TimeSpan.TicksPerMillisecond);
+
+        var atFirst = IsTooLate(300);
+        _time.Pass(5 * Second);
+
+        Assert.Equal([true, false, true, false, true], [atFirst, IsTooLate(400), IsTooLate(401), IsTooLate(0), IsTooLate(300)]);
+    }
+
+    private bool HasGone(Task caller)
+    {
+        _time.FireDue();
+        return caller.IsCompleted;
+    }
+
+    private LocalThrottle Throttle(params Rule[] rules) => new(new LocalRules(rules), new() { TimeProvider = _time });
+}
