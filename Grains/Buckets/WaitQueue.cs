@@ -11,8 +11,9 @@ namespace Throttle.Grains.Buckets;
 /// </summary>
 internal sealed class WaitQueue(BucketOwner owner)
 {
-    // Both times are real times, like the time-outs of calls.
+    // These are real times, like the time-outs of calls.
     private static readonly TimeSpan LongestCall = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CallWhileClosing = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestAbsence = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<Guid, WaitPlace> _places = [];
@@ -62,10 +63,13 @@ internal sealed class WaitQueue(BucketOwner owner)
     public async Task<WaitReply> KeepOpenAsync(WaitPlace place, CancellationToken cancellationToken)
     {
         place.OpenCalls++;
-        using (var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closing.Token))
+
+        // A caller asks again at once. If that call ended at once, too, it would flood a silo that stops.
+        var isClosing = _closing.IsCancellationRequested;
+        using (var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, isClosing ? default : _closing.Token))
         {
             await ((Task)place.Answer)
-                .WaitAsync(LongestCall, RealTime, ending.Token)
+                .WaitAsync(isClosing ? CallWhileClosing : LongestCall, RealTime, ending.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 

@@ -98,7 +98,7 @@ internal sealed class WaitStoryWriter(ulong seed)
         var cost = rules.Any(TakesOnePermit) ? 1 : _random.Next(1, rules.Any(rule => rule.Limit is TokenBucketSpec { Debt: > 0 }) ? 6 : 4);
         var request = RequestOf(_random.Next(4), cost, OneIn(6) ? TimeSpan.Zero : Milliseconds(500, 60_000)) with
         {
-            Rule = OneIn(6) ? NameOf(rules[_random.Next(rules.Length)]) : null,
+            Rule = OneIn(6) ? rules[_random.Next(rules.Length)].Id : null,
             Id = OneIn(4) ? new($"call-{number}") : null,
         };
         return new(OneIn(2) ? TimeSpan.FromSeconds(10 * _random.Next(3)) : Milliseconds(0, 25_000), request)
@@ -143,9 +143,6 @@ internal sealed class WaitStoryWriter(ulong seed)
         var durability = OneIn(2) || rule.Limit is CreditsSpec ? Durability.Persisted : Durability.Memory;
         return rule with { Key = [.. key.Select(attribute => new KeyPart(attribute))], Durability = durability, OnError = OnError.Deny };
     }
-
-    // A caller in the line of a stopping queue asks again at once. Without latency, no time would pass meanwhile.
-    private string? NameOf(Rule rule) => _engine == WaitEngine.RestartingSilos && rule.Limit is QueueSpec ? null : rule.Id;
 
     // Only the client outlives a restart.
     private int DrawProcess() => _engine == WaitEngine.RestartingSilos ? 0 : _random.Next(3);
