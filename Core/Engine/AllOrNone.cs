@@ -62,14 +62,18 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     }
 
     /// <summary>Gives back all permits of a single request, also those of its chains.</summary>
-    public async Task ReturnAllAsync(BucketRequests all, WithdrawCause cause)
+    /// <param name="all">The request.</param>
+    /// <param name="cause">The reason.</param>
+    /// <param name="overdue">The calls whose instants are long past. Their permits that have refilled since stay taken.</param>
+    public async Task ReturnAllAsync(BucketRequests all, WithdrawCause cause, params List<int> overdue)
     {
         if (all.Chains is { } chains)
         {
             await chains.ReturnAsync().ConfigureAwait(false);
         }
 
-        await ReturnAsync(all, all.PlacesOf(Range.All), cause).ConfigureAwait(false);
+        await Task.WhenAll(overdue.Select(place => ReturnOverdueAsync(all, place))).ConfigureAwait(false);
+        await ReturnAsync(all, all.Where(place => !overdue.Contains(place)), cause).ConfigureAwait(false);
     }
 
     /// <summary>Gives the permits of calls back, the newest first. Their answers then show the state of their buckets.</summary>
@@ -174,6 +178,17 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         {
             open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    private Task ReturnOverdueAsync(BucketRequests all, int place)
+    {
+        if (all.Once is { } once)
+        {
+            return once.WithdrawAsync(all.Calls[place], WithdrawCause.Failed);
+        }
+
+        var op = new ReturnOp(all.Answers[place].Value.Grant) { IsOfBalance = false, IsOverdue = true };
+        return buckets.RunAsync(all.Calls[place], op, CancellationToken.None).AsTask();
     }
 
     /// <summary>A paused bucket must see that a caller can wait, even if its time has run out; see <see cref="Pause"/>.</summary>

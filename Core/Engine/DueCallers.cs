@@ -45,8 +45,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
             return false;
         }
 
-        await Task.WhenAll(late.Select(place => TakeBackAsync(request, place))).ConfigureAwait(false);
-        await allOrNone.ReturnAsync(request, [.. granted.Except(late)], WithdrawCause.Refused).ConfigureAwait(false);
+        await allOrNone.ReturnAllAsync(request, WithdrawCause.Refused, late).ConfigureAwait(false);
         return true;
     }
 
@@ -70,16 +69,4 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
     /// <summary>A repeat has the permits of an earlier call. If the buckets have forgotten its id, a request would pay twice.</summary>
     private bool CanWithdraw(BucketRequests request, in BucketCall call) =>
         request.Once is not { } once || (!once.IsRepeated(call) && clock.Now - request.AskedAt < once.Request.LifeTicks);
-
-    /// <summary>Permits that have refilled since must stay taken. Otherwise each late caller would just get its own again.</summary>
-    private Task TakeBackAsync(BucketRequests request, int place)
-    {
-        if (request.Once is { } once)
-        {
-            return once.WithdrawAsync(request.Calls[place], WithdrawCause.Failed);
-        }
-
-        var op = new ReturnOp(request.Answers[place].Value.Grant) { IsOfBalance = false, IsOverdue = true };
-        return buckets.RunAsync(request.Calls[place], op, CancellationToken.None).AsTask();
-    }
 }

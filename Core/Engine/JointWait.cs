@@ -10,6 +10,7 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
 {
     private readonly EqualRequests _searching = new(clock);
     private readonly EqualRequests _leasing = new(clock);
+    private readonly Lateness _lateness = new(clock);
 
     /// <summary>Whether one bucket could make the caller wait while another one counts it too early.</summary>
     public static bool IsNeeded(BucketRequests request)
@@ -225,12 +226,15 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
     /// <summary>Awaits the answers to the second part of a request, and gives the first part back unless they allow it.</summary>
     private async Task<bool> KeepIfGrantedAsync(BucketRequests first, Task taking, BucketRequests second)
     {
+        var dueAt = Ticks.Add(clock.Now, first.DelayTicks);
         await taking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var isGranted = taking.IsCompletedSuccessfully && !second.IsStopped;
         if (!isGranted)
         {
             var isRefused = taking.IsCompletedSuccessfully && !second.HasFailure;
-            await allOrNone.ReturnAllAsync(first, isRefused ? WithdrawCause.Refused : WithdrawCause.Failed).ConfigureAwait(false);
+            var timed = first.Where(place => first.Calls[place].IsTimed && first.PermitsOf(place) > 0);
+            var overdue = timed.FindAll(place => clock.Now - dueAt > _lateness.ToleranceOf(first.Calls[place].Rule.Limit));
+            await allOrNone.ReturnAllAsync(first, isRefused ? WithdrawCause.Refused : WithdrawCause.Failed, overdue).ConfigureAwait(false);
         }
 
         await taking.ConfigureAwait(false);

@@ -90,13 +90,21 @@ internal sealed class WaitRun(WaitStory story, SimulatedBookHost host, Timeline 
         return _isCrashing && caller.Decision!.Delay == TimeSpan.Zero ? AllowedLateness.Any : AllowedLateness.None;
     }
 
-    /// <returns>False if the caller has given up, and returned its permits.</returns>
+    /// <returns>False if the caller has given up, and returned what it can.</returns>
     private async Task<bool> WaitOutDelayAsync(Decision decision, IThrottle throttle, CancellationToken cancellationToken)
     {
         var end = host.Now + decision.Delay;
         while (end - host.Now is { Ticks: > 0 } left)
         {
-            if (cancellationToken.IsCancellationRequested || (decision.Lease is { } lease && !await RenewAsync(throttle, lease, end)))
+            var givesUp = cancellationToken.IsCancellationRequested || !await RenewAsync(throttle, decision.Lease, end);
+            if (host.Now > end)
+            {
+                // A crash has delayed the renewal. The caller must not go late, and a late return would add its permits.
+                await throttle.EndLeaseAsync(decision.Lease!);
+                return false;
+            }
+
+            if (givesUp)
             {
                 await throttle.ReturnAsync(decision, CancellationToken.None);
                 return false;
@@ -110,8 +118,8 @@ internal sealed class WaitRun(WaitStory story, SimulatedBookHost host, Timeline 
     }
 
     /// <summary>A renewal just before the end could make the caller late.</summary>
-    private async Task<bool> RenewAsync(IThrottle throttle, string lease, DateTimeOffset end) =>
-        end - host.Now <= BetweenRenewals || await throttle.RenewLeaseAsync(lease) is not null;
+    private async Task<bool> RenewAsync(IThrottle throttle, string? lease, DateTimeOffset end) =>
+        lease is null || end - host.Now <= BetweenRenewals || await throttle.RenewLeaseAsync(lease) is not null;
 
     private async Task WorkAsync(Caller caller, IThrottle throttle)
     {
