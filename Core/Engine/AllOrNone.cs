@@ -59,12 +59,18 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
                 return;
             }
         }
+
+        if (leases > 1 && all.MaxWaitTicks > 0 && !await RenewAsync(all, order[..(leases - 1)]).ConfigureAwait(false))
+        {
+            await ReturnAsync(all, order).ConfigureAwait(false);
+            all.Answers[order[0]] = Answer<LimiterDecision>.Stale;
+        }
     }
 
     /// <summary>Gives back all permits of a single request, also those of its chains.</summary>
     /// <param name="all">The request.</param>
     /// <param name="cause">The reason.</param>
-    /// <param name="overdue">The calls whose instants are long past. Their permits that have refilled since stay taken.</param>
+    /// <param name="overdue">See <see cref="ReturnOverdueAsync(BucketRequests, List{int})"/>.</param>
     public async Task ReturnAllAsync(BucketRequests all, WithdrawCause cause, params List<int> overdue)
     {
         if (all.Chains is { } chains)
@@ -72,9 +78,13 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
             await chains.ReturnAsync().ConfigureAwait(false);
         }
 
-        await Task.WhenAll(overdue.Select(place => ReturnOverdueAsync(all, place))).ConfigureAwait(false);
+        await ReturnOverdueAsync(all, overdue).ConfigureAwait(false);
         await ReturnAsync(all, all.Where(place => !overdue.Contains(place)), cause).ConfigureAwait(false);
     }
+
+    /// <summary>Gives back the permits of calls whose instants are long past. The part that has refilled since stays taken.</summary>
+    public Task ReturnOverdueAsync(BucketRequests all, List<int> places) =>
+        Task.WhenAll(places.Select(place => ReturnOverdueAsync(all, place)));
 
     /// <summary>Gives the permits of calls back, the newest first. Their answers then show the state of their buckets.</summary>
     /// <returns>The state of each bucket that took permits back.</returns>
@@ -178,6 +188,29 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         {
             open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Renews the leases that a caller has held while it waited for another one.</summary>
+    /// <returns>False if one has ended meanwhile.</returns>
+    private async Task<bool> RenewAsync(BucketRequests all, List<int> places)
+    {
+        var waited = clock.Now - all.AskedAt;
+        foreach (var place in places.Where(place => all.PermitsOf(place) > 0 && waited > all.Calls[place].Rule.Limit.RefillTicks / 10))
+        {
+            var granted = all.Answers[place].Value;
+            var renewal = new RenewOp(granted.Grant.LeaseId);
+            var renewed = await buckets.RunAsync(all.Calls[place], renewal, CancellationToken.None).ConfigureAwait(false);
+            if (renewed.Value is { } endsAt)
+            {
+                all.Answers[place] = new(granted.With(granted.Grant with { ExpiresAt = endsAt }));
+            }
+            else if (renewed.IsAnswered)
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private Task ReturnOverdueAsync(BucketRequests all, int place)

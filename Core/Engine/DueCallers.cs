@@ -22,9 +22,9 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         return request.WaitUntilDue && (mayBePaused || waited > _lateness.LeastTicks) ? CheckAsync(request) : new(false);
     }
 
-    /// <summary>If a bucket has room before and after, nobody waits for the caller, which is then like one that does not wait.</summary>
-    private static bool IsContested(in BucketCall call, in LimiterDecision granted, in Answer<LimiterDecision> level) =>
-        Math.Min(granted.Remaining, level.Value.Remaining) < call.Permits;
+    /// <summary>Callers far below their limit do not ask again, which would multiply the calls to an overloaded cluster.</summary>
+    private static bool IsNearLimit(in BucketCall call, in LimiterDecision granted, in Answer<LimiterDecision> level) =>
+        Math.Min(granted.Remaining, level.Value.Remaining) < Math.Max(call.Permits, granted.Limit / 2);
 
     private async ValueTask<bool> CheckAsync(BucketRequests request)
     {
@@ -63,7 +63,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         var now = clock.Now;
         var untilRead = level.IsAnswered ? Math.Max(0, level.Value.Grant.ValidAt - granted.Grant.ValidAt) : 0;
         var lateTicks = Math.Min(untilRead + (now - readAt), now - request.AskedAt);
-        return _lateness.IsTooLate(call, lateTicks) && IsContested(call, granted, level);
+        return _lateness.IsTooLate(call, lateTicks) && IsNearLimit(call, granted, level);
     }
 
     /// <summary>A repeat has the permits of an earlier call. If the buckets have forgotten its id, a request would pay twice.</summary>

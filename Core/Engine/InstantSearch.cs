@@ -9,7 +9,7 @@ namespace Throttle.Core.Engine;
 /// The bucket with the longest wait chooses an instant, and the others are asked for exactly that one. If one has no room then, all
 /// permits go back, and that bucket chooses a later instant. Only durations are sent, so clocks may differ.
 /// </remarks>
-internal sealed class InstantSearch(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, BucketRequests request)
+internal sealed class InstantSearch(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, Lateness lateness, BucketRequests request)
 {
     private readonly long _deadline = Ticks.Add(request.AskedAt, request.MaxWaitTicks);
 
@@ -80,7 +80,10 @@ internal sealed class InstantSearch(IBuckets buckets, MonotonicClock clock, AllO
             if (!isBooked)
             {
                 var isRefused = request.IsStopped && !request.HasFailure;
-                await allOrNone.ReturnAsync(request, taken, isRefused ? WithdrawCause.Refused : WithdrawCause.Failed).ConfigureAwait(false);
+                var cause = isRefused ? WithdrawCause.Refused : WithdrawCause.Failed;
+                var overdue = lateness.FindOverdue(request, _instant).FindAll(taken.Contains);
+                await allOrNone.ReturnOverdueAsync(request, overdue).ConfigureAwait(false);
+                await allOrNone.ReturnAsync(request, [.. taken.Except(overdue)], cause).ConfigureAwait(false);
             }
         }
     }

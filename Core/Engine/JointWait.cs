@@ -106,7 +106,7 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
 
     private Task BookAsync(BucketRequests request, CancellationToken cancellationToken)
     {
-        var search = new InstantSearch(buckets, clock, allOrNone, request);
+        var search = new InstantSearch(buckets, clock, allOrNone, _lateness, request);
 
         // A search that will only find a refusal needs no turn. Otherwise a flood of such requests would fill the line.
         var left = request.From(clock.Now).MaxWaitTicks;
@@ -232,8 +232,7 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
         if (!isGranted)
         {
             var isRefused = taking.IsCompletedSuccessfully && !second.HasFailure;
-            var timed = first.Where(place => first.Calls[place].IsTimed && first.PermitsOf(place) > 0);
-            var overdue = timed.FindAll(place => clock.Now - dueAt > _lateness.ToleranceOf(first.Calls[place].Rule.Limit));
+            var overdue = _lateness.FindOverdue(first, dueAt);
             await allOrNone.ReturnAllAsync(first, isRefused ? WithdrawCause.Refused : WithdrawCause.Failed, overdue).ConfigureAwait(false);
         }
 

@@ -30,6 +30,14 @@ internal sealed class Lateness(MonotonicClock clock)
     /// <summary>Returns how long after its instant a caller may still go under a limit.</summary>
     public long ToleranceOf(LimiterSpec limit) => Math.Max(LeastTicks, Ticks.Saturate(limit.Quota.WindowTicks / PartsOfPeriod));
 
+    /// <summary>Returns the calls of a request whose permits were for an instant that is long past.</summary>
+    public List<int> FindOverdue(BucketRequests request, long dueAt)
+    {
+        var lateTicks = clock.Now - dueAt;
+        var timed = request.Where(place => request.Calls[place].IsTimed && request.PermitsOf(place) > 0);
+        return timed.FindAll(place => lateTicks > ToleranceOf(request.Calls[place].Rule.Limit));
+    }
+
     /// <summary>Notes how long after its instant a caller would go, and returns whether that is too late.</summary>
     public bool IsTooLate(in BucketCall call, long lateTicks)
     {

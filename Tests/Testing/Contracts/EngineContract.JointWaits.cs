@@ -132,6 +132,24 @@ public abstract partial class EngineContract
         Assert.Equal(7, (await engine.Throttle.InspectAsync("quota", ""))!.Value.Limiter.Remaining);
     }
 
+    [Theory]
+    [InlineData(6)]
+    [InlineData(12)]
+    public async Task JointWait_ForASecondLease_GoesWithAWholeFirstOne(int seconds)
+    {
+        await using var engine = await StartAsync(LimitBy.Concurrency("own", 1, "10s", "user"), LimitBy.Concurrency("all", 1, "1m"));
+        var ahead = await engine.Throttle.AcquireAsync(Patient("1"));
+        var waiting = engine.Throttle.AcquireAsync(Patient("2")).AsTask();
+        await engine.SettleAsync();
+
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(seconds));
+        await engine.Throttle.EndLeaseAsync(ahead.Lease!);
+        Assert.True((await waiting.WaitAsync(Patience.OfTest)).IsAllowed);
+        await engine.AdvanceAsync(TimeSpan.FromSeconds(9));
+
+        Assert.False((await engine.Throttle.AcquireAsync(new([("user", "2")]) { Rule = "own" })).IsAllowed);
+    }
+
     private static ThrottleRequest Patient(string user) => new([("user", user)], 1, TimeSpan.FromMinutes(10));
 
     /// <returns>The delay of each call in seconds; -1 for a refusal.</returns>
