@@ -22,48 +22,18 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     public ValueTask AcquireAsync(BucketRequests all, CancellationToken cancellationToken) =>
         all.Chains is null ? AcquireCallsAsync(all, cancellationToken) : AcquireWithChainsAsync(all, cancellationToken);
 
-    /// <summary>Answers one request step by step. Leases come first if the caller waits for them, so that it holds no other permits meanwhile.</summary>
-    public async ValueTask AcquireInTurnAsync(BucketRequests all, CancellationToken cancellationToken)
+    /// <inheritdoc cref="InTurnAcquisition.RunAsync"/>
+    public ValueTask AcquireInTurnAsync(BucketRequests all, CancellationToken cancellationToken) =>
+        new InTurnAcquisition(buckets, clock, this, all).RunAsync(cancellationToken);
+
+    /// <summary>Asks all buckets at once, and gives back the permits of refused requests.</summary>
+    public async ValueTask AcquireAtOnceAsync(BucketRequests all, CancellationToken cancellationToken)
     {
-        var order = all.PlacesOf(Range.All);
-        var leases = 0;
-        if (all.Once is null || WaitsForLeases(all.Calls, all.MaxWaitTicks))
+        // The first request of a round is always final, and most lists need one round.
+        var open = all.Requests;
+        while (open.Length > 0 && !await buckets.AnswerAsync(all, open, cancellationToken).ConfigureAwait(false) && IsAnyRefusedInPart(all, open))
         {
-            order = [.. order.OrderBy(i => !all.Calls[i].IsLeased)];
-            leases = all.Calls.Count(call => call.IsLeased);
-            if (await IsRefusedAsync(all, order[leases..], cancellationToken).ConfigureAwait(false))
-            {
-                return;
-            }
-        }
-
-        for (int done = 0, count; done < order.Count; done += count)
-        {
-            count = all.Once is null && done >= leases ? order.Count - done : 1;
-            var step = order.GetRange(done, count);
-            var left = WaitLeft(all, all.Calls[step[0]]);
-            try
-            {
-                await TakeAsync(all, step, left, cancellationToken).ConfigureAwait(false);
-            }
-            catch
-            {
-                await ReturnAsync(all, order[..done]).ConfigureAwait(false);
-                throw;
-            }
-
-            if (step.Exists(all.Stops))
-            {
-                await ReturnAsync(all, order[..done], step.Exists(all.IsRefusal) ? WithdrawCause.Refused : WithdrawCause.Failed).ConfigureAwait(false);
-                await ShowOthersAsync(all, step, unasked: order[(done + count)..], cancellationToken).ConfigureAwait(false);
-                return;
-            }
-        }
-
-        if (leases > 1 && all.MaxWaitTicks > 0 && !await RenewAsync(all, order[..(leases - 1)]).ConfigureAwait(false))
-        {
-            await ReturnAsync(all, order).ConfigureAwait(false);
-            all.Answers[order[0]] = Answer<LimiterDecision>.Stale;
+            open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -180,39 +150,6 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         }
     }
 
-    private async ValueTask AcquireAtOnceAsync(BucketRequests all, CancellationToken cancellationToken)
-    {
-        // The first request of a round is always final, and most lists need one round.
-        var open = all.Requests;
-        while (open.Length > 0 && !await buckets.AnswerAsync(all, open, cancellationToken).ConfigureAwait(false) && IsAnyRefusedInPart(all, open))
-        {
-            open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Renews the leases that a caller has held while it waited for another one.</summary>
-    /// <returns>False if one has ended meanwhile.</returns>
-    private async Task<bool> RenewAsync(BucketRequests all, List<int> places)
-    {
-        var waited = clock.Now - all.AskedAt;
-        foreach (var place in places.Where(place => all.PermitsOf(place) > 0 && waited > all.Calls[place].Rule.Limit.RefillTicks / 10))
-        {
-            var granted = all.Answers[place].Value;
-            var renewal = new RenewOp(granted.Grant.LeaseId);
-            var renewed = await buckets.RunAsync(all.Calls[place], renewal, CancellationToken.None).ConfigureAwait(false);
-            if (renewed.Value is { } endsAt)
-            {
-                all.Answers[place] = new(granted.With(granted.Grant with { ExpiresAt = endsAt }));
-            }
-            else if (renewed.IsAnswered)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
     private Task ReturnOverdueAsync(BucketRequests all, int place)
     {
         if (all.Once is { } once)
@@ -222,51 +159,6 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
 
         var op = new ReturnOp(all.Answers[place].Value.Grant) { IsOfBalance = false, IsOverdue = true };
         return buckets.RunAsync(all.Calls[place], op, CancellationToken.None).AsTask();
-    }
-
-    /// <summary>A paused bucket must see that a caller can wait, even if its time has run out; see <see cref="Pause"/>.</summary>
-    private long WaitLeft(BucketRequests all, in BucketCall call) =>
-        all.MaxWaitTicks == 0 ? 0 : Math.Max(call.IsLeased ? 0 : 1, all.From(clock.Now).MaxWaitTicks);
-
-    /// <summary>Whether a rule without leases refuses already, so that waiting for leases is pointless.</summary>
-    private async Task<bool> IsRefusedAsync(BucketRequests all, List<int> others, CancellationToken cancellationToken)
-    {
-        await PeekAsync(all, all.PlacesOf(Range.All), isWithPermits: true, cancellationToken).ConfigureAwait(false);
-        if (!others.Exists(all.Stops))
-        {
-            return false;
-        }
-
-        await ShowLevelsAsync(all, cancellationToken).ConfigureAwait(false);
-        return true;
-    }
-
-    /// <summary>Completes the answers after a step has stopped the request. A later rule may refuse it for longer.</summary>
-    private async Task ShowOthersAsync(BucketRequests all, List<int> step, List<int> unasked, CancellationToken cancellationToken)
-    {
-        var final = step.FindAll(all.Stops);
-        if (step.Exists(all.IsRefusal))
-        {
-            await PeekAsync(all, unasked, isWithPermits: true, cancellationToken).ConfigureAwait(false);
-            final.AddRange(unasked.Where(i => !all.Answers[i].IsGranted()));
-        }
-
-        await PeekAsync(all, all.Where(i => !final.Contains(i)), isWithPermits: false, cancellationToken).ConfigureAwait(false);
-    }
-
-    private async ValueTask TakeAsync(BucketRequests all, List<int> step, long maxWaitTicks, CancellationToken cancellationToken)
-    {
-        var first = all.Calls[step[0]];
-        if (all.Once is not null || first.IsLeased)
-        {
-            all.Answers[step[0]] = await (all.Once?.AcquireAsync(first, maxWaitTicks, cancellationToken)
-                ?? buckets.AcquireAsync(first, maxWaitTicks, waitUntilDue: true, cancellationToken)).ConfigureAwait(false);
-            return;
-        }
-
-        var together = all.Only(step) with { MaxWaitTicks = maxWaitTicks };
-        await AcquireAtOnceAsync(together, cancellationToken).ConfigureAwait(false);
-        all.CopyAnswers(together.Answers, step);
     }
 
     /// <summary>Waits for the granted instant, if the caller wants that. A cancellation gives all permits back.</summary>

@@ -50,6 +50,9 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
     /// <summary>Whether it matters at which instant the bucket counts the permits.</summary>
     internal bool IsTimed => Permits > 0 && Rule.Limit is { HasBuckets: true } and not (CreditsSpec or ConcurrencySpec);
 
+    /// <summary>The number of such calls that an unused bucket grants at once.</summary>
+    internal long Burst => Rule.Limit.Quota.Permits / Math.Max(1, Permits);
+
     /// <summary>Returns a call to the key's real bucket, past <c>block</c> and <c>unlimited</c>. It names no plan.</summary>
     internal BucketCall ToBucket() => new BucketCall(Set, Index, Key, Permits).By(null);
 

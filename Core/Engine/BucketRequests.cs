@@ -38,6 +38,9 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
     /// <summary>Whether a rule or a chain stops a single request.</summary>
     public bool IsStopped => IsRefused(Range.All) || Chains?.IsRefused == true;
 
+    /// <summary>Whether a stopped request could get its permits later.</summary>
+    public bool CanWait => Where(Stops).TrueForAll(IsRefusal) && Chains?.Refusal is null or { IsAnswered: true };
+
     /// <summary>Whether a bucket did not answer.</summary>
     public bool HasFailure => Array.Exists(Answers, answer => answer.Error is not null) || Chains?.HasFailure == true;
 

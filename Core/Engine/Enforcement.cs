@@ -6,10 +6,11 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Engine;
 
 /// <summary>The sequence that answers every request: take all permits or none, count without room, wait, and heed pauses.</summary>
-internal sealed class Enforcement(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, ShadowRules shadows, Pauses pauses)
+internal sealed class Enforcement(
+    IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, JointWait jointWait, ShadowRules shadows, Pauses pauses)
 {
     private readonly PlainFallback _fallback = new(allOrNone);
-    private readonly JointWait _jointWait = new(buckets, clock, allOrNone);
+    private readonly LeaseWait _leaseWait = new(clock, allOrNone, jointWait);
     private readonly DueCallers _due = new(buckets, clock, allOrNone, pauses);
 
     /// <summary>Answers requests. A stale answer tells that a request must be matched and asked again.</summary>
@@ -71,7 +72,7 @@ internal sealed class Enforcement(IBuckets buckets, MonotonicClock clock, AllOrN
         }
         else if (JointWait.IsNeeded(others))
         {
-            await _jointWait.TakeAsync(others, cancellationToken).ConfigureAwait(false);
+            await TakeJointlyAsync(others, cancellationToken).ConfigureAwait(false);
         }
         else
         {
@@ -91,6 +92,11 @@ internal sealed class Enforcement(IBuckets buckets, MonotonicClock clock, AllOrN
 
         return shown;
     }
+
+    private Task TakeJointlyAsync(BucketRequests request, CancellationToken cancellationToken) =>
+        Array.Exists(request.Calls, call => call.IsLeased)
+            ? _leaseWait.TakeAsync(request, cancellationToken)
+            : jointWait.TakeAsync(request, cancellationToken);
 
     private async Task<BucketRequests> ShowChainsAsync(BucketRequests others, CancellationToken cancellationToken)
     {

@@ -56,7 +56,7 @@ public sealed partial class ThrottleEngine : IThrottle
         _decisions = new(clock, instruments, rules, watch);
         var allOrNone = new AllOrNone(buckets, clock);
         Pauses = new(buckets, clock);
-        _enforcement = new(buckets, clock, allOrNone, new(buckets, allOrNone, _decisions), Pauses);
+        _enforcement = new(buckets, clock, allOrNone, new(buckets, clock, allOrNone), new(buckets, allOrNone, _decisions), Pauses);
         _formerPayers = new(buckets, _matcher, clock);
         _excess = new(buckets, rules.Overrides, clock, instruments);
         _overflowRefunds = new(buckets, _matcher, rules.Overrides, _clock);
