@@ -59,10 +59,13 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
             return false;
         }
 
-        // The bucket's clock measures the time until the read, and this one the rest. So the two may differ.
+        // The bucket's clock measures the time until the read, and this one the rest. So this one may be ahead.
         var now = clock.Now;
         var untilRead = level.IsAnswered ? Math.Max(0, level.Value.Grant.ValidAt - granted.Grant.ValidAt) : 0;
-        var lateTicks = Math.Min(untilRead + (now - readAt), now - request.AskedAt);
+
+        // After a pause, a silo of 0.4.0 tells a time that lies ahead.
+        var atMost = now - Math.Max(request.AskedAt, granted.Grant.ValidAt);
+        var lateTicks = Math.Min(untilRead + (now - readAt), atMost);
         return _lateness.IsTooLate(call, lateTicks) && IsNearLimit(call, granted, level);
     }
 

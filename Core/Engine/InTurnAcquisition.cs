@@ -18,7 +18,7 @@ internal sealed class InTurnAcquisition(IBuckets buckets, MonotonicClock clock, 
         var leases = 0;
         if (all.Once is null || AllOrNone.WaitsForLeases(all.Calls, all.MaxWaitTicks))
         {
-            order = [.. order.OrderBy(i => !all.Calls[i].IsLeased)];
+            order = [.. order.OrderBy(i => RankOf(all.Calls[i]))];
             leases = all.Calls.Count(call => call.IsLeased);
             if (await IsRefusedAsync(order[leases..], cancellationToken).ConfigureAwait(false))
             {
@@ -32,6 +32,16 @@ internal sealed class InTurnAcquisition(IBuckets buckets, MonotonicClock clock, 
             await allOrNone.ReturnAsync(all, order).ConfigureAwait(false);
             all.Answers[order[0]] = Answer<LimiterDecision>.Stale;
         }
+    }
+
+    /// <summary>
+    /// A caller holds its first lease while it waits for the next, so the one that fewest others need comes first. All callers must have
+    /// the same order, whatever their plans and costs.
+    /// </summary>
+    private static (bool IsOther, int Width, long Places) RankOf(in BucketCall call)
+    {
+        var rule = call.Set.Rules[call.Index];
+        return call.IsLeased ? (false, -rule.Key.Count, rule.Limit.Quota.Permits) : (true, 0, 0);
     }
 
     /// <returns>Whether all buckets have granted the request. If not, it holds nothing.</returns>

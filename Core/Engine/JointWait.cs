@@ -32,7 +32,7 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
     /// <summary>Takes all permits of a request without leases, or none. The answers may have a delay, which is the same for all.</summary>
     public async Task TakeAsync(BucketRequests request, CancellationToken cancellationToken)
     {
-        await _searching.TakeAsync(request, () => TakeNowAsync(request, cancellationToken)).ConfigureAwait(false);
+        await TakeNowAsync(request, cancellationToken).ConfigureAwait(false);
         if (request.IsStopped && request.CanWait)
         {
             await BookAsync(request, cancellationToken).ConfigureAwait(false);
@@ -45,9 +45,12 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
         request.Chains?.Restart();
 
         // The shortest wait tells a bucket that the caller can wait. After a pause, such callers go one by one.
-        var now = request with { MaxWaitTicks = Array.Exists(request.Calls, call => call.IsLeased) ? 0 : 1 };
+        var now = request with { MaxWaitTicks = 1 };
         var mayRace = buckets.AreRemote && request.Calls.Count(call => call.IsTimed) > 1;
-        return mayRace ? TakeScarcestFirstAsync(now, cancellationToken) : allOrNone.AcquireAsync(now, cancellationToken).AsTask();
+        return _searching.TakeAsync(request, AskAsync);
+
+        Task AskAsync() =>
+            mayRace ? TakeScarcestFirstAsync(now, cancellationToken) : allOrNone.AcquireAsync(now, cancellationToken).AsTask();
     }
 
     /// <summary>Takes all permits for the first instant at which every bucket has room, or none.</summary>

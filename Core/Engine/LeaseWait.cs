@@ -130,7 +130,7 @@ internal sealed class LeaseWait(MonotonicClock clock, AllOrNone allOrNone, Joint
                 rest.ShortenDelays(0);
             }
 
-            await jointWait.TakeNowAsync(leases, cancellationToken).ConfigureAwait(false);
+            await allOrNone.AcquireAsync(leases with { MaxWaitTicks = 0 }, cancellationToken).ConfigureAwait(false);
         }
     }
 }

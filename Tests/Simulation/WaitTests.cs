@@ -12,7 +12,7 @@ public sealed class WaitTests
     [Theory]
     [InlineData("573,699,100670", 3)]
     [InlineData("2200030,2200353,2201558", 3)] // Bookings and withdrawn requests through a restart.
-    [InlineData("2204263,2204763,2207881,2222581,2241343", 5)] // Callers that find no lease at their instant.
+    [InlineData("2204263,2204763,2207881,2222581,2241343,2400662", 6)] // Callers that find no lease at their instant.
     [InlineData("2200702,2201262,2201303,2300123,2300703", 5)] // Callers that book while others still ask for the present.
     [InlineData("2300474,2301214,2303074,4058,5778,22358,31890", 7)] // Answers and returns that a restart delays.
     [InlineData("1910,3154", 2)] // Callers in the line of a queue whose silo stops.

@@ -65,6 +65,28 @@ public sealed class StalledCallerTests
         }
     }
 
+    [Theory]
+    [InlineData("token-bucket")]
+    [InlineData("sliding-log")]
+    public async Task Acquire_AtItsTurnAfterAPause_IsNotTakenForLate(string algorithm)
+    {
+        using var throttle = Throttle(OneASecond[algorithm]);
+        await throttle.PauseAsync(Patient, Second);
+        _time.Pass(Second);
+        var first = await throttle.AcquireAsync(Patient);
+        var waiting = Enumerable.Range(0, 4).Select(_ => throttle.AcquireAsync(Patient).AsTask()).ToList();
+
+        for (var turn = 1; turn <= waiting.Count; turn++)
+        {
+            var waitsAgain = _time.NextTimer();
+            _time.Pass(Second);
+            _time.FireDue();
+            var next = waiting[turn - 1];
+            Assert.Same(next, await Task.WhenAny(next, waitsAgain).WaitAsync(Patience.OfTest));
+            Assert.Equal(first.At + (turn * Second), (await next).At);
+        }
+    }
+
     [Fact]
     public async Task Acquire_StalledBeyondTheLifeOfItsId_PaysOnce()
     {

@@ -150,6 +150,25 @@ public abstract partial class EngineContract
         Assert.False((await engine.Throttle.AcquireAsync(new([("user", "2")]) { Rule = "own" })).IsAllowed);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("team")]
+    public async Task JointWait_ForTheLeaseOfOneUser_LeavesTheSharedOnesToOthers(string? sharedBy)
+    {
+        var shared = LimitBy.Concurrency("all", 2, "1m") with { Key = sharedBy is null ? [] : [new(sharedBy)] };
+        await using var engine = await StartAsync(shared, LimitBy.Concurrency("own", 1, "1m", "user"));
+        var request = Patient("1") with { Attributes = [("team", "a"), ("user", "1")] };
+        var ahead = await engine.Throttle.AcquireAsync(request);
+        var waiting = engine.Throttle.AcquireAsync(request).AsTask();
+        await engine.SettleAsync();
+
+        var other = await engine.Throttle.AcquireAsync([("team", "a"), ("user", "2")]);
+        await engine.Throttle.EndLeaseAsync(ahead.Lease!);
+
+        Assert.True(other.IsAllowed);
+        Assert.True((await waiting.WaitAsync(Patience.OfTest)).IsAllowed);
+    }
+
     private static ThrottleRequest Patient(string user) => new([("user", user)], 1, TimeSpan.FromMinutes(10));
 
     /// <returns>The delay of each call in seconds; -1 for a refusal.</returns>
