@@ -87,6 +87,13 @@ public sealed class CallPermit : IAsyncDisposable
         await _telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    /// <summary>Tells that the permits have gone back in another way, so that disposing returns nothing.</summary>
+    internal void MarkReturned()
+    {
+        _isDisposed = true;
+        Outcome = PermitOutcome.Returned;
+    }
+
     private async Task ReturnAsync() => await _throttle.ReturnAsync(Decision).ConfigureAwait(false);
 
     private void End(StartDecision begin, long asked)

@@ -31,6 +31,10 @@ internal static class LeaseText
         return joined;
     }
 
+    /// <summary>Returns a joined text without the parts of some rules.</summary>
+    public static string Without(string text, List<string> ruleIds) =>
+        string.Join('.', text.Split('.').Where(part => !ruleIds.Contains(ParseOne(part).RuleId)));
+
     /// <exception cref="FormatException">The text was not made by <see cref="Format"/> or <see cref="Join"/>.</exception>
     public static List<(string RuleId, string Key, Guid LeaseId)> Parse(string text)
     {

@@ -39,6 +39,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
     private readonly AskConnection _asking;
     private readonly FailureLog _failures;
     private readonly KnownRules _rules;
+    private readonly RemoteWaits _waits;
 
     /// <summary>Creates a throttle. It connects with the first request.</summary>
     /// <param name="address">The server's address for gRPC. With <c>https</c>, the connection is encrypted.</param>
@@ -67,6 +68,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
             TakeRules));
         _supplies = new(_options.TimeProvider, _options.MaxPrefetch);
         _failures = new(Log, TimeProvider.System);
+        _waits = new(this, new(_options.TimeProvider));
         Spacing = new RemoteSpacing(this);
     }
 
@@ -92,7 +94,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
 
     /// <inheritdoc/>
     public ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default) =>
-        AskAsync(request, whenDue: true, cancellationToken);
+        _waits.AppliesTo(request) ? WaitAsync(request, cancellationToken) : AskAsync(request, whenDue: true, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<Decision> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken = default) =>
@@ -131,6 +133,9 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
         _asking.Close();
         _ = EndAsync();
     }
+
+    private ValueTask<Decision> WaitAsync(in ThrottleRequest request, CancellationToken cancellationToken) =>
+        _waits.AcquireAsync(request, asked => AskAsync(asked, whenDue: true, cancellationToken));
 
     private ValueTask<Decision> AskAsync(in ThrottleRequest request, bool whenDue, CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<Decision>(cancellationToken)

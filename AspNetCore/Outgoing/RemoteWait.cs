@@ -1,7 +1,6 @@
 using Throttle.Core;
 using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.AspNetCore.Outgoing;
@@ -12,7 +11,7 @@ namespace Throttle.AspNetCore.Outgoing;
 /// </summary>
 internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
 {
-    private readonly Lateness _lateness = new(clock);
+    private readonly LateDecisions _late = new(throttle, clock);
 
     /// <summary>Waits until no pause holds a request back, unless it may not wait that long.</summary>
     /// <returns>Whether it has waited.</returns>
@@ -40,20 +39,21 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
     public async ValueTask<CallPermit> ReserveAsync(ThrottleRequest request, CancellationToken cancellationToken) =>
         new(throttle, await throttle.ReserveAsync(IRemoteThrottle.Returnable(throttle, request), cancellationToken).ConfigureAwait(false), clock.Time);
 
-    /// <summary>Waits for the delay of a decision.</summary>
-    /// <returns>False if the process has stalled so long that the call must ask again.</returns>
-    public async ValueTask<bool> ForInstantAsync(Decision decision, CancellationToken cancellationToken)
+    /// <summary>Waits for the delay of a permit.</summary>
+    /// <returns>False if the process has stalled so long that the call must ask again. The permit is then returned.</returns>
+    public async ValueTask<bool> ForInstantAsync(ThrottleRequest request, CallPermit permit, CancellationToken cancellationToken)
     {
-        if (decision.Delay == TimeSpan.Zero)
+        var decision = permit.Decision;
+        var begunAt = clock.Now;
+        await ForAsync(decision.Delay, cancellationToken).ConfigureAwait(false);
+        var waited = clock.Now - begunAt;
+        if (!await _late.TryReturnAsync(request, decision, waited, waited - decision.Delay.Ticks).ConfigureAwait(false))
         {
             return true;
         }
 
-        var dueAt = Ticks.Add(clock.Now, decision.Delay.Ticks);
-        await GrantedWait.UntilAsync(clock.Time, clock, dueAt, cancellationToken).ConfigureAwait(false);
-        var lateTicks = clock.Now - dueAt;
-        var limits = decision.Rules.Where(answer => answer.Rule.Mode == RuleMode.Enforce).Select(answer => answer.Rule.Limit);
-        return limits.All(limit => limit.Quota.WindowTicks == 0 || lateTicks <= _lateness.ToleranceOf(limit));
+        permit.MarkReturned();
+        return false;
     }
 
     private Task ForAsync(TimeSpan delay, CancellationToken cancellationToken) =>

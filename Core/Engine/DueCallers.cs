@@ -22,10 +22,6 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         return request.WaitUntilDue && (mayBePaused || waited > _lateness.LeastTicks) ? CheckAsync(request) : new(false);
     }
 
-    /// <summary>Callers far below their limit do not ask again, which would multiply the calls to an overloaded cluster.</summary>
-    private static bool IsNearLimit(in BucketCall call, in LimiterDecision granted, in Answer<LimiterDecision> level) =>
-        Math.Min(granted.Remaining, level.Value.Remaining) < Math.Max(call.Permits, granted.Limit / 2);
-
     private async ValueTask<bool> CheckAsync(BucketRequests request)
     {
         var granted = request.Where(place => request.Answers[place].IsGranted());
@@ -66,7 +62,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         // After a pause, a silo of 0.4.0 tells a time that lies ahead.
         var atMost = now - Math.Max(request.AskedAt, granted.Grant.ValidAt);
         var lateTicks = Math.Min(untilRead + (now - readAt), atMost);
-        return _lateness.IsTooLate(call, lateTicks) && IsNearLimit(call, granted, level);
+        return _lateness.IsTooLate(call, lateTicks) && Lateness.IsNearLimit(granted, level.Value.Remaining);
     }
 
     /// <summary>A repeat has the permits of an earlier call. If the buckets have forgotten its id, a request would pay twice.</summary>

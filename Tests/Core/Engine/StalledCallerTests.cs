@@ -55,7 +55,7 @@ public sealed class StalledCallerTests
         _time.FireDue();
         Assert.Same(waitsAgain, await Task.WhenAny(stalled, waitsAgain).WaitAsync(Patience.OfTest));
         _time.Pass(Second);
-        await Eventually.IsTrueAsync(() => HasGone(stalled), "the caller goes");
+        await _time.FireUntilAsync(stalled, "the caller goes");
 
         var decision = await stalled;
         Assert.Equal((true, true, newcomer.At + Second), (newcomer.IsAllowed, decision.IsAllowed, decision.At));
@@ -142,12 +142,6 @@ public sealed class StalledCallerTests
         _time.Pass(5 * Second);
 
         Assert.Equal([true, false, true, false, true], [atFirst, IsTooLate(400), IsTooLate(401), IsTooLate(0), IsTooLate(300)]);
-    }
-
-    private bool HasGone(Task caller)
-    {
-        _time.FireDue();
-        return caller.IsCompleted;
     }
 
     private LocalThrottle Throttle(params Rule[] rules) => new(new LocalRules(rules), new() { TimeProvider = _time });

@@ -35,6 +35,23 @@ public class LateTimeProvider : TimeProvider
         return timer;
     }
 
+    /// <summary>Returns a task that completes when the next timer is made.</summary>
+    public Task NextTimer()
+    {
+        var made = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        OnTimerMade = _ => made.TrySetResult();
+        return made.Task;
+    }
+
+    /// <summary>Fires the due timers until a task has ended. A timer that is being made may not be set yet.</summary>
+    public Task FireUntilAsync(Task task, string expected) => Eventually.IsTrueAsync(
+        () =>
+        {
+            FireDue();
+            return task.IsCompleted;
+        },
+        expected);
+
     /// <summary>Moves the clock; no timer fires.</summary>
     public void Pass(TimeSpan duration) => Interlocked.Add(ref _now, duration.Ticks);
 
