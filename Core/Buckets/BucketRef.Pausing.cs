@@ -24,8 +24,10 @@ public ref partial struct BucketRef<TState>
             (_ledger ??= new()).Pause = new(until, Math.Max(until, Pause?.NextAt ?? 0), op.IntervalTicks);
         }
 
+        var present = Peek(0);
+
         // The grant tells the bucket's time. After a pause, the limiter itself has seen the later instants of the callers' turns.
-        var present = Peek(0).With(new Grant(0, Now));
+        present = present.With(new Grant(0, Now));
         return Pause?.Until - Now is > 0 and var left ? LimiterDecision.Refused(present.Limit, present.Remaining, left, present.ResetAfterTicks) : present;
     }
 
