@@ -31,8 +31,14 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     {
         // The first request of a round is always final, and most lists need one round.
         var open = all.Requests;
-        while (open.Length > 0 && !await buckets.AnswerAsync(all, open, cancellationToken).ConfigureAwait(false) && IsAnyRefusedInPart(all, open))
+        while (open.Length > 0)
         {
+            var isFinal = await buckets.AnswerAsync(all, open, cancellationToken).ConfigureAwait(false);
+            if (isFinal || !IsAnyRefusedInPart(all, open))
+            {
+                return;
+            }
+
             open = await ReviewAsync(all, open).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
@@ -40,21 +46,27 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     /// <summary>Gives back all permits of a single request, also those of its chains.</summary>
     /// <param name="all">The request.</param>
     /// <param name="cause">The reason.</param>
-    /// <param name="overdue">See <see cref="ReturnOverdueAsync(BucketRequests, List{int})"/>.</param>
-    public async Task ReturnAllAsync(BucketRequests all, WithdrawCause cause, params List<int> overdue)
+    /// <param name="overdue">See <see cref="ReturnUnusedAsync"/>.</param>
+    public async Task ReturnAllAsync(BucketRequests all, WithdrawCause cause, List<int> overdue)
     {
         if (all.Chains is { } chains)
         {
             await chains.ReturnAsync().ConfigureAwait(false);
         }
 
-        await ReturnOverdueAsync(all, overdue).ConfigureAwait(false);
-        await ReturnAsync(all, all.Where(place => !overdue.Contains(place)), cause).ConfigureAwait(false);
+        await ReturnUnusedAsync(all, all.PlacesOf(Range.All), cause, overdue).ConfigureAwait(false);
     }
 
-    /// <summary>Gives back the permits of calls whose instants are long past. The part that has refilled since stays taken.</summary>
-    public Task ReturnOverdueAsync(BucketRequests all, List<int> places) =>
-        Task.WhenAll(places.Select(place => ReturnOverdueAsync(all, place)));
+    /// <summary>Gives back the permits of some calls of a single request.</summary>
+    /// <param name="all">The request.</param>
+    /// <param name="places">The indexes of the calls.</param>
+    /// <param name="cause">The reason.</param>
+    /// <param name="overdue">The calls whose instants are long past. The part of their permits that has refilled stays taken.</param>
+    public async Task ReturnUnusedAsync(BucketRequests all, List<int> places, WithdrawCause cause, List<int> overdue)
+    {
+        await Task.WhenAll(overdue.Intersect(places).Select(place => ReturnOverdueAsync(all, place))).ConfigureAwait(false);
+        await ReturnAsync(all, [.. places.Except(overdue)], cause).ConfigureAwait(false);
+    }
 
     /// <summary>Gives the permits of calls back, the newest first. Their answers then show the state of their buckets.</summary>
     /// <returns>The state of each bucket that took permits back.</returns>
@@ -145,7 +157,8 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
         {
             if (!isPaid)
             {
-                await ReturnAllAsync(all, all.Chains!.HasFailure ? WithdrawCause.Failed : WithdrawCause.Refused).ConfigureAwait(false);
+                var cause = all.Chains!.HasFailure ? WithdrawCause.Failed : WithdrawCause.Refused;
+                await ReturnAllAsync(all, cause, overdue: []).ConfigureAwait(false);
             }
         }
     }

@@ -81,9 +81,8 @@ internal sealed class InstantSearch(IBuckets buckets, MonotonicClock clock, AllO
             {
                 var isRefused = request.IsStopped && !request.HasFailure;
                 var cause = isRefused ? WithdrawCause.Refused : WithdrawCause.Failed;
-                var overdue = lateness.FindOverdue(request, _instant).FindAll(taken.Contains);
-                await allOrNone.ReturnOverdueAsync(request, overdue).ConfigureAwait(false);
-                await allOrNone.ReturnAsync(request, [.. taken.Except(overdue)], cause).ConfigureAwait(false);
+                var overdue = lateness.FindOverdue(request, _instant);
+                await allOrNone.ReturnUnusedAsync(request, taken, cause, overdue).ConfigureAwait(false);
             }
         }
     }
