@@ -12,6 +12,9 @@ internal sealed record Pause(long Until, long NextAt, long IntervalTicks)
     /// <summary>The longest pause that one call can cause.</summary>
     public const long LongestTicks = TimeSpan.TicksPerHour;
 
+    /// <summary>A call with this wait takes only permits that are free now. But it takes a turn, unlike a call without a wait.</summary>
+    public const long ShortestWaitTicks = 1;
+
     // The callers come back together just after the end, some of them by a Retry-After that was rounded up to a whole second.
     private const long ArrivalTicks = 2 * Ticks.PerSecond;
 

@@ -91,7 +91,7 @@ internal sealed class InTurnAcquisition(IBuckets buckets, MonotonicClock clock, 
 
     /// <summary>A paused bucket must see that a caller can wait, even if its time has run out; see <see cref="Pause"/>.</summary>
     private long WaitLeft(in BucketCall call) =>
-        all.MaxWaitTicks == 0 ? 0 : Math.Max(call.IsLeased ? 0 : 1, all.From(clock.Now).MaxWaitTicks);
+        all.MaxWaitTicks == 0 ? 0 : Math.Max(call.IsLeased ? 0 : Pause.ShortestWaitTicks, all.From(clock.Now).MaxWaitTicks);
 
     /// <summary>Renews the leases that a caller has held while it waited for another one.</summary>
     /// <returns>False if one has ended meanwhile.</returns>

@@ -1,3 +1,4 @@
+using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
@@ -43,9 +44,7 @@ internal sealed class JointWait(IBuckets buckets, MonotonicClock clock, AllOrNon
     public Task TakeNowAsync(BucketRequests request, CancellationToken cancellationToken)
     {
         request.Chains?.Restart();
-
-        // The shortest wait tells a bucket that the caller can wait. After a pause, such callers go one by one.
-        var now = request with { MaxWaitTicks = 1 };
+        var now = request with { MaxWaitTicks = Pause.ShortestWaitTicks };
         var mayRace = buckets.AreRemote && request.Calls.Count(call => call.IsTimed) > 1;
         return _searching.TakeAsync(request, AskAsync);
 
