@@ -47,7 +47,10 @@ public sealed class RemoteThrottleOptions
     /// </summary>
     public long MaxPrefetch { get; set; } = 1_000_000;
 
-    /// <summary>The clock for permits that were taken ahead; the system clock by default. <see cref="Timeout"/> always counts real time.</summary>
+    /// <summary>
+    /// The clock for permits that were taken ahead; the system clock by default. With another clock, waiting callers do not notice a
+    /// stall of their process. <see cref="Timeout"/> always counts real time.
+    /// </summary>
     public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
 
     /// <summary>The clock of the streams' time-outs. Only tests replace it.</summary>

@@ -55,11 +55,11 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
             return false;
         }
 
-        // The bucket's clock measures the time until the read, and this one the rest. So this one may be ahead.
+        // The bucket's clock measures the time until the read. A caller whose own clock is ahead thus does not look late.
         var now = clock.Now;
         var untilRead = level.IsAnswered ? Math.Max(0, level.Value.Grant.ValidAt - granted.Grant.ValidAt) : 0;
 
-        // After a pause, a silo of 0.4.0 tells a time that lies ahead.
+        // After a pause, a silo of 0.4.0 reports a time in the future. The caller's own clock bounds that error.
         var atMost = now - Math.Max(request.AskedAt, granted.Grant.ValidAt);
         var lateTicks = Math.Min(untilRead + (now - readAt), atMost);
         return _lateness.IsTooLate(call, lateTicks) && Lateness.IsNearLimit(granted, level.Value.Remaining);

@@ -12,7 +12,7 @@ internal sealed class EqualRequests(MonotonicClock clock)
     private readonly Dictionary<BucketList, Line> _lines = [];
 
     /// <summary>Lets a request ask for the present instant at once. The first search of a line waits for all such requests.</summary>
-    /// <remarks>Until its answers are final, a request holds permits that may go back, and lacks others that a search could book.</remarks>
+    /// <remarks>A search that overtook such a request could see permits that will go back, or book those that it needs.</remarks>
     public async Task TakeAsync(BucketRequests request, Func<Task> take)
     {
         var line = JoinTakers(new(request));

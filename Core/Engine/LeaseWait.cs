@@ -82,7 +82,7 @@ internal sealed class LeaseWait(MonotonicClock clock, AllOrNone allOrNone, Joint
     }
 
     /// <summary>
-    /// Lets one of equal callers book at a time. A caller that finds no lease at its instant goes later, and the bookings of the
+    /// Lets equal callers book one at a time. A caller that finds no lease at its instant goes later, and the bookings of the
     /// others would leave no room for that.
     /// </summary>
     /// <returns>See <see cref="TakeAtInstantAsync"/>.</returns>
