@@ -203,6 +203,20 @@ public sealed partial class Decision
     /// <summary>Whether the caller never gets this decision. Returning an unseen repeat leaves the first request alone.</summary>
     internal bool IsUnseen => _ofId is { IsUnseen: true };
 
+    /// <summary>Whether the caller has missed its instant. A return then leaves out the permits that have refilled since.</summary>
+    internal bool IsOverdue => _ofId is { IsOverdue: true };
+
+    /// <summary>Returns a decision that <see cref="IsOverdue"/>, and serves only for a return.</summary>
+    /// <param name="granted">The answers whose permits go back.</param>
+    /// <param name="hold">Their hold, which is then used in their place; null if the request had no id.</param>
+    /// <param name="at">The instant of the permits.</param>
+    internal static Decision OfOverdue(IReadOnlyList<RuleDecision> granted, string? hold, DateTimeOffset at)
+    {
+        var decision = Of(default, granted, decisive: -1, isAllowed: true, TimeSpan.Zero, at);
+        decision._ofId = new(null, null, false) { Hold = hold, IsOverdue = true };
+        return decision;
+    }
+
     /// <summary>Returns a copy that <see cref="IsUnseen"/>.</summary>
     internal Decision AsUnseen()
     {
@@ -295,6 +309,8 @@ public sealed partial class Decision
         public bool IsReturned { get; init; }
 
         public bool IsUnseen { get; init; }
+
+        public bool IsOverdue { get; init; }
 
         public TimeSpan? RetryHint { get; init; }
     }

@@ -31,9 +31,12 @@ internal static class LeaseText
         return joined;
     }
 
-    /// <summary>Returns a joined text without the parts of some rules.</summary>
-    public static string Without(string text, List<string> ruleIds) =>
-        string.Join('.', text.Split('.').Where(part => !ruleIds.Contains(ParseOne(part).RuleId)));
+    /// <summary>Returns the parts of a joined text whose rules pass a test; null if there are none.</summary>
+    public static string? Only(string text, Predicate<string> isMeant)
+    {
+        var parts = Array.FindAll(text.Split('.'), part => isMeant(ParseOne(part).RuleId));
+        return parts.Length == 0 ? null : string.Join('.', parts);
+    }
 
     /// <exception cref="FormatException">The text was not made by <see cref="Format"/> or <see cref="Join"/>.</exception>
     public static List<(string RuleId, string Key, Guid LeaseId)> Parse(string text)

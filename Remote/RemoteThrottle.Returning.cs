@@ -22,6 +22,11 @@ public sealed partial class RemoteThrottle
             return true;
         }
 
+        if (decision.IsOverdue)
+        {
+            return await ReturnOverdueAsync(decision, cancellationToken).ConfigureAwait(false);
+        }
+
         if (decision.Hold is { } hold)
         {
             // A hold proves that the caller took the permits.
@@ -128,6 +133,24 @@ public sealed partial class RemoteThrottle
         LeaseText.Parse(lease);
         var (answer, _) = await TryCallAsync((server, call) => server.RenewAsync(new() { Lease = lease }, call), isRepeatable: true, cancellationToken).ConfigureAwait(false);
         return answer?.ExpiresAt is { } expiresAt ? MessageTime.Read(expiresAt) : null;
+    }
+
+    private async ValueTask<bool> ReturnOverdueAsync(Decision decision, CancellationToken cancellationToken)
+    {
+        var message = new Wire.ReturnRequest { OverdueGranted = RequestMessages.Write(decision) };
+        if (decision.Hold is { } hold)
+        {
+            message.OverdueHold = hold;
+        }
+        else if (message.OverdueGranted.Rules.Count == 0)
+        {
+            return true;
+        }
+
+        var returning = TryCallAsync((server, call) => server.ReturnAsync(message, call), decision.Hold is not null, cancellationToken);
+        var (answer, _) = await returning.ConfigureAwait(false);
+        ForgetRefusals(decision.Rules.Select(rule => (rule.Rule.Id, rule.Key)));
+        return answer is { Returned: true };
     }
 
     private async ValueTask<Wire.ReturnResponse?> TryEndLeaseAsync(string lease, CancellationToken cancellationToken)

@@ -32,7 +32,7 @@ internal sealed class RemoteWaits(IThrottle throttle, MonotonicClock clock)
             }
 
             var mayWait = request.MaxWait > TimeSpan.Zero;
-            if (!mayWait || !await _late.TryReturnAsync(request, decision, clock.Now - begunAt, lateTicks).ConfigureAwait(false))
+            if (!mayWait || !await _late.TryReturnAsync(request, decision, lateTicks).ConfigureAwait(false))
             {
                 return decision;
             }

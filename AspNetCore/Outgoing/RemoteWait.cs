@@ -46,8 +46,8 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
         var decision = permit.Decision;
         var begunAt = clock.Now;
         await ForAsync(decision.Delay, cancellationToken).ConfigureAwait(false);
-        var waited = clock.Now - begunAt;
-        if (!await _late.TryReturnAsync(request, decision, waited, waited - decision.Delay.Ticks).ConfigureAwait(false))
+        var lateTicks = clock.Now - begunAt - decision.Delay.Ticks;
+        if (!await _late.TryReturnAsync(request, decision, lateTicks).ConfigureAwait(false))
         {
             return true;
         }

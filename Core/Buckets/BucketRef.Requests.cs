@@ -93,7 +93,8 @@ public ref partial struct BucketRef<TState>
         // A lease costs nothing once it has ended.
         var isLease = grant.LeaseId != default;
         var cost = isLease ? 0 : (long)Int128.Min((Int128)price.Value * (op.Units ?? Math.Max(1, units)), Limits.MaxPermits);
-        var ended = Apply(request, cost == 0 ? RequestEvent.Cancel : RequestEvent.Settle, cost, op.LastCall);
+        var cancellation = op.IsOverdue && request.State == RequestState.Open ? RequestEvent.Withdraw : RequestEvent.Cancel;
+        var ended = Apply(request, cost == 0 ? cancellation : RequestEvent.Settle, cost, op.LastCall);
         return AnswerOf(ended, isLease ? 0 : request.Cost - ended.Cost);
     }
 

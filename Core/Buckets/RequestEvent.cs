@@ -15,7 +15,7 @@ internal enum RequestEvent
     /// <summary>The lifetime ends.</summary>
     Expire,
 
-    /// <summary>Every call that was granted the request has failed.</summary>
+    /// <summary>Every call that was granted the request has failed, or has missed its instant.</summary>
     Withdraw,
 
     /// <summary>The grant could not be stored, so it never happened.</summary>

@@ -170,8 +170,7 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
             return once.WithdrawAsync(all.Calls[place], WithdrawCause.Failed);
         }
 
-        var op = new ReturnOp(all.Answers[place].Value.Grant) { IsOfBalance = false, IsOverdue = true };
-        return buckets.RunAsync(all.Calls[place], op, CancellationToken.None).AsTask();
+        return buckets.RunAsync(all.Calls[place], ReturnOp.OfOverdue(all.Answers[place].Value), CancellationToken.None).AsTask();
     }
 
     /// <summary>Waits for the granted instant, if the caller wants that. A cancellation gives all permits back.</summary>

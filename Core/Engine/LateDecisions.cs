@@ -11,58 +11,57 @@ internal sealed class LateDecisions(IThrottle throttle, MonotonicClock clock)
     /// <summary>Whether a caller can be late on this clock.</summary>
     public bool AreWatched => _lateness.LeastTicks != Ticks.Never;
 
-    /// <summary>Gives back the permits that a late caller must not pay twice.</summary>
+    /// <summary>Gives back the permits of a late caller.</summary>
     /// <param name="request">The request with which the caller would ask again.</param>
     /// <param name="decision">Its decision.</param>
-    /// <param name="waitedTicks">The time since the request.</param>
     /// <param name="lateTicks">The time since its instant.</param>
-    /// <returns>Whether the caller must ask again. One that the server does not let return permits goes late.</returns>
-    public async ValueTask<bool> TryReturnAsync(ThrottleRequest request, Decision decision, long waitedTicks, long lateTicks)
+    /// <returns>Whether the caller must ask again. If it could then pay a quota or credits twice, it goes late instead.</returns>
+    public async ValueTask<bool> TryReturnAsync(ThrottleRequest request, Decision decision, long lateTicks)
     {
-        var isForgotten = request.Id is { } id && waitedTicks >= id.Lifetime.Ticks;
-        if (lateTicks <= _lateness.LeastTicks || !decision.IsAllowed || decision.IsRepeated || isForgotten)
+        var mayBeLate = lateTicks > _lateness.LeastTicks && decision is { IsAllowed: true, IsRepeated: false };
+        if (!mayBeLate || !decision.Rules.Any(answer => IsLate(answer, lateTicks)))
         {
             return false;
         }
 
-        var late = decision.Rules.Where(IsContested).Select(answer => answer.Rule).Where(IsLate).ToList();
-        if (late.Count == 0)
+        var lasting = decision.Rules.Where(IsLasting).Select(answer => answer.Rule.BucketsId).ToList();
+        if (lasting.Count > 0 && !await TryReturnAsync(decision, lasting.Contains).ConfigureAwait(false))
         {
             return false;
         }
 
-        // A server would take back the permits of a late rule in full, and grant them again at once. Their period is short, so they
-        // lapse. But every bucket must forget an id that comes again, and a second rate may be a quota.
-        var lapsing = late.Where(rule => request.Id is null && rule.Limit.SteadyRates.Count <= 1).Select(rule => rule.BucketsId).ToList();
-        try
+        // The other limits are soon whole again, so their permits may lapse. A repeat of an id would get the same lease.
+        var isReturned = await TryReturnAsync(decision, rule => !lasting.Contains(rule)).ConfigureAwait(false);
+        if (!isReturned && request.Id is null && decision.Lease is { } lease)
         {
-            await ReturnAsync(decision, lapsing).ConfigureAwait(false);
-            return true;
-        }
-        catch (UnauthorizedAccessException)
-        {
-            return false;
+            await throttle.EndLeaseAsync(lease).ConfigureAwait(false);
         }
 
-        bool IsLate(Rule rule) => lateTicks > _lateness.ToleranceOf(rule.Limit);
+        return true;
     }
 
-    private static bool IsContested(RuleDecision answer) =>
+    private static bool IsLasting(RuleDecision answer) =>
+        answer is { Rule.Mode: RuleMode.Enforce, Limiter.Grant.Permits: > 0 } && RefundPayers.IsLasting(answer.Rule.Limit);
+
+    private bool IsLate(RuleDecision answer, long lateTicks) =>
         answer is { Rule.Mode: RuleMode.Enforce, Limiter.Grant.Permits: > 0 }
         && answer.Rule.Limit.Quota.WindowTicks > 0
+        && lateTicks > _lateness.ToleranceOf(answer.Rule.Limit)
         && Lateness.IsNearLimit(answer.Limiter, answer.Limiter.Remaining);
 
-    private async Task ReturnAsync(Decision decision, List<string> lapsing)
+    /// <returns>Whether the server has confirmed that the permits of these rules came back.</returns>
+    private async Task<bool> TryReturnAsync(Decision decision, Predicate<string> isMeant)
     {
-        if (decision.Hold is not { } hold)
+        RuleDecision[] rules = [.. decision.Rules.Where(answer => isMeant(answer.Rule.BucketsId))];
+        var hold = decision.Hold is { } whole ? LeaseText.Only(whole, isMeant) : null;
+        try
         {
-            RuleDecision[] others = [.. decision.Rules.Where(answer => !lapsing.Contains(answer.Rule.BucketsId))];
-            var rest = Decision.Of(new([]), others, decisive: -1, isAllowed: true, TimeSpan.Zero, decision.At);
-            await throttle.ReturnAsync(rest).ConfigureAwait(false);
+            return await throttle.ReturnAsync(Decision.OfOverdue(rules, hold, decision.At)).ConfigureAwait(false);
         }
-        else if (LeaseText.Without(hold, lapsing) is { Length: > 0 } rest)
+        catch (Exception e) when (e is UnauthorizedAccessException or ArgumentException)
         {
-            await throttle.SettleAsync(rest, 0).ConfigureAwait(false);
+            // The token may not return permits, or the server is of version 0.4.0.
+            return false;
         }
     }
 }

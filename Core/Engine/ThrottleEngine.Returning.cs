@@ -17,6 +17,13 @@ public sealed partial class ThrottleEngine
             return true;
         }
 
+        if (decision is { IsOverdue: true, Hold: { } hold })
+        {
+            var ops = Price(hold, cost: 0, attributes: default).ConvertAll(priced => (priced.Call, priced.Op with { IsOverdue = true }));
+            var settled = await SettleAsync(ops, attributes: default, cancellationToken).ConfigureAwait(false);
+            return settled.All(rule => rule.Settlement is { IsReturned: true });
+        }
+
         var isReturned = true;
         var rules = decision.Rules;
         for (var i = rules.Count - 1; i >= 0; i--)
@@ -179,7 +186,12 @@ public sealed partial class ThrottleEngine
             return settled.IsAnswered ? new(settled.Value.Settlement is { IsReturned: true }) : settled.Without<bool>();
         }
 
-        var op = decision.IsUnseen ? ReturnOp.OfUnseen(granted) : ReturnOp.Of(granted);
+        var op = decision switch
+        {
+            { IsUnseen: true } => ReturnOp.OfUnseen(granted),
+            { IsOverdue: true } => ReturnOp.OfOverdue(granted),
+            _ => ReturnOp.Of(granted),
+        };
         var answer = decision.Request is { } unseen
             ? new(new(await new OnceRequest(_buckets, unseen, decision.Granted).WithdrawAsync(call, WithdrawCause.Refused).ConfigureAwait(false) > 0, default))
             : await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
@@ -196,9 +208,15 @@ public sealed partial class ThrottleEngine
             throw new ArgumentOutOfRangeException(nameof(cost), cost, $"cost is {cost}; use 0 to {Limits.MaxPermits}.");
         }
 
+        return await SettleAsync(Price(hold, cost, attributes), attributes, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async ValueTask<IReadOnlyList<SettledRule>> SettleAsync(
+        List<(BucketCall Call, SettleOp Op)> priced, Attributes attributes, CancellationToken cancellationToken)
+    {
         var settled = new List<SettledRule>();
         List<ExcessCharges.Excess>? excess = null;
-        foreach (var (call, op) in Price(hold, cost, attributes))
+        foreach (var (call, op) in priced)
         {
             var answer = await SettleAsync(call, op, cancellationToken).ConfigureAwait(false);
             if (answer.Value.IsPassedOn || (answer is { Error: null, Value.Settlement: null } && call.IsToResting))

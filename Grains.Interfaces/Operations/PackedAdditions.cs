@@ -118,15 +118,27 @@ internal static class PackedAdditions
 
     public static void AddMore(this PackWriter pack, SettleOp op)
     {
-        if (op.NeedsSecret || op.HasUnusedAttributes || op.FixedPrice is not null)
+        if (op.NeedsSecret || op.HasUnusedAttributes || op.FixedPrice is not null || op.IsOverdue)
         {
             pack.Add(op.NeedsSecret).Add(op.HasUnusedAttributes).AddOptional(op.FixedPrice);
         }
+
+        if (op.IsOverdue)
+        {
+            pack.Add(true);
+        }
     }
 
-    public static SettleOp More(this PackReader pack, SettleOp op) => pack.TryNumber(out var flag)
-        ? op with { NeedsSecret = flag != 0, HasUnusedAttributes = pack.Flag(), FixedPrice = pack.Flag() ? pack.Permits() : null }
-        : op;
+    public static SettleOp More(this PackReader pack, SettleOp op)
+    {
+        if (!pack.TryNumber(out var flag))
+        {
+            return op;
+        }
+
+        op = op with { NeedsSecret = flag != 0, HasUnusedAttributes = pack.Flag(), FixedPrice = pack.Flag() ? pack.Permits() : null };
+        return op with { IsOverdue = pack.TryNumber(out _) };
+    }
 
     public static void AddMore(this PackWriter pack, in SettleAnswer answer)
     {

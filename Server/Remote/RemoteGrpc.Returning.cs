@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Throttle.Core;
 using Throttle.Remote.Messages;
 using Throttle.Server.Audit;
 using Throttle.Server.Http;
@@ -20,25 +21,31 @@ internal sealed partial class RemoteGrpc
         Permits.Request => RefundAsync(context.GetHttpContext(), request),
         _ when request.HasId => throw Invalid("id", $"'{request.Id}'", "it only with a request, or use the metadata idempotency-key"),
         _ when request.HasPaidBy => throw Invalid("paid_by", $"'{ApiProblem.Shorten(request.PaidBy)}'", "it only with a request"),
-        Permits.Lease => EndLeaseAsync(request, context),
+        Permits.Lease => ReturnByProofAsync(throttle.EndLeaseOrThrowAsync, request.Lease, request, context),
+        Permits.OverdueHold => ReturnByProofAsync(ReturnOverdueAsync, request.OverdueHold, request, context),
         _ => ReturnGrantsAsync(context.GetHttpContext(), request),
     };
 
-    private Task<Wire.ReturnResponse> EndLeaseAsync(Wire.ReturnRequest request, ServerCallContext context)
+    private ValueTask<bool> ReturnOverdueAsync(string hold, CancellationToken cancellationToken) =>
+        throttle.ReturnAsync(Decision.OfOverdue([], hold, at: default), cancellationToken);
+
+    private Task<Wire.ReturnResponse> ReturnByProofAsync(
+        Func<string, CancellationToken, ValueTask<bool>> giveBack, string proof, Wire.ReturnRequest request, ServerCallContext context)
     {
         context.GetHttpContext().RequireAsk();
         return replay.RunAsync<Wire.ReturnResponse>(
             context.GetHttpContext(),
             request,
             isEdit: false,
-            async () => new() { Returned = await UseAsync(throttle.EndLeaseOrThrowAsync, request.Lease, context).ConfigureAwait(false) },
+            async () => new() { Returned = await UseAsync(giveBack, proof, context).ConfigureAwait(false) },
             response => response.Returned);
     }
 
     private async Task<Wire.ReturnResponse> ReturnGrantsAsync(HttpContext http, Wire.ReturnRequest request)
     {
         // Leases are proofs. Nobody can guess them. Bytes that are read as no lease prove nothing.
-        if (request.Granted.Rules.Any(rule => rule.Grant is null || RuleMessages.Read(rule.Grant).LeaseId == Guid.Empty))
+        var grants = request.OverdueGranted ?? request.Granted;
+        if (grants.Rules.Any(rule => rule.Grant is null || RuleMessages.Read(rule.Grant).LeaseId == Guid.Empty))
         {
             await http.RequireAsync(TokenPolicies.Refund).ConfigureAwait(false);
         }
@@ -47,7 +54,12 @@ internal sealed partial class RemoteGrpc
             http.RequireAsk();
         }
 
-        var granted = requests.Read(http, request.Granted);
+        var granted = requests.Read(http, grants);
+        if (request.OverdueGranted is not null)
+        {
+            granted = Decision.OfOverdue(granted.Rules, hold: null, granted.At);
+        }
+
         return await replay.RunAsync<Wire.ReturnResponse>(
             http, request, isEdit: false, async () => new() { Returned = await admin.ReturnAsync(http.NoteOf(), granted).ConfigureAwait(false) }).ConfigureAwait(false);
     }

@@ -34,6 +34,11 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     /// <summary>Returns the grant of an answer that does not reach its caller.</summary>
     internal static ReturnOp OfUnseen(in LimiterDecision granted) => Of(granted) with { IsOwed = true };
 
+    /// <summary>Returns a grant whose instant has passed unused.</summary>
+    internal static ReturnOp OfOverdue(in LimiterDecision granted) => granted.ResetAfterTicks == Ticks.Never || granted.Grant.LeaseId != default
+        ? Of(granted)
+        : new(granted.Grant) { IsOfBalance = false, IsOverdue = true };
+
     /// <summary>Returns the grant of an answer to where it came from, even if the key has another plan by now. Only a balance never refills.</summary>
     internal static ReturnOp Of(in LimiterDecision granted) =>
         new(granted.Grant) { IsOfBalance = granted.ResetAfterTicks == 0 ? null : granted.ResetAfterTicks == Ticks.Never };

@@ -27,6 +27,9 @@ public sealed record SettleOp(Guid Id, long? Units = null, long? Price = null) :
     /// <summary>The rule's price of a unit, which an estimate of 0 does not show; null if it depends on attributes.</summary>
     internal long? FixedPrice { get; init; }
 
+    /// <summary>Whether the caller cancels because it has missed its instant; see <see cref="ReturnOp.IsOverdue"/>.</summary>
+    internal bool IsOverdue { get; init; }
+
     /// <inheritdoc/>
     public bool IsRepeatable => true;
 

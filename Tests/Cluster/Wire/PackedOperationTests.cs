@@ -138,6 +138,10 @@ public sealed class PackedOperationTests
             $"return {PackedGrant} 0 0 0 0 1",
             (new(true, Allowed), $"1 {PackedAllowed}")),
         Of(
+            new SettleOp(Id, Units: 0) { LastCall = 13, NeedsSecret = true, IsOverdue = true },
+            $"settle {PackedId} 13 1 0 0 1 0 0 1",
+            (new(null, 0, Allowed), $"0 0 {PackedAllowed}")),
+        Of(
             new ChargeExcessOp(Id, -5, 7, 90),
             $"excess {PackedId} -5 7 90",
             (new(null, 0, Allowed) { IsPassedOn = true, Request = Id, KnownUntil = 9 }, $"0 0 {PackedAllowed} 0 0 1 {PackedId} 9")),

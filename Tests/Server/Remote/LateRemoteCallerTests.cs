@@ -1,0 +1,213 @@
+using System.Net;
+using Throttle.AspNetCore.Outgoing;
+using Throttle.Core;
+using Throttle.Core.Limiters;
+using Throttle.Core.Local;
+using Throttle.Core.Rules;
+using Throttle.Core.Time;
+using Throttle.Remote;
+using Throttle.Server;
+
+namespace Throttle.Tests.Server.Remote;
+
+/// <summary>A client waits a second for its permit, and stalls for longer. Meanwhile another caller takes the next permit.</summary>
+public sealed class LateRemoteCallerTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Stall = TimeSpan.FromSeconds(3);
+    private static readonly Rule Credits = LimitBy.Credits("paid", 9, 9);
+    private static readonly Rule Places = LimitBy.Concurrency("places", 1, "1h");
+
+    private readonly StallingTime _clientTime = new();
+    private readonly VirtualTimeProvider _serverTime = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+    private LocalThrottle _local = null!;
+    private WatchedThrottle _watched = null!;
+    private ThrottleServer _server = null!;
+    private RemoteThrottle _remote = null!;
+
+    public static TheoryData<string> Rates => ["log", "window", "bucket", "two rates"];
+
+    public static TheoryData<string, string?> RatesAndIds => new()
+    {
+        { "log", null }, { "window", null }, { "bucket", null }, { "two rates", null },
+        { "log", "late" }, { "window", "late" }, { "bucket", "late" }, { "two rates", "late" },
+    };
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        _remote.Dispose();
+        await _server.StopAsync();
+        await _server.DisposeAsync();
+        await _local.DisposeAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(RatesAndIds))]
+    public async Task Acquire_Stalled_WaitsForANewInstantAndPaysOnce(string rate, string? id)
+    {
+        await StartAsync(OneASecond(rate), Credits);
+
+        var stalled = await StallInAcquireAsync(id);
+        await _watched.UntilAskedAsync(times: 2);
+
+        Assert.False(_watched.Latest.IsCompleted);
+        _serverTime.Advance(Second);
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("late")]
+    public async Task Acquire_StalledAndCreditsDoNotComeBack_GoesLateAndPaysOnce(string? id)
+    {
+        await StartAsync(OneASecond("bucket"), Credits, Places);
+        _watched.TakesPermitsBack = false;
+
+        var decision = await (await StallInAcquireAsync(id)).WaitAsync(Patience.OfTest);
+
+        Assert.Equal((true, 1), (decision.IsAllowed, _watched.Asked));
+        Assert.Equal((8, 0), (await RemainingAsync(Credits), await RemainingAsync(Places)));
+    }
+
+    [Fact]
+    public async Task Acquire_StalledAndOnlyARateDoesNotComeBack_EndsItsLeaseAndAsksAgain()
+    {
+        await StartAsync(OneASecond("bucket"), Places);
+        _watched.TakesPermitsBack = false;
+
+        var stalled = await StallInAcquireAsync(id: null);
+        await _watched.UntilAskedAsync(times: 2);
+
+        Assert.Equal((false, 1), (_watched.Latest.IsCompleted, await RemainingAsync(Places)));
+        _serverTime.Advance(Second);
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+    }
+
+    [Theory]
+    [MemberData(nameof(Rates))]
+    public async Task Handler_Stalled_WaitsForANewInstantAndPaysOnce(string rate)
+    {
+        await StartAsync(OneASecond(rate), Credits);
+        using var client = CreateClient();
+
+        var call = await StallInHandlerAsync(client, Stall);
+        var waitsAgain = _clientTime.NextTimer();
+        await _clientTime.FireUntilAsync(Task.WhenAny(waitsAgain, call), "the call wakes");
+
+        Assert.False(call.IsCompleted);
+        _clientTime.Pass(Second);
+        _serverTime.Advance(Second);
+        await _clientTime.FireUntilAsync(call, "the call is sent");
+        Assert.Equal(HttpStatusCode.OK, (await call).StatusCode);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Fact]
+    public async Task Handler_StalledBeyondTheLifeOfItsId_GoesLateAndPaysOnce()
+    {
+        await StartAsync(OneASecond("bucket"), Credits);
+        using var client = CreateClient();
+
+        var call = await StallInHandlerAsync(client, RequestId.MaxLifetime + Stall);
+        await _clientTime.FireUntilAsync(call, "the call is sent");
+
+        Assert.Equal(HttpStatusCode.OK, (await call).StatusCode);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    private static Rule OneASecond(string rate) => rate switch
+    {
+        "log" => LimitBy.SlidingLog("rate", 1, "1s"),
+        "window" => LimitBy.FixedWindow("rate", 1, "1s"),
+        "bucket" => LimitBy.TokenBucket("rate", 1, "1/s"),
+        _ => new() { Id = "rate", Limit = new TokenBucketSpec([new(1, Rate.Parse("1/s")), new(4, Rate.Parse("1/d"))]) },
+    };
+
+    private async Task StartAsync(params Rule[] rules)
+    {
+        var store = new LocalRules(rules);
+        _local = new(store, new() { TimeProvider = _serverTime });
+        _watched = new(_local);
+        _server = await RemoteHarness.StartServerAsync(store, _watched);
+        _remote = new(RemoteHarness.AddressOf(_server), new() { TimeProvider = _clientTime });
+        await TakeRateAsync();
+    }
+
+    /// <summary>The client of this test does not really stand still, so the server holds its return back instead.</summary>
+    private async Task<Task<Decision>> StallInAcquireAsync(string? id)
+    {
+        var stallEnds = new TaskCompletionSource();
+        _watched.ReturnsGoOn = stallEnds.Task;
+        var request = new ThrottleRequest([], MaxWait: TimeSpan.FromSeconds(30)) { Id = id is null ? null : new(id) };
+        var stalled = _remote.AcquireAsync(request).AsTask();
+        await _watched.UntilAskedAsync(times: 1);
+
+        _clientTime.Pass(Stall);
+        _serverTime.Advance(Second);
+        await _watched.Latest.WaitAsync(Patience.OfTest);
+        _serverTime.Advance(Stall - Second);
+        await TakeRateAsync();
+        stallEnds.SetResult();
+        return stalled;
+    }
+
+    private async Task<Task<HttpResponseMessage>> StallInHandlerAsync(HttpClient client, TimeSpan stall)
+    {
+        var waits = _clientTime.NextTimer();
+        var call = client.GetAsync(new Uri("http://api.test/"));
+        await waits.WaitAsync(Patience.OfTest);
+
+        _clientTime.Pass(stall);
+        _serverTime.Advance(stall);
+        await TakeRateAsync();
+        return call;
+    }
+
+    private HttpClient CreateClient() => new(new ThrottleHandler(_remote, new() { TimeProvider = _clientTime }) { InnerHandler = new OkApi() });
+
+    private async Task TakeRateAsync() => Assert.True((await _local.AcquireAsync(new ThrottleRequest([]) { Rule = "rate" })).IsAllowed);
+
+    private async Task<long> RemainingAsync(Rule rule) => (await _local.InspectAsync(rule.Id, ""))!.Value.Limiter.Remaining;
+
+    private sealed class WatchedThrottle(IThrottle inner) : DelegatingThrottle
+    {
+        private volatile int _asked;
+
+        public int Asked => _asked;
+
+        /// <summary>The answer to the latest request.</summary>
+        public Task Latest { get; private set; } = Task.CompletedTask;
+
+        public Task ReturnsGoOn { get; set; } = Task.CompletedTask;
+
+        public bool TakesPermitsBack { get; set; } = true;
+
+        protected override IThrottle Inner => inner;
+
+        /// <summary>Returns when so many requests have their answers or their timers.</summary>
+        public Task UntilAskedAsync(int times) => Eventually.IsTrueAsync(() => _asked == times, $"the client has asked {times} times");
+
+        public override ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default)
+        {
+            var asking = inner.AcquireAsync(request, cancellationToken).AsTask();
+            Latest = asking;
+            _asked++;
+            return new(asking);
+        }
+
+        public override async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
+        {
+            await ReturnsGoOn;
+            return TakesPermitsBack && await inner.ReturnAsync(decision, cancellationToken);
+        }
+    }
+
+    private sealed class OkApi : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK));
+    }
+}
