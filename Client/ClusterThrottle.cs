@@ -40,7 +40,8 @@ internal sealed partial class ClusterThrottle : DelegatingThrottle, IClockedThro
         (Time, _storage) = (time, services.GetService<IStorageProbe>());
         _calls = services.GetService<ICallProbe>();
         var clock = new MonotonicClock(time);
-        var buckets = Buckets = new ClusterBuckets(dispatcher, calls, prefetcher, services.GetService<IOwnedBuckets>(), clock);
+        var turns = new SearchTurns(services.GetRequiredService<IGrainFactory>(), calls.Time);
+        var buckets = Buckets = new ClusterBuckets(dispatcher, calls, prefetcher, turns, services.GetService<IOwnedBuckets>(), clock);
         prefetcher.Use(buckets);
 
         // A silo counts queued work in the same object, so that it is reported, too.

@@ -16,6 +16,7 @@ public static class GrainFactoryExtensions
         [typeof(IAnswerGrain)] = "throttle-answers",
         [typeof(IAuditGrain)] = "throttle-audit",
         [typeof(IIdempotentAuditGrain)] = "throttle-audit",
+        [typeof(ISearchTurnGrain)] = "throttle-search-turns",
         [typeof(IUsageGrain)] = "throttle-usage",
     };
 

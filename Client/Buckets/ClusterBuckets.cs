@@ -13,7 +13,8 @@ namespace Throttle.Client.Buckets;
 /// permits, or a message, which the <see cref="Dispatcher"/> sends. Safe for concurrent use.
 /// </summary>
 internal sealed partial class ClusterBuckets(
-    Dispatcher dispatcher, GrainCalls calls, Prefetcher prefetcher, IOwnedBuckets? owned, MonotonicClock clock) : IBuckets
+    Dispatcher dispatcher, GrainCalls calls, Prefetcher prefetcher, SearchTurns turns, IOwnedBuckets? owned, MonotonicClock clock)
+    : IBuckets
 {
     private int _waiterCount;
 
@@ -48,6 +49,9 @@ internal sealed partial class ClusterBuckets(
         ReturnLateIfRefused(batch.Failed, all, requests);
         return false;
     }
+
+    Task<ITurn?> IBuckets.TakeTurnAsync(string line, TimeSpan patience, CancellationToken cancellationToken) =>
+        turns.TakeAsync(line, patience, cancellationToken);
 
     async Task<Answer<LimiterDecision>[]> IBuckets.ReturnAsync(BucketRequests all, List<int> places)
     {

@@ -11,6 +11,9 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
     /// <summary>The ranges of a single request.</summary>
     public static readonly Range[] One = [Range.All];
 
+    // A timer cannot wait for much longer.
+    private const long LongestTimerTicks = 40 * TimeSpan.TicksPerDay;
+
     /// <summary>The answer to each call.</summary>
     public Answer<LimiterDecision>[] Answers { get; init; } = new Answer<LimiterDecision>[Calls.Length];
 
@@ -31,6 +34,9 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
 
     /// <summary>The rules of a single request that have an overflow, with their targets; null if there are none.</summary>
     public OverflowChains? Chains { get; init; }
+
+    /// <summary>The calls and the first call of each chain. Equal requests have them for the same buckets.</summary>
+    public IEnumerable<BucketCall> FirstCalls => Calls.Concat(Chains?.Heads.Select(head => head.Call) ?? []);
 
     /// <summary>The instant for which the chains must book their permits, in ticks; 0 for now.</summary>
     public long BookedFor { get; init; }
@@ -103,6 +109,13 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
 
     /// <summary>Returns the request as if it were made now, with the same deadline. Both share their answers.</summary>
     public BucketRequests From(long now) => this with { AskedAt = now, MaxWaitTicks = Math.Max(0, Ticks.Add(AskedAt, MaxWaitTicks) - now) };
+
+    /// <summary>Returns a source that is cancelled when the request may wait no longer.</summary>
+    public CancellationTokenSource CancelAtDeadline(MonotonicClock clock)
+    {
+        var left = Math.Min(From(clock.Now).MaxWaitTicks, LongestTimerTicks);
+        return new(TimeSpan.FromTicks(left), clock.Time);
+    }
 
     /// <summary>Updates all answers, because only so many ticks are left until the caller may go.</summary>
     public void ShortenDelays(long ticks)

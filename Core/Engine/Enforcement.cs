@@ -10,7 +10,7 @@ internal sealed class Enforcement(
     IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, JointWait jointWait, ShadowRules shadows, Pauses pauses)
 {
     private readonly PlainFallback _fallback = new(allOrNone);
-    private readonly LeaseWait _leaseWait = new(clock, allOrNone, jointWait);
+    private readonly LeaseWait _leaseWait = new(clock, allOrNone, jointWait, new(buckets, clock));
     private readonly DueCallers _due = new(buckets, clock, allOrNone, pauses);
 
     /// <summary>Answers requests. A stale answer tells that a request must be matched and asked again.</summary>

@@ -3,12 +3,9 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Engine;
 
 /// <summary>Lets requests for the same buckets look for an instant one after the other, so that they do not take each other's.</summary>
-/// <remarks>It only saves messages and gaps. The limits hold without it, as they do between processes.</remarks>
+/// <remarks>It only saves messages and gaps. The limits hold without it.</remarks>
 internal sealed class EqualRequests(MonotonicClock clock)
 {
-    // A timer cannot wait for much longer.
-    private const long LongestWaitTicks = 40 * TimeSpan.TicksPerDay;
-
     private readonly Dictionary<BucketList, Line> _lines = [];
 
     /// <summary>Lets a request ask for the present instant at once. The first search of a line waits for all such requests.</summary>
@@ -53,8 +50,7 @@ internal sealed class EqualRequests(MonotonicClock clock)
             return true;
         }
 
-        var left = Math.Min(request.From(clock.Now).MaxWaitTicks, LongestWaitTicks);
-        using var deadline = new CancellationTokenSource(TimeSpan.FromTicks(left), clock.Time);
+        using var deadline = request.CancelAtDeadline(clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var waiting = line.Turn.WaitAsync(either.Token);
         await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -159,8 +155,7 @@ internal sealed class EqualRequests(MonotonicClock clock)
     /// <summary>The buckets that a request asks first.</summary>
     private sealed class BucketList(BucketRequests request) : IEquatable<BucketList>
     {
-        private readonly (int Rule, string Key)[] _buckets =
-            [.. request.Calls.Concat(request.Chains?.Heads.Select(head => head.Call) ?? []).Select(call => call.Bucket)];
+        private readonly (int Rule, string Key)[] _buckets = [.. request.FirstCalls.Select(call => call.Bucket)];
 
         public bool Equals(BucketList? other) => other is not null && _buckets.AsSpan().SequenceEqual(other._buckets);
 

@@ -134,6 +134,14 @@ public interface IBuckets
         }
     }
 
+    /// <summary>Waits until the earlier requests of all processes have left a line. An outage or a cancellation only ends the wait.</summary>
+    /// <param name="line">The name of the line.</param>
+    /// <param name="patience">The longest wait, in real time.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The turn, even if it has not come; null if there are no turns.</returns>
+    internal Task<ITurn?> TakeTurnAsync(string line, TimeSpan patience, CancellationToken cancellationToken) =>
+        Task.FromResult<ITurn?>(null);
+
     /// <summary>Returns the permits of some calls, in this order.</summary>
     /// <returns>The states of their buckets afterwards, at the indexes of the calls.</returns>
     internal async Task<Answer<LimiterDecision>[]> ReturnAsync(BucketRequests all, List<int> places)

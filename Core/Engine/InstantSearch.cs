@@ -22,22 +22,29 @@ internal sealed class InstantSearch(IBuckets buckets, MonotonicClock clock, AllO
     /// <summary>Answers the request. A call that has failed keeps its answer, because it has used its time.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        do
+        if (await LookAsync(cancellationToken).ConfigureAwait(false) && await BookInTurnAsync(cancellationToken).ConfigureAwait(false))
         {
-            if (!await LookAsync(cancellationToken).ConfigureAwait(false))
-            {
-                break;
-            }
-
-            if (await BookAsync(cancellationToken).ConfigureAwait(false))
-            {
-                request.ShortenDelays(_instant - clock.Now);
-                return;
-            }
+            request.ShortenDelays(_instant - clock.Now);
+            return;
         }
-        while (TryMoveOn());
 
         await allOrNone.ShowLevelsAsync(request, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Without a turn, another process could book a later instant first, which would spoil this one and leave a gap.</summary>
+    private async Task<bool> BookInTurnAsync(CancellationToken cancellationToken)
+    {
+        using var turn = await new OtherProcesses(buckets, clock).TakeSearchTurnAsync(request, cancellationToken).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        while (!await BookAsync(cancellationToken).ConfigureAwait(false))
+        {
+            if (!TryMoveOn() || !await LookAsync(cancellationToken).ConfigureAwait(false))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     /// <summary>Asks each bucket for its own wait. A full queue or a lockout refuses here.</summary>

@@ -5,7 +5,7 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Engine;
 
 /// <summary>A <see cref="JointWait"/> with leases. A lease cannot be booked, so the caller waits for it and the rest in turn.</summary>
-internal sealed class LeaseWait(MonotonicClock clock, AllOrNone allOrNone, JointWait jointWait)
+internal sealed class LeaseWait(MonotonicClock clock, AllOrNone allOrNone, JointWait jointWait, OtherProcesses others)
 {
     private readonly EqualRequests _leasing = new(clock);
 
@@ -90,34 +90,49 @@ internal sealed class LeaseWait(MonotonicClock clock, AllOrNone allOrNone, Joint
     {
         if (!MustBookInTurn(leases, rest))
         {
-            return await TakeAtInstantAsync(leases, rest, cancellationToken).ConfigureAwait(false);
+            return !await IsFreeAsync(rest, cancellationToken).ConfigureAwait(false)
+                && await TakeAtInstantAsync(leases, rest, turn: null, cancellationToken).ConfigureAwait(false);
         }
 
         var isFinal = false;
         await _leasing.SearchAsync(rest, TakeTurnAsync, cancellationToken).ConfigureAwait(false);
         return isFinal;
 
-        async Task TakeTurnAsync() => isFinal = await TakeAtInstantAsync(leases, rest, cancellationToken).ConfigureAwait(false);
+        async Task TakeTurnAsync()
+        {
+            if (await IsFreeAsync(rest, cancellationToken).ConfigureAwait(false))
+            {
+                return;
+            }
+
+            using var turn = await others.TakeBookingTurnAsync(rest, cancellationToken).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            if (turn is null || !await IsFreeAsync(rest, cancellationToken).ConfigureAwait(false))
+            {
+                isFinal = await TakeAtInstantAsync(leases, rest, turn, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Free permits are taken after the leases. Callers that took them in opposite orders would keep refusing each other.</summary>
+    private async Task<bool> IsFreeAsync(BucketRequests rest, CancellationToken cancellationToken)
+    {
+        rest.Chains?.Restart();
+        await allOrNone.PeekAsync(rest.From(clock.Now), cancellationToken).ConfigureAwait(false);
+        return !rest.IsStopped && rest.DelayTicks == 0;
     }
 
     /// <summary>Waits for the other permits, and then takes the leases if they are free.</summary>
     /// <returns>Whether the answers are final. If not, the request holds nothing.</returns>
-    private async Task<bool> TakeAtInstantAsync(BucketRequests leases, BucketRequests rest, CancellationToken cancellationToken)
+    private async Task<bool> TakeAtInstantAsync(BucketRequests leases, BucketRequests rest, ITurn? turn, CancellationToken cancellationToken)
     {
-        // Free permits are taken after the leases. Two callers that took them in opposite orders would refuse each other again and again.
-        rest.Chains?.Restart();
-        await allOrNone.PeekAsync(rest.From(clock.Now), cancellationToken).ConfigureAwait(false);
-        if (!rest.IsStopped && rest.DelayTicks == 0)
-        {
-            return false;
-        }
-
         await jointWait.BookAsync(rest, cancellationToken).ConfigureAwait(false);
         if (rest.IsStopped)
         {
             return true;
         }
 
+        turn?.Keep(Ticks.ToTimeSpan(rest.DelayTicks));
         var isGranted = await jointWait.KeepIfGrantedAsync(rest, WaitAndLeaseAsync(), leases).ConfigureAwait(false);
         return isGranted || !leases.CanWait;
 

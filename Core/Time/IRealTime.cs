@@ -1,4 +1,4 @@
 namespace Throttle.Core.Time;
 
-/// <summary>Marks a simulated clock that never jumps, so that a late timer means a stalled process, as on the system's clock.</summary>
+/// <summary>Marks a simulated clock that runs by itself. As on the system's clock, a late timer means a stalled process.</summary>
 internal interface IRealTime;

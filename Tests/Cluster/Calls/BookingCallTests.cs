@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Throttle.Core;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 using Throttle.Grains.Interfaces;
 using Throttle.Grains.Interfaces.Operations;
 using Throttle.Tests.Cluster.Harness;
@@ -14,6 +15,7 @@ public sealed class BookingCallTests : IAsyncLifetime
     private static readonly ThrottleRequest Patient = new([("user", "1")], 1, TimeSpan.FromMinutes(10));
 
     private Func<IOutgoingGrainCallContext, Task> _sendBooking = call => call.Invoke();
+    private Func<IOutgoingGrainCallContext, Task> _sendToTurns = call => call.Invoke();
     private ThrottleCluster _cluster = null!;
 
     private IThrottle Throttle => _cluster.Silos[0].ServiceProvider.GetRequiredService<IThrottle>();
@@ -91,10 +93,69 @@ public sealed class BookingCallTests : IAsyncLifetime
         Assert.Equal((true, TimeSpan.Zero), (overdue.IsAllowed, overdue.Delay));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Reserve_TurnsFailOrHang_BooksWithoutThem(bool hangs)
+    {
+        var testEnds = new TaskCompletionSource();
+        _sendToTurns = _ => hangs ? testEnds.Task : throw new IOException("No silo has this grain.");
+
+        var delays = new List<double>();
+        for (var call = 0; call < 3; call++)
+        {
+            var decision = await Throttle.ReserveAsync(Patient).AsTask().WaitAsync(Patience.OfTest);
+            delays.Add(decision.Delay.TotalMinutes);
+        }
+
+        _sendToTurns = call => call.Invoke();
+        testEnds.SetCanceled();
+        Assert.Equal([1, 2, 3], delays);
+    }
+
+    [Fact]
+    public async Task Reserve_WithoutADelayOrRefused_TakesNoTurn()
+    {
+        var turns = 0;
+        _sendToTurns = call =>
+        {
+            Interlocked.Increment(ref turns);
+            return call.Invoke();
+        };
+
+        var free = await Throttle.ReserveAsync(new([("user", "2")], 1, Patient.MaxWait));
+        var hopeless = await Throttle.ReserveAsync(Patient with { MaxWait = TimeSpan.FromSeconds(59) });
+
+        Assert.Equal((true, false, 0), (free.IsAllowed, hopeless.IsAllowed, turns));
+    }
+
+    [Fact]
+    public async Task Reserve_AllClocksAreFake_IsAnswered()
+    {
+        var stopped = new VirtualTimeProvider(_cluster.Time.GetUtcNow());
+        await using var cluster = await ThrottleCluster.StartAsync(new()
+        {
+            Silos = 1,
+            Rules = _cluster.Setup.Rules,
+            Silo = silo => silo.Services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, stopped),
+        });
+        var throttle = cluster.Silos[0].ServiceProvider.GetRequiredService<IThrottle>();
+        await throttle.ReserveAsync(Patient);
+
+        var decision = await throttle.ReserveAsync(Patient).AsTask().WaitAsync(Patience.OfTest);
+
+        Assert.Equal(TimeSpan.FromMinutes(1), decision.Delay);
+    }
+
     private async Task<long> ReadQuotaAsync() => (await Throttle.InspectAsync("quota", ""))!.Value.Limiter.Remaining;
 
     private Task InvokeAsync(IOutgoingGrainCallContext call)
     {
+        if (call.Grain is ISearchTurnGrain)
+        {
+            return _sendToTurns(call);
+        }
+
         var isBooking = call.MethodName is nameof(IBucketGrain.RunAsync)
             && ((OpWire)call.Request.GetArgument(0)!).ToOp().Op is AcquireOnceOp { NotBeforeTicks: not null };
         return isBooking ? _sendBooking(call) : call.Invoke();

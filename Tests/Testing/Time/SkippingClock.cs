@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Throttle.Core.Time;
 
 namespace Throttle.Testing;
 
@@ -6,7 +7,7 @@ namespace Throttle.Testing;
 /// Real time, which a test can skip ahead to let a time-out pass. Unlike a virtual clock, it keeps the pauses of a silo or a client running.
 /// A skip moves timers and timestamps, but not the date.
 /// </summary>
-public sealed class SkippingClock : TimeProvider
+public sealed class SkippingClock : TimeProvider, IRealTime
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
 
