@@ -40,7 +40,8 @@ internal sealed class LeaseWait(MonotonicClock clock, AllOrNone allOrNone, Joint
         return !countsWaiters && Array.Exists(rest.Calls, CountsInstants);
     }
 
-    private static bool CountsInstants(BucketCall call) => call.IsTimed && call.Rule.Limit is not (FixedWindowSpec or SlidingWindowSpec);
+    private static bool CountsInstants(BucketCall call) =>
+        call.IsTimed && call.Rule.Limit is not (FixedWindowSpec { Anchor: not WindowAnchor.FirstUse } or SlidingWindowSpec);
 
     private static long WaitersOf(LimiterSpec limit) => limit switch
     {
