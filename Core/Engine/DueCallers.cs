@@ -12,6 +12,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
     private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
 
     private readonly Lateness _lateness = new(clock);
+    private readonly UsualLateness _usual = new(clock, new Lateness(clock).LeastTicks);
 
     /// <summary>Checks a granted request whose instant has come.</summary>
     /// <returns>Whether the caller must ask again. It then has no permits.</returns>
@@ -62,7 +63,8 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         // After a pause, a silo of 0.4.0 reports a time in the future. The caller's own clock bounds that error.
         var atMost = now - Math.Max(request.AskedAt, granted.Grant.ValidAt);
         var lateTicks = Math.Min(untilRead + (now - readAt), atMost);
-        return _lateness.IsTooLate(call, lateTicks) && Lateness.IsNearLimit(granted, level.Value.Remaining);
+        var unusualTicks = lateTicks - _usual.Note(call, lateTicks);
+        return unusualTicks > _lateness.ToleranceOf(call.Rule.Limit) && Lateness.IsNearLimit(granted, level.Value.Remaining);
     }
 
     /// <summary>A repeat has the permits of an earlier call. If the buckets have forgotten its id, a request would pay twice.</summary>

@@ -134,14 +134,14 @@ public sealed class StalledCallerTests
     [Fact]
     public void Lateness_OfAllCallersForSomeTime_IsUsualUntilOneIsPunctual()
     {
-        var lateness = new Lateness(new(_time));
+        var usual = new UsualLateness(new(_time), punctualTicks: 100 * TimeSpan.TicksPerMillisecond);
         var call = new BucketCall(new LocalRules([OneASecond["sliding-log"]]).Current, 0, "", 1);
-        bool IsTooLate(int milliseconds) => lateness.IsTooLate(call, milliseconds * TimeSpan.TicksPerMillisecond);
+        long Note(int milliseconds) => usual.Note(call, milliseconds * TimeSpan.TicksPerMillisecond) / TimeSpan.TicksPerMillisecond;
 
-        var atFirst = IsTooLate(300);
+        var atFirst = Note(300);
         _time.Pass(5 * Second);
 
-        Assert.Equal([true, false, true, false, true], [atFirst, IsTooLate(400), IsTooLate(401), IsTooLate(0), IsTooLate(300)]);
+        Assert.Equal([0, 300, 200, 0, 0], [atFirst, Note(400), Note(200), Note(100), Note(300)]);
     }
 
     private LocalThrottle Throttle(params Rule[] rules) => new(new LocalRules(rules), new() { TimeProvider = _time });
