@@ -134,7 +134,7 @@ public interface IBuckets
         }
     }
 
-    /// <summary>Waits until the earlier requests of all processes have left a line. An outage or a cancellation only ends the wait.</summary>
+    /// <summary>Waits until all earlier requests have left a line. An outage or a cancellation only ends the wait.</summary>
     /// <param name="line">The name of the line.</param>
     /// <param name="patience">The longest wait, in real time.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

@@ -115,7 +115,7 @@ internal sealed class LeaseWait(MonotonicClock clock, AllOrNone allOrNone, Joint
         }
     }
 
-    /// <summary>Free permits are taken after the leases. Callers that took them in opposite orders would keep refusing each other.</summary>
+    /// <summary>Free permits are taken after the leases. Callers with opposite orders would keep refusing each other.</summary>
     private async Task<bool> IsFreeAsync(BucketRequests rest, CancellationToken cancellationToken)
     {
         rest.Chains?.Restart();
@@ -125,7 +125,8 @@ internal sealed class LeaseWait(MonotonicClock clock, AllOrNone allOrNone, Joint
 
     /// <summary>Waits for the other permits, and then takes the leases if they are free.</summary>
     /// <returns>Whether the answers are final. If not, the request holds nothing.</returns>
-    private async Task<bool> TakeAtInstantAsync(BucketRequests leases, BucketRequests rest, ITurn? turn, CancellationToken cancellationToken)
+    private async Task<bool> TakeAtInstantAsync(
+        BucketRequests leases, BucketRequests rest, ITurn? turn, CancellationToken cancellationToken)
     {
         await jointWait.BookAsync(rest, cancellationToken).ConfigureAwait(false);
         if (rest.IsStopped)

@@ -2,8 +2,10 @@ using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
 
-/// <summary>Does between processes what <see cref="EqualRequests"/> does within one. Its requests must have the answers of a look.</summary>
-/// <remarks>Turns slow searches down. If these fall behind their limit, the delays become short, and processes search side by side.</remarks>
+/// <summary>Does between processes what <see cref="EqualRequests"/> does within one. A request must have peeked before.</summary>
+/// <remarks>
+/// Turns slow searches down. If the searches fall behind their limit, the delays become short, and processes search side by side.
+/// </remarks>
 internal sealed class OtherProcesses(IBuckets buckets, MonotonicClock clock)
 {
     private const long LeastDelayTicks = 20 * TimeSpan.TicksPerMillisecond;

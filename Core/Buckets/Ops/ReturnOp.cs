@@ -35,9 +35,11 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     internal static ReturnOp OfUnseen(in LimiterDecision granted) => Of(granted) with { IsOwed = true };
 
     /// <summary>Returns a grant whose instant has passed unused.</summary>
-    internal static ReturnOp OfOverdue(in LimiterDecision granted) => granted.ResetAfterTicks == Ticks.Never || granted.Grant.LeaseId != default
-        ? Of(granted)
-        : new(granted.Grant) { IsOfBalance = false, IsOverdue = true };
+    internal static ReturnOp OfOverdue(in LimiterDecision granted)
+    {
+        var isTimeless = granted.ResetAfterTicks == Ticks.Never || granted.Grant.LeaseId != default;
+        return isTimeless ? Of(granted) : new(granted.Grant) { IsOfBalance = false, IsOverdue = true };
+    }
 
     /// <summary>Returns the grant of an answer to where it came from, even if the key has another plan by now. Only a balance never refills.</summary>
     internal static ReturnOp Of(in LimiterDecision granted) =>

@@ -166,7 +166,8 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime
         return call;
     }
 
-    private HttpClient CreateClient() => new(new ThrottleHandler(_remote, new() { TimeProvider = _clientTime }) { InnerHandler = new OkApi() });
+    private HttpClient CreateClient() =>
+        new(new ThrottleHandler(_remote, new() { TimeProvider = _clientTime }) { InnerHandler = new OkApi() });
 
     private async Task TakeRateAsync() => Assert.True((await _local.AcquireAsync(new ThrottleRequest([]) { Rule = "rate" })).IsAllowed);
 
