@@ -93,7 +93,7 @@ public ref partial struct BucketRef<TState>
         // A lease costs nothing once it has ended.
         var isLease = grant.LeaseId != default;
         var cost = isLease ? 0 : (long)Int128.Min((Int128)price.Value * (op.Units ?? Math.Max(1, units)), Limits.MaxPermits);
-        var cancellation = op.IsOverdue && request.State == RequestState.Open ? RequestEvent.Withdraw : RequestEvent.Cancel;
+        var cancellation = op.IsOverdue ? RequestEvent.Miss : RequestEvent.Cancel;
         var ended = Apply(request, cost == 0 ? cancellation : RequestEvent.Settle, cost, op.LastCall);
         return AnswerOf(ended, isLease ? 0 : request.Cost - ended.Cost);
     }
@@ -150,10 +150,7 @@ public ref partial struct BucketRef<TState>
         {
             if (request.Calls.Without(op.Call) is not { } others)
             {
-                // Cancelling an expired request would leave it charged. Below reservations, its permits would be granted twice.
-                var isReliedOn = HasLevel && request.Grant.ValidAt <= Now && _waiting?.Reservations?.HasAny(Now) == true;
-                var cancels = op.Cause == WithdrawCause.Refused && request.State == RequestState.Open && !isReliedOn;
-                var ended = Apply(request, cancels ? RequestEvent.Cancel : RequestEvent.Withdraw);
+                var ended = Apply(request, EventOf(op.Cause, request));
                 if (ended.State == RequestState.Settled)
                 {
                     // Its window keeps the permits. A repeat must not go by that grant, whose instant is over.
@@ -182,6 +179,18 @@ public ref partial struct BucketRef<TState>
         {
             Apply(request, RequestEvent.Undo);
         }
+    }
+
+    private readonly RequestEvent EventOf(WithdrawCause cause, RequestEntry request)
+    {
+        // Cancelling an expired request would leave it charged. Below reservations, its permits would be granted twice.
+        var isReliedOn = HasLevel && request.Grant.ValidAt <= Now && _waiting?.Reservations?.HasAny(Now) == true;
+        return (request.State, cause) switch
+        {
+            (RequestState.Open, WithdrawCause.Overdue) => RequestEvent.Miss,
+            (RequestState.Open, WithdrawCause.Refused) when !isReliedOn => RequestEvent.Cancel,
+            _ => RequestEvent.Withdraw,
+        };
     }
 
     /// <summary>Makes the messages of a call take nothing, because they may still arrive. A later call can use the id.</summary>
@@ -332,6 +341,12 @@ public ref partial struct BucketRef<TState>
         if (happened is RequestEvent.Withdraw or RequestEvent.Undo)
         {
             TakeBack(request.Grant with { Permits = before }, request.IsOfBalance);
+            return default;
+        }
+
+        if (happened == RequestEvent.Miss && state == RequestState.Cancelled && !request.IsOfBalance)
+        {
+            TakeBackOverdue(request.Grant with { Permits = before });
             return default;
         }
 

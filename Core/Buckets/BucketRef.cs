@@ -125,6 +125,21 @@ public ref partial struct BucketRef<TState>
         }
     }
 
+    /// <summary>Takes back the grant of a caller that has missed its instant, under this limit or another one.</summary>
+    internal void TakeBackOverdue(in Grant grant)
+    {
+        var isLate = Now - grant.ValidAt > LateTolerance.Of(_shared.Spec.Quota);
+        if (isLate && Limiter is ILevelLimiter<TState> level && grant.LeaseId == default)
+        {
+            ReturnBeside(grant, isReturned: true);
+            level.ReturnOverdue(ref _state, grant, Now);
+        }
+        else
+        {
+            Return(grant, isOfBalance: false);
+        }
+    }
+
     internal static long UsedOf(in TState state, ILimiter<TState> limiter, long now) =>
         limiter is ICountingLimiter<TState> window ? window.UsedOf(state, now) : limiter.MissingOf(state, now);
 

@@ -15,8 +15,11 @@ internal enum RequestEvent
     /// <summary>The lifetime ends.</summary>
     Expire,
 
-    /// <summary>Every call that was granted the request has failed, or has missed its instant.</summary>
+    /// <summary>Every call that was granted the request has failed.</summary>
     Withdraw,
+
+    /// <summary>The caller has missed its instant, and will ask again.</summary>
+    Miss,
 
     /// <summary>The grant could not be stored, so it never happened.</summary>
     Undo,

@@ -14,12 +14,12 @@ internal static class RequestLife
     public static (RequestState State, long Cost)? Next(RequestEntry request, RequestEvent happened, long amount) => (request.State, happened) switch
     {
         (Open, Settle) => (Settled, amount),
-        (Open, Cancel) => (Cancelled, 0),
+        (Open, Cancel or Miss) => (Cancelled, 0),
         (Open, Expire) => (Expired, request.ReturnsAtEnd ? 0 : request.Cost),
 
         // After its end, a hold gives nothing back.
         (Expired, Settle) => (Settled, Math.Max(amount, request.Cost)),
-        (Expired, Cancel) => (Settled, request.Cost),
+        (Expired, Cancel or Miss) => (Settled, request.Cost),
         (Expired, Refund) when request.ReturnsAtEnd => (Cancelled, request.Cost),
 
         (Open or Expired or Settled, Refund) => amount < request.Cost ? (Settled, request.Cost - amount) : (Cancelled, 0),

@@ -167,7 +167,7 @@ internal sealed class AllOrNone(IBuckets buckets, MonotonicClock clock)
     {
         if (all.Once is { } once)
         {
-            return once.WithdrawAsync(all.Calls[place], WithdrawCause.Failed);
+            return once.WithdrawAsync(all.Calls[place], WithdrawCause.Overdue);
         }
 
         return buckets.RunAsync(all.Calls[place], ReturnOp.OfOverdue(all.Answers[place].Value), CancellationToken.None).AsTask();

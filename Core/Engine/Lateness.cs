@@ -6,9 +6,6 @@ namespace Throttle.Core.Engine;
 /// <summary>Tells whether a caller would go so long after its instant that it would bunch with the callers of later instants.</summary>
 internal sealed class Lateness(MonotonicClock clock)
 {
-    // Asking again can cost a caller a period of its rule, which must be in proportion to the harm.
-    private const int PartsOfPeriod = 10;
-
     private static readonly TimeSpan LeastTolerance = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The time within which no caller is late. A test's clock jumps past many instants at once, which is no stall.</summary>
@@ -24,7 +21,7 @@ internal sealed class Lateness(MonotonicClock clock)
         Math.Min(granted.Remaining, remaining) < Math.Max(granted.Grant.Permits, granted.Limit / 2);
 
     /// <summary>Returns how long after its instant a caller may still go under a limit.</summary>
-    public long ToleranceOf(LimiterSpec limit) => Math.Max(LeastTicks, Ticks.Saturate(limit.Quota.WindowTicks / PartsOfPeriod));
+    public long ToleranceOf(LimiterSpec limit) => Math.Max(LeastTicks, LateTolerance.Of(limit.Quota));
 
     /// <summary>Returns the calls of a request whose permits were for an instant that is long past.</summary>
     public List<int> FindOverdue(BucketRequests request, long dueAt)

@@ -97,8 +97,16 @@ internal static class PackedAdditions
         }
     }
 
-    public static WithdrawOp More(this PackReader pack, WithdrawOp op) =>
-        pack.TryNumber(out var cause) ? op with { Cause = cause == (long)WithdrawCause.Refused ? WithdrawCause.Refused : WithdrawCause.Failed } : op;
+    public static WithdrawOp More(this PackReader pack, WithdrawOp op)
+    {
+        if (!pack.TryNumber(out var cause))
+        {
+            return op;
+        }
+
+        var isKnown = cause is (long)WithdrawCause.Refused or (long)WithdrawCause.Overdue;
+        return op with { Cause = isKnown ? (WithdrawCause)cause : WithdrawCause.Failed };
+    }
 
     public static void AddMore(this PackWriter pack, in OnceAnswer answer)
     {

@@ -11,4 +11,7 @@ internal enum WithdrawCause
 
     /// <summary>Another rule has just refused the call. All permits come back.</summary>
     Refused = 2,
+
+    /// <summary>The caller has missed its instant. A silo of 0.4.0 takes this for a failure.</summary>
+    Overdue = 3,
 }

@@ -83,6 +83,19 @@ internal sealed class LockoutLimiter<TState>(ILimiter<TState> inner, long lockou
         }
     }
 
+    public void ReturnOverdue(ref LockoutState<TState> state, in Grant grant, long now)
+    {
+        if (_inner is ILevelLimiter<TState> level)
+        {
+            level.ReturnOverdue(ref state.Inner, grant, state.Lockout.InnerTime(now));
+            Review(ref state, grant.Permits > 0, now);
+        }
+        else
+        {
+            Return(ref state, grant, now);
+        }
+    }
+
     public long UnrefilledOf(in Grant grant, long now) => _inner.UnrefilledOf(grant, now);
 
     public void GiveBack(ref LockoutState<TState> state, long permits, long now)

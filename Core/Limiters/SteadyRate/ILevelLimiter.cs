@@ -12,4 +12,10 @@ internal interface ILevelLimiter<TState>
     /// quota one. A level with reservations stays as it is.
     /// </summary>
     void ReturnUnrefilled(ref TState state, in Grant grant, long now);
+
+    /// <summary>
+    /// The same for a caller that has missed its instant. Of several levels, those whose <see cref="LateTolerance"/> is not over take the
+    /// whole grant back.
+    /// </summary>
+    void ReturnOverdue(ref TState state, in Grant grant, long now) => ReturnUnrefilled(ref state, grant, now);
 }

@@ -69,6 +69,27 @@ internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>, ILevel
     }
 
     /// <inheritdoc/>
+    public void ReturnOverdue(ref MultiTokenBucketState state, in Grant grant, long now)
+    {
+        Span<Int128> levels = stackalloc Int128[_rates.Length];
+        RiseTo(state, now, levels);
+        Store(ref state, levels, now);
+        var lateTicks = state.Last - grant.ValidAt;
+        var hasReservations = Wait(levels, 0) > 0;
+        for (var i = 0; i < levels.Length; i++)
+        {
+            if (lateTicks <= LateTolerance.Of(_rates[i]))
+            {
+                state.Levels[i] = _rates[i].WithUnrefilled(levels[i], grant.Permits, elapsedTicks: 0);
+            }
+            else if (!hasReservations)
+            {
+                state.Levels[i] = _rates[i].WithUnrefilled(levels[i], grant.Permits, lateTicks);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
     public long UnrefilledOf(in Grant grant, long now)
     {
         var (permits, elapsed) = (grant.Permits, now - grant.ValidAt);

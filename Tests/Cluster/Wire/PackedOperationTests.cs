@@ -141,6 +141,7 @@ public sealed class PackedOperationTests
             new SettleOp(Id, Units: 0) { LastCall = 13, NeedsSecret = true, IsOverdue = true },
             $"settle {PackedId} 13 1 0 0 1 0 0 1",
             (new(null, 0, Allowed), $"0 0 {PackedAllowed}")),
+        Of(new WithdrawOp(Id, 6, WithdrawCause.Overdue), $"withdraw {PackedId} 6 3", (7, "7")),
         Of(
             new ChargeExcessOp(Id, -5, 7, 90),
             $"excess {PackedId} -5 7 90",

@@ -22,6 +22,7 @@ public sealed class RequestLifeTests
         ("Open", "Refund 900", "Cancelled", 0, 0),
         ("Open", "Expire", "Expired", 500, 0),
         ("Open", "Withdraw", "Cancelled", 0, 0),
+        ("Open", "Miss", "Cancelled", 0, 0),
         ("Open", "Undo", "Cancelled", 0, 0),
         ("Settled", "Settle 800", "Settled", 300, 300),
         ("Settled", "Cancel", "Settled", 300, 300),
@@ -29,12 +30,14 @@ public sealed class RequestLifeTests
         ("Settled", "Refund 500", "Cancelled", 0, 0),
         ("Settled", "Expire", "forgotten", 300, 300),
         ("Settled", "Withdraw", "Settled", 300, 300),
+        ("Settled", "Miss", "Settled", 300, 300),
         ("Settled", "Undo", "Cancelled", 0, 0),
         ("Cancelled", "Settle 800", "Cancelled", 0, 0),
         ("Cancelled", "Cancel", "Cancelled", 0, 0),
         ("Cancelled", "Refund 500", "Cancelled", 0, 0),
         ("Cancelled", "Expire", "forgotten", 0, 0),
         ("Cancelled", "Withdraw", "Cancelled", 0, 0),
+        ("Cancelled", "Miss", "Cancelled", 0, 0),
         ("Cancelled", "Undo", "Cancelled", 0, 0),
         ("Expired", "Settle 300", "Settled", 500, 300),
         ("Expired", "Settle 800", "Settled", 800, 800),
@@ -42,6 +45,7 @@ public sealed class RequestLifeTests
         ("Expired", "Refund 500", "Cancelled", 0, 0),
         ("Expired", "Expire", "Expired", 500, 0),
         ("Expired", "Withdraw", "Cancelled", 0, 0),
+        ("Expired", "Miss", "Settled", 500, 0),
         ("Expired", "Undo", "Cancelled", 0, 0),
     ];
 
@@ -187,6 +191,7 @@ public sealed class RequestLifeTests
     {
         ["Settle", var cost] => _bucket.Run(new SettleOp(Id, long.Parse(cost, null)) { LastCall = 2 }, _now),
         ["Cancel"] => _bucket.Run(new SettleOp(Id, 0) { LastCall = 2 }, _now),
+        ["Miss"] => _bucket.Run(new SettleOp(Id, 0) { IsOverdue = true, LastCall = 2 }, _now),
         ["Refund", var permits] => _bucket.Run(Refund(long.Parse(permits, null), call: 3), _now),
         ["Withdraw"] => _bucket.Run(new WithdrawOp(Id, 1), _now),
         ["Undo"] => _bucket.Run(new UndoOp.OfRequest(Id), _now),

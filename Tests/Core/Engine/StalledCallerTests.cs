@@ -1,5 +1,6 @@
 using Throttle.Core;
 using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
 
@@ -63,6 +64,34 @@ public sealed class StalledCallerTests
         {
             Assert.Equal(97, (await throttle.InspectAsync(payer.Id, ""))!.Value.Limiter.Remaining);
         }
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Acquire_LateOnlyForTheShorterRate_LosesNothingOfTheLonger(bool hasId, bool hasReservation)
+    {
+        var rates = new TokenBucketSpec([new(1, Rate.Parse("1/s")), new(24, Rate.Parse("24/d"))]);
+        using var throttle = Throttle(new Rule { Id = "rate", Limit = rates });
+        var start = _time.GetUtcNow();
+        await throttle.AcquireAsync([]);
+        _time.Pass(Second / 2);
+        var stalled = throttle.AcquireAsync(Patient with { Id = hasId ? new("stalled") : null }).AsTask();
+        _time.Pass(3 * Second);
+        await throttle.AcquireAsync([]);
+        _time.Pass(Second / 2);
+        await throttle.ReserveAsync(Patient with { Cost = hasReservation ? 1 : 0 });
+
+        var waitsAgain = _time.NextTimer();
+        _time.FireDue();
+        await waitsAgain.WaitAsync(Patience.OfTest);
+        _time.Pass(hasReservation ? 1.5 * Second : Second / 2);
+        await _time.FireUntilAsync(stalled, "the caller goes");
+
+        var fullAt = _time.GetUtcNow() + (await throttle.InspectAsync("rate", ""))!.Value.ResetAfter;
+        Assert.Equal((true, start.AddHours(hasReservation ? 4 : 3)), ((await stalled).IsAllowed, fullAt));
     }
 
     [Theory]

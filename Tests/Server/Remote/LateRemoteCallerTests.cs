@@ -61,6 +61,23 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime
     [Theory]
     [InlineData(null)]
     [InlineData("late")]
+    public async Task Acquire_StalledForAMomentOfALongRate_LosesNothingOfIt(string? id)
+    {
+        var daily = LimitBy.TokenBucket("daily", 24, "24/d");
+        await StartAsync(OneASecond("bucket"), daily);
+        await _local.AcquireAsync(new ThrottleRequest([]) { Rule = daily.Id });
+
+        var stalled = await StallInAcquireAsync(id);
+        await _watched.UntilAskedAsync(times: 2);
+        _serverTime.Advance(Second);
+
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(TimeSpan.FromHours(2) - Stall - Second, (await _local.InspectAsync(daily.Id, ""))!.Value.ResetAfter);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("late")]
     public async Task Acquire_StalledAndCreditsDoNotComeBack_GoesLateAndPaysOnce(string? id)
     {
         await StartAsync(OneASecond("bucket"), Credits, Places);
