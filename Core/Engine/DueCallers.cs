@@ -12,15 +12,32 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
     private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
 
     private readonly Lateness _lateness = new(clock);
+    private readonly LateRetries _retries = new(clock);
     private readonly UsualLateness _usual = new(clock, new Lateness(clock).LeastTicks);
 
-    /// <summary>Checks a granted request whose instant has come.</summary>
+    /// <summary>Checks a granted request whose instant has come, or whose caller will wait out its delay elsewhere.</summary>
     /// <returns>Whether the caller must ask again. It then has no permits.</returns>
     public ValueTask<bool> MustAskAgainAsync(BucketRequests request)
     {
         var waited = clock.Now - request.AskedAt;
         var mayBePaused = pauses.MayExist && waited >= LeastWaitTicks;
-        return request.WaitUntilDue && (mayBePaused || waited > _lateness.LeastTicks) ? CheckAsync(request) : new(false);
+        var mayBeLate = waited > _lateness.LeastTicks;
+        var needsCheck = request.WaitUntilDue ? mayBePaused || mayBeLate : mayBeLate && IsAnswerSlow(request);
+        if (needsCheck)
+        {
+            return CheckAsync(request);
+        }
+
+        _usual.NotePunctual(request.Calls);
+        return new(false);
+    }
+
+    /// <summary>Whether a delay would end long after the granted instant. It trusts the clock of this process.</summary>
+    private bool IsAnswerSlow(BucketRequests request)
+    {
+        var goesAt = Ticks.Add(clock.Now, request.DelayTicks);
+        var timed = request.Where(place => request.Calls[place].IsTimed && request.PermitsOf(place) > 0);
+        return timed.Exists(place => goesAt - request.Answers[place].Value.Grant.ValidAt > _lateness.LeastTicks);
     }
 
     private async ValueTask<bool> CheckAsync(BucketRequests request)
@@ -30,7 +47,14 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         var readAt = clock.Now;
         var reading = pausable.Select(place => buckets.RunAsync(request.Calls[place], PauseOp.Read, CancellationToken.None).AsTask());
         var levels = await Task.WhenAll(reading).ConfigureAwait(false);
-        if (Array.Exists(levels, level => level.Value.RetryAfterTicks > 0))
+        var isPaused = Array.Exists(levels, level => level.Value.RetryAfterTicks > 0);
+        if (isPaused && !request.WaitUntilDue)
+        {
+            // The delay may outlast the pause.
+            return false;
+        }
+
+        if (isPaused)
         {
             await allOrNone.ReturnAsync(request, granted).ConfigureAwait(false);
             return true;
@@ -58,13 +82,15 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
 
         // The bucket's clock measures the time until the read. A caller whose own clock is ahead thus does not look late.
         var now = clock.Now;
-        var untilRead = level.IsAnswered ? Math.Max(0, level.Value.Grant.ValidAt - granted.Grant.ValidAt) : 0;
+        var goesAfterRead = Ticks.Add(level.Value.Grant.ValidAt, request.DelayTicks);
+        var untilRead = level.IsAnswered ? Math.Max(0, goesAfterRead - granted.Grant.ValidAt) : 0;
 
         // After a pause, a silo of 0.4.0 reports a time in the future. The caller's own clock bounds that error.
-        var atMost = now - Math.Max(request.AskedAt, granted.Grant.ValidAt);
+        var atMost = Ticks.Add(now, request.DelayTicks) - Math.Max(request.AskedAt, granted.Grant.ValidAt);
         var lateTicks = Math.Min(untilRead + (now - readAt), atMost);
         var unusualTicks = lateTicks - _usual.Note(call, lateTicks);
-        return unusualTicks > _lateness.ToleranceOf(call.Rule.Limit) && Lateness.IsNearLimit(granted, level.Value.Remaining);
+        return unusualTicks > _lateness.ToleranceOf(call.Rule.Limit)
+            && _retries.TryBegin(granted, level.Value.Remaining, mayBeLateAgain: _usual.WasLateAt(call, request.AskedAt));
     }
 
     /// <summary>A repeat has the permits of an earlier call. If the buckets have forgotten its id, a request would pay twice.</summary>

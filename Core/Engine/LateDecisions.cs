@@ -7,6 +7,7 @@ namespace Throttle.Core.Engine;
 internal sealed class LateDecisions(IThrottle throttle, MonotonicClock clock)
 {
     private readonly Lateness _lateness = new(clock);
+    private readonly LateRetries _retries = new(clock);
 
     /// <summary>Whether a caller can be late on this clock.</summary>
     public bool AreWatched => _lateness.LeastTicks != Ticks.Never;
@@ -47,7 +48,7 @@ internal sealed class LateDecisions(IThrottle throttle, MonotonicClock clock)
         answer is { Rule.Mode: RuleMode.Enforce, Limiter.Grant.Permits: > 0 }
         && answer.Rule.Limit.Quota.WindowTicks > 0
         && lateTicks > _lateness.ToleranceOf(answer.Rule.Limit)
-        && Lateness.IsNearLimit(answer.Limiter, answer.Limiter.Remaining);
+        && _retries.TryBegin(answer.Limiter, answer.Limiter.Remaining, mayBeLateAgain: false);
 
     /// <returns>Whether the server has confirmed that the permits of these rules came back.</returns>
     private async Task<bool> TryReturnAsync(Decision decision, Predicate<string> isMeant)

@@ -16,10 +16,6 @@ internal sealed class Lateness(MonotonicClock clock)
         _ => Ticks.Never,
     };
 
-    /// <summary>Callers far below their limit do not ask again, which would multiply the calls to an overloaded cluster.</summary>
-    public static bool IsNearLimit(in LimiterDecision granted, long remaining) =>
-        Math.Min(granted.Remaining, remaining) < Math.Max(granted.Grant.Permits, granted.Limit / 2);
-
     /// <summary>Returns how long after its instant a caller may still go under a limit.</summary>
     public long ToleranceOf(LimiterSpec limit) => Math.Max(LeastTicks, LateTolerance.Of(limit.Quota));
 

@@ -25,6 +25,30 @@ internal sealed class UsualLateness(MonotonicClock clock, long punctualTicks)
         }
     }
 
+    /// <summary>Notes a caller that goes in time.</summary>
+    public void NotePunctual(BucketCall[] calls)
+    {
+        // Mostly nobody is late, and callers need no lock.
+        if (_streaks.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var call in calls)
+        {
+            Note(call, lateTicks: 0);
+        }
+    }
+
+    /// <summary>Whether all callers of a bucket have been late since an instant.</summary>
+    public bool WasLateAt(in BucketCall call, long instant)
+    {
+        lock (_streaks)
+        {
+            return _streaks.TryGetValue(call.Bucket, out var streak) && streak.Since <= instant;
+        }
+    }
+
     private long Note((int, string) bucket, long lateTicks)
     {
         if (lateTicks <= punctualTicks)

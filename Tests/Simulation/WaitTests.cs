@@ -17,6 +17,7 @@ public sealed class WaitTests
     [InlineData("2300474,2301214,2303074,4058,5778,22358,31890", 7)] // Answers and returns that a restart delays.
     [InlineData("2600801,2702823,2702901,2709961,2725301,2826423,2826883", 7)] // Callers of several processes that race for an instant.
     [InlineData("2844662", 1)] // A window whose start moves, because a caller finds no lease at its instant.
+    [InlineData("3100938", 1)] // A crash delays the answer to a caller that waits out its delay itself.
     [InlineData("1910,3154", 2)] // Callers in the line of a queue whose silo stops.
     public Task Callers_InRareStories_KeepEachRuleAndLoseNoTime(string seeds, int count) => RunAsync(seeds, count);
 

@@ -3,6 +3,7 @@ using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
+using Throttle.Core.Time;
 
 namespace Throttle.Tests.Core.Engine;
 
@@ -171,6 +172,34 @@ public sealed class StalledCallerTests
         _time.Pass(5 * Second);
 
         Assert.Equal([0, 300, 200, 0, 0], [atFirst, Note(400), Note(200), Note(100), Note(300)]);
+    }
+
+    [Fact]
+    public void Retries_FarBelowTheLimit_HaveABudgetForEachSecond()
+    {
+        var retries = new LateRetries(new(_time));
+        var roomy = LimiterDecision.Allowed(10, 5, 0, 0, new(1, 0));
+        int Count(long remaining, bool mayBeLateAgain) =>
+            Enumerable.Range(0, 150).Count(_ => retries.TryBegin(roomy, remaining, mayBeLateAgain));
+
+        int[] atFirst = [Count(5, mayBeLateAgain: true), Count(5, false), Count(5, false), Count(4, mayBeLateAgain: true)];
+        _time.Pass(Second);
+
+        Assert.Equal([0, LateRetries.Budget, 0, 150], atFirst);
+        Assert.Equal(LateRetries.Budget, Count(5, false));
+    }
+
+    [Fact]
+    public void Lateness_OfABucket_IsKnownFromTheFirstLateCallerToTheNextPunctualOne()
+    {
+        var clock = new MonotonicClock(_time);
+        var usual = new UsualLateness(clock, punctualTicks: 1);
+        var call = new BucketCall(new LocalRules([OneASecond["sliding-log"]]).Current, 0, "", 1);
+
+        usual.Note(call, lateTicks: 2);
+        Assert.Equal((false, true), (usual.WasLateAt(call, clock.Now - 1), usual.WasLateAt(call, clock.Now)));
+        usual.NotePunctual([call]);
+        Assert.False(usual.WasLateAt(call, clock.Now));
     }
 
     private LocalThrottle Throttle(params Rule[] rules) => new(new LocalRules(rules), new() { TimeProvider = _time });

@@ -5,9 +5,9 @@ internal enum AllowedLateness
 {
     None,
 
-    /// <summary>A stall or a restart has delayed a caller that waits in the throttle: 100 ms, or a tenth of the rule's period.</summary>
+    /// <summary>A stall or a restart has delayed a caller that may wait: 100 ms, or a tenth of the rule's period.</summary>
     Tolerance,
 
-    /// <summary>A crash has delayed the answer to a caller that does not wait in the throttle.</summary>
+    /// <summary>A crash has delayed the answer to a caller that may not wait.</summary>
     Any,
 }

@@ -81,13 +81,12 @@ internal sealed class WaitRun(WaitStory story, SimulatedBookHost host, Timeline 
 
     private AllowedLateness LatenessOf(Caller caller)
     {
-        var waitsInThrottle = !caller.Reserves && caller.Request.MaxWait > TimeSpan.Zero;
-        if (waitsInThrottle)
+        if (caller.Request.MaxWait > TimeSpan.Zero)
         {
             return _isRestarting || story.Stall > TimeSpan.Zero ? AllowedLateness.Tolerance : AllowedLateness.None;
         }
 
-        return _isCrashing && caller.Decision!.Delay == TimeSpan.Zero ? AllowedLateness.Any : AllowedLateness.None;
+        return _isCrashing ? AllowedLateness.Any : AllowedLateness.None;
     }
 
     /// <returns>False if the caller has given up, and returned what it can.</returns>
