@@ -1,4 +1,7 @@
 using Throttle.Core.Buckets;
+using Throttle.Core.Engine;
+using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core;
@@ -57,7 +60,7 @@ public sealed class CallPermit : IAsyncDisposable
             // Measured from before the question is sent: the time that the answer travels counts against the grace.
             var clock = new MonotonicClock(_time);
             var (asked, askedAt) = (_time.GetTimestamp(), clock.Now);
-            var begin = await _throttle.Spacing.StartAsync(Decision, cancellationToken).ConfigureAwait(false);
+            var begin = await AskToStartAsync(clock, cancellationToken).ConfigureAwait(false);
             if (begin.Outcome != PermitOutcome.Wait)
             {
                 End(begin, asked);
@@ -92,6 +95,28 @@ public sealed class CallPermit : IAsyncDisposable
     {
         _isDisposed = true;
         Outcome = PermitOutcome.Returned;
+    }
+
+    /// <summary>Without a spacing rule, the answer only tells of a pause. Calls that waited long for it would then go together.</summary>
+    private async ValueTask<StartDecision> AskToStartAsync(MonotonicClock clock, CancellationToken cancellationToken)
+    {
+        var asking = _throttle.Spacing.StartAsync(Decision, cancellationToken);
+        if (asking.IsCompleted || Decision.Rules.Any(answer => answer.Rule is { Mode: RuleMode.Enforce, Limit: SpacingSpec }))
+        {
+            return await asking.ConfigureAwait(false);
+        }
+
+        var answer = asking.AsTask();
+        var tolerance = new Lateness(clock).ToleranceOf(Decision);
+        if (tolerance > TimeSpan.TicksPerDay)
+        {
+            return await answer.ConfigureAwait(false);
+        }
+
+        Task waiting = answer.WaitAsync(TimeSpan.FromTicks(tolerance), _time, CancellationToken.None);
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        return answer.IsCompleted ? await answer.ConfigureAwait(false) : StartDecision.Free;
     }
 
     private async Task ReturnAsync() => await _throttle.ReturnAsync(Decision).ConfigureAwait(false);

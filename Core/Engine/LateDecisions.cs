@@ -45,8 +45,7 @@ internal sealed class LateDecisions(IThrottle throttle, MonotonicClock clock)
         answer is { Rule.Mode: RuleMode.Enforce, Limiter.Grant.Permits: > 0 } && RefundPayers.IsLasting(answer.Rule.Limit);
 
     private bool IsLate(RuleDecision answer, long lateTicks) =>
-        answer is { Rule.Mode: RuleMode.Enforce, Limiter.Grant.Permits: > 0 }
-        && answer.Rule.Limit.Quota.WindowTicks > 0
+        Lateness.IsTimed(answer)
         && lateTicks > _lateness.ToleranceOf(answer.Rule.Limit)
         && _retries.TryBegin(answer.Limiter, answer.Limiter.Remaining, mayBeLateAgain: false);
 

@@ -1,4 +1,5 @@
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
@@ -18,6 +19,14 @@ internal sealed class Lateness(MonotonicClock clock)
 
     /// <summary>Returns how long after its instant a caller may still go under a limit.</summary>
     public long ToleranceOf(LimiterSpec limit) => Math.Max(LeastTicks, LateTolerance.Of(limit.Quota));
+
+    /// <summary>Returns the least tolerance of the rules that have timed a decision; <see cref="Ticks.Never"/> if there are none.</summary>
+    public long ToleranceOf(Decision decision) =>
+        decision.Rules.Where(IsTimed).Select(answer => ToleranceOf(answer.Rule.Limit)).DefaultIfEmpty(Ticks.Never).Min();
+
+    /// <summary>Whether an answer has permits that hold only for their instant.</summary>
+    public static bool IsTimed(RuleDecision answer) =>
+        answer is { Rule.Mode: RuleMode.Enforce, Limiter.Grant.Permits: > 0 } && answer.Rule.Limit.Quota.WindowTicks > 0;
 
     /// <summary>Returns the calls of a request whose permits were for an instant that is long past.</summary>
     public List<int> FindOverdue(BucketRequests request, long dueAt)
