@@ -1,4 +1,5 @@
 using Throttle.Core;
+using Throttle.Core.Buckets;
 using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
@@ -53,7 +54,7 @@ public sealed class StalledCallerTests
         _time.Pass(TimeSpan.FromMinutes(4));
         var newcomer = await throttle.AcquireAsync([]);
 
-        var waitsAgain = _time.NextTimer();
+        var waitsAgain = NextWait(isInQueue: !hasPayers && !hasId);
         _time.FireDue();
         Assert.Same(waitsAgain, await Task.WhenAny(stalled, waitsAgain).WaitAsync(Patience.OfTest));
         _time.Pass(Second);
@@ -85,7 +86,7 @@ public sealed class StalledCallerTests
         _time.Pass(Second / 2);
         await throttle.ReserveAsync(Patient with { Cost = hasReservation ? 1 : 0 });
 
-        var waitsAgain = _time.NextTimer();
+        var waitsAgain = NextWait(isInQueue: !hasId);
         _time.FireDue();
         await waitsAgain.WaitAsync(Patience.OfTest);
         _time.Pass(hasReservation ? 1.5 * Second : Second / 2);
@@ -201,6 +202,9 @@ public sealed class StalledCallerTests
         usual.NotePunctual([call]);
         Assert.False(usual.WasLateAt(call, clock.Now));
     }
+
+    /// <summary>A caller outside the bucket's queue has a timer of its own. The bucket may make another one before it.</summary>
+    private Task NextWait(bool isInQueue) => _time.NextTimer(state => isInQueue || state is TimedWaiter);
 
     private LocalThrottle Throttle(params Rule[] rules) => new(new LocalRules(rules), new() { TimeProvider = _time });
 }

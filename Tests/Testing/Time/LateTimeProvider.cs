@@ -11,6 +11,7 @@ public class LateTimeProvider : TimeProvider
     private readonly Lock _gate = new();
     private readonly List<LateTimer> _timers = [];
     private long _now = new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc).Ticks;
+    private volatile Action<object?>? _onStateOfTimer;
 
     /// <summary>How far each look at the clock moves it.</summary>
     public long TicksPerLook { get; init; }
@@ -32,14 +33,22 @@ public class LateTimeProvider : TimeProvider
         var timer = new LateTimer(this, callback, state);
         timer.Change(dueTime, period);
         OnTimerMade?.Invoke(dueTime);
+        _onStateOfTimer?.Invoke(state);
         return timer;
     }
 
     /// <summary>Returns a task that completes when the next timer is made.</summary>
-    public Task NextTimer()
+    /// <param name="isMeant">Selects the timer by its state; null for any timer.</param>
+    public Task NextTimer(Predicate<object?>? isMeant = null)
     {
         var made = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        OnTimerMade = _ => made.TrySetResult();
+        _onStateOfTimer = state =>
+        {
+            if (isMeant?.Invoke(state) != false)
+            {
+                made.TrySetResult();
+            }
+        };
         return made.Task;
     }
 
