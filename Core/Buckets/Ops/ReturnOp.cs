@@ -18,7 +18,7 @@ public sealed record ReturnOp(Grant Grant) : IBucketOp<ReturnResult>
     /// <summary>Whether no caller knows of these permits, so that nobody else can return them.</summary>
     internal bool IsOwed { get; private init; }
 
-    /// <summary>Whether the instant of the permits has passed unused. If that was long ago, the part that has refilled stays taken.</summary>
+    /// <summary>Whether the instant of the permits has passed unused. A part that has refilled since may stay taken.</summary>
     internal bool IsOverdue { get; init; }
 
     /// <summary>The receipt that keeps owed credits from coming back twice; empty for none.</summary>
