@@ -15,7 +15,7 @@ internal sealed class SearchTurnGrain(IGrainContext grainContext, SiloContext co
     public async Task<bool> EnterAsync(long line, Guid turn)
     {
         var comes = _lines.EnterAsync(line, turn);
-        await comes.WaitAsync(ISearchTurnGrain.LongestCall, context.RealTime)
+        await comes.WaitAsync(ISearchTurnGrain.LongestCall, context.RealTime, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         return comes.IsCompleted;
     }
