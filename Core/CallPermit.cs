@@ -43,6 +43,8 @@ public sealed class CallPermit : IAsyncDisposable
     /// <summary>How long until a retry would succeed if nobody else asked; zero unless the permit was refused.</summary>
     public TimeSpan RetryAfter => Decision.RetryAfter;
 
+    private bool IsSpaced => Decision.Rules.Any(answer => answer.Rule is { Mode: RuleMode.Enforce, Limit: SpacingSpec });
+
     /// <summary>
     /// Waits until the call may run, and says whether it may. It waits only when the call before it ran late. A permit that was refused or
     /// has expired stays so, and a started permit stays started.
@@ -90,6 +92,18 @@ public sealed class CallPermit : IAsyncDisposable
         await _telling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    /// <summary>Starts a permit that has just been granted. Without a delay, its decision has just checked for a pause.</summary>
+    internal ValueTask<PermitOutcome> StartFreshAsync(CancellationToken cancellationToken)
+    {
+        if (Outcome == PermitOutcome.Granted && Decision.Delay == TimeSpan.Zero && !IsSpaced)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            Outcome = PermitOutcome.Started;
+        }
+
+        return StartAsync(cancellationToken);
+    }
+
     /// <summary>Tells that the permits have gone back in another way, so that disposing returns nothing.</summary>
     internal void MarkReturned()
     {
@@ -101,7 +115,7 @@ public sealed class CallPermit : IAsyncDisposable
     private async ValueTask<StartDecision> AskToStartAsync(MonotonicClock clock, CancellationToken cancellationToken)
     {
         var asking = _throttle.Spacing.StartAsync(Decision, cancellationToken);
-        if (asking.IsCompleted || Decision.Rules.Any(answer => answer.Rule is { Mode: RuleMode.Enforce, Limit: SpacingSpec }))
+        if (asking.IsCompleted || IsSpaced)
         {
             return await asking.ConfigureAwait(false);
         }

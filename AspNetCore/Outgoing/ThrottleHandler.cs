@@ -133,7 +133,7 @@ public sealed class ThrottleHandler : DelegatingHandler
             return null;
         }
 
-        switch (await permit.StartAsync(cancellationToken).ConfigureAwait(false))
+        switch (await permit.StartFreshAsync(cancellationToken).ConfigureAwait(false))
         {
             case PermitOutcome.Started:
                 var answer = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);

@@ -41,6 +41,22 @@ public sealed class SlowStartTests
         Assert.Equal(PermitOutcome.Expired, await starting.WaitAsync(Patience.OfTest));
     }
 
+    [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public async Task StartFresh_NeitherSpacedNorDelayed_AsksNobody(bool isSpaced, bool isDelayed, bool startsAtOnce)
+    {
+        using var local = Local(isSpaced ? LimitBy.Spacing("rate", "1s", 9) : LimitBy.SlidingLog("rate", 1, "1s"));
+        await local.AcquireAsync(new ThrottleRequest([], Cost: isDelayed ? 1 : 0));
+        var decision = await local.ReserveAsync(new([], MaxWait: TimeSpan.FromMinutes(1)));
+        var permit = new CallPermit(new SilentThrottle(local, _spacing), decision, _time);
+
+        var starting = permit.StartFreshAsync(CancellationToken.None).AsTask();
+
+        Assert.Equal((startsAtOnce, startsAtOnce), (starting.IsCompleted, permit.Outcome == PermitOutcome.Started));
+    }
+
     private LocalThrottle Local(params Rule[] rules) => new(new LocalRules(rules), new() { TimeProvider = _time });
 
     private async Task<Task<PermitOutcome>> StartAsync(IThrottle local)
