@@ -117,7 +117,7 @@ public ref partial struct BucketRef<TState>
         else if (Limiter is ILevelLimiter<TState> level && grant.LeaseId == default && grant.ValidAt <= Now)
         {
             ReturnBeside(grant, isReturned: true);
-            level.ReturnUnrefilled(ref _state, grant, Now);
+            level.ReturnUnrefilled(ref _state, grant, Now, isOverdue: false);
         }
         else
         {
@@ -132,7 +132,7 @@ public ref partial struct BucketRef<TState>
         if (isLate && Limiter is ILevelLimiter<TState> level && grant.LeaseId == default)
         {
             ReturnBeside(grant, isReturned: true);
-            level.ReturnOverdue(ref _state, grant, Now);
+            level.ReturnUnrefilled(ref _state, grant, Now, isOverdue: true);
         }
         else
         {

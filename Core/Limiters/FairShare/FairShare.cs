@@ -91,10 +91,10 @@ internal sealed partial class FairShare : ILimiter<FairShareState>, ILevelLimite
     }
 
     /// <inheritdoc/>
-    public void ReturnUnrefilled(ref FairShareState state, in Grant grant, long now)
+    public void ReturnUnrefilled(ref FairShareState state, in Grant grant, long now, bool isOverdue)
     {
         var budget = state.Budget;
-        _budget.ReturnUnrefilled(ref budget, grant, now);
+        _budget.ReturnUnrefilled(ref budget, grant, now, isOverdue);
         state.Budget = budget;
     }
 

@@ -70,24 +70,11 @@ internal sealed class LockoutLimiter<TState>(ILimiter<TState> inner, long lockou
         return isReturned;
     }
 
-    public void ReturnUnrefilled(ref LockoutState<TState> state, in Grant grant, long now)
+    public void ReturnUnrefilled(ref LockoutState<TState> state, in Grant grant, long now, bool isOverdue)
     {
         if (_inner is ILevelLimiter<TState> level)
         {
-            level.ReturnUnrefilled(ref state.Inner, grant, state.Lockout.InnerTime(now));
-            Review(ref state, grant.Permits > 0, now);
-        }
-        else
-        {
-            Return(ref state, grant, now);
-        }
-    }
-
-    public void ReturnOverdue(ref LockoutState<TState> state, in Grant grant, long now)
-    {
-        if (_inner is ILevelLimiter<TState> level)
-        {
-            level.ReturnOverdue(ref state.Inner, grant, state.Lockout.InnerTime(now));
+            level.ReturnUnrefilled(ref state.Inner, grant, state.Lockout.InnerTime(now), isOverdue);
             Review(ref state, grant.Permits > 0, now);
         }
         else

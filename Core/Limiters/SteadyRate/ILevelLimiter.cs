@@ -11,11 +11,12 @@ internal interface ILevelLimiter<TState>
     /// Returns the part of a grant that has not refilled since, exactly and for each level. Whole permits would make each failed call cost a monthly
     /// quota one. A level with reservations stays as it is.
     /// </summary>
-    void ReturnUnrefilled(ref TState state, in Grant grant, long now);
-
-    /// <summary>
-    /// The same for a caller that has missed its instant. Of several levels, those whose <see cref="LateTolerance"/> is not over take the
-    /// whole grant back.
-    /// </summary>
-    void ReturnOverdue(ref TState state, in Grant grant, long now) => ReturnUnrefilled(ref state, grant, now);
+    /// <param name="state">The state.</param>
+    /// <param name="grant">The grant.</param>
+    /// <param name="now">The present instant, in ticks.</param>
+    /// <param name="isOverdue">
+    /// Whether the caller has missed its instant. In a limiter with several levels, a level then takes the whole grant back if the caller
+    /// is within that level's <see cref="LateTolerance"/>.
+    /// </param>
+    void ReturnUnrefilled(ref TState state, in Grant grant, long now, bool isOverdue);
 }

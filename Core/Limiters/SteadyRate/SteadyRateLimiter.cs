@@ -91,7 +91,7 @@ internal abstract class SteadyRateLimiter : ILimiter<TokenBucketState>, ILevelLi
     }
 
     /// <inheritdoc/>
-    public void ReturnUnrefilled(ref TokenBucketState state, in Grant grant, long now)
+    public void ReturnUnrefilled(ref TokenBucketState state, in Grant grant, long now, bool isOverdue)
     {
         state = At(state, now);
         state.Level = _rate.WithUnrefilled(state.Level, grant.Permits, state.Last - grant.ValidAt);

@@ -57,19 +57,7 @@ internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>, ILevel
         Decide(state, cost, now, maxWaitTicks, stackalloc Int128[_rates.Length]);
 
     /// <inheritdoc/>
-    public void ReturnUnrefilled(ref MultiTokenBucketState state, in Grant grant, long now)
-    {
-        Span<Int128> levels = stackalloc Int128[_rates.Length];
-        RiseTo(state, now, levels);
-        Store(ref state, levels, now);
-        for (var i = 0; i < levels.Length && Wait(levels, 0) == 0; i++)
-        {
-            state.Levels[i] = _rates[i].WithUnrefilled(levels[i], grant.Permits, state.Last - grant.ValidAt);
-        }
-    }
-
-    /// <inheritdoc/>
-    public void ReturnOverdue(ref MultiTokenBucketState state, in Grant grant, long now)
+    public void ReturnUnrefilled(ref MultiTokenBucketState state, in Grant grant, long now, bool isOverdue)
     {
         Span<Int128> levels = stackalloc Int128[_rates.Length];
         RiseTo(state, now, levels);
@@ -78,7 +66,7 @@ internal sealed class MultiTokenBucket : ILimiter<MultiTokenBucketState>, ILevel
         var hasReservations = Wait(levels, 0) > 0;
         for (var i = 0; i < levels.Length; i++)
         {
-            if (lateTicks <= LateTolerance.Of(_rates[i]))
+            if (isOverdue && lateTicks <= LateTolerance.Of(_rates[i]))
             {
                 state.Levels[i] = _rates[i].WithUnrefilled(levels[i], grant.Permits, elapsedTicks: 0);
             }
