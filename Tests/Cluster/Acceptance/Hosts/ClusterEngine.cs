@@ -46,10 +46,9 @@ internal sealed class ClusterEngine(ThrottleCluster cluster, CallersEngine plain
 
     public async Task<UsageReport> UsageAsync()
     {
-        await OwnerOf(plainClient).ReportUsageAsync();
-        foreach (var silo in cluster.Silos)
+        var ofSilos = cluster.Silos.Select(silo => silo.ServiceProvider.GetRequiredService<UsageReporter>());
+        foreach (var reporter in ofSilos.Append(ReporterOf(OwnerOf(plainClient))))
         {
-            var reporter = silo.ServiceProvider.GetRequiredService<UsageReporter>();
             Assert.True(await reporter.ReportAsync(isEvenIfNothing: true, CancellationToken.None));
         }
 
@@ -58,6 +57,9 @@ internal sealed class ClusterEngine(ThrottleCluster cluster, CallersEngine plain
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<onDemand>P")]
     private static extern ref OnDemandClient OwnerOf(CallersEngine engine);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_usage")]
+    private static extern ref UsageReporter ReporterOf(OnDemandClient client);
 
     private async Task EveryoneHasRulesAsync()
     {
