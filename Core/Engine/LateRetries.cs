@@ -3,16 +3,20 @@ using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
 
-/// <summary>Decides which late callers ask again. If all did, an overloaded cluster would get three times the calls.</summary>
+/// <summary>Decides which late callers ask again. If all did, a cluster that stays overloaded would get three times the calls.</summary>
 /// <remarks>Safe for concurrent use.</remarks>
 internal sealed class LateRetries(MonotonicClock clock)
 {
-    /// <summary>The retries in a second of callers that are far below their limit.</summary>
-    public const int Budget = 100;
+    /// <summary>The retries that one stall may cause among callers that are far below their limit.</summary>
+    public const int Burst = 10_000;
+
+    /// <summary>The further retries in a second.</summary>
+    public const int PerSecond = 100;
+
+    private const long IntervalTicks = Ticks.PerSecond / PerSecond;
 
     private readonly Lock _gate = new();
-    private long _secondEndsAt;
-    private int _spent;
+    private long _fullAt;
 
     /// <summary>Returns whether a late caller asks again.</summary>
     /// <param name="granted">Its answer.</param>
@@ -29,14 +33,14 @@ internal sealed class LateRetries(MonotonicClock clock)
         lock (_gate)
         {
             var now = clock.Now;
-            if (now >= _secondEndsAt)
+            var fullAt = Ticks.Add(Math.Max(_fullAt, now), IntervalTicks);
+            if (fullAt - now > Burst * IntervalTicks)
             {
-                _secondEndsAt = Ticks.Add(now, Ticks.PerSecond);
-                _spent = 0;
+                return false;
             }
 
-            _spent++;
-            return _spent <= Budget;
+            _fullAt = fullAt;
+            return true;
         }
     }
 }

@@ -69,6 +69,46 @@ public sealed class StalledCallerTests
     }
 
     [Theory]
+    [InlineData("override", false)]
+    [InlineData("override", true)]
+    [InlineData("plan", false)]
+    [InlineData("plan", true)]
+    [InlineData("algorithm", false)]
+    [InlineData("algorithm", true)]
+    [InlineData("rollback", false)]
+    [InlineData("rollback", true)]
+    public async Task Acquire_EditedDuringTheStall_WaitsForAnotherInstantAndPaysOnce(string edit, bool hasId)
+    {
+        var log = OneASecond["sliding-log"];
+        var rate = OneASecond["token-bucket"] with { Plans = new("plan", [new("pro", log.Limit)]) };
+        using var throttle = Throttle([rate, .. Payers]);
+        await throttle.AcquireAsync([]);
+        var stalled = throttle.AcquireAsync(Patient with { Id = hasId ? new("stalled") : null }).AsTask();
+        _time.Pass(2 * Second);
+
+        await (edit switch
+        {
+            "override" => throttle.Rules.SetOverrideAsync(new(rate.Id, "", log.Limit, EditNote.Program)).AsTask(),
+            "plan" => throttle.Rules.SetOverrideAsync(KeyOverride.OfPlan(rate.Id, "", "pro", EditNote.Program)).AsTask(),
+            "algorithm" => throttle.Rules.ReplaceAsync([log, .. Payers]).AsTask(),
+            _ => RollBackAsync(throttle.Rules, [log, Payers[^1]]),
+        });
+        _time.Pass(2 * Second);
+        var newcomer = await throttle.AcquireAsync([]);
+        var waitsAgain = NextWait(isInQueue: false);
+        _time.FireDue();
+        Assert.Same(waitsAgain, await Task.WhenAny(stalled, waitsAgain).WaitAsync(Patience.OfTest));
+        _time.Pass(Second);
+        await _time.FireUntilAsync(stalled, "the caller goes");
+
+        Assert.Equal((true, newcomer.At + Second), (newcomer.IsAllowed, (await stalled).At));
+        foreach (var payer in Payers)
+        {
+            Assert.Equal((payer.Id, 97), (payer.Id, (await throttle.InspectAsync(payer.Id, ""))!.Value.Limiter.Remaining));
+        }
+    }
+
+    [Theory]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
@@ -176,18 +216,19 @@ public sealed class StalledCallerTests
     }
 
     [Fact]
-    public void Retries_FarBelowTheLimit_HaveABudgetForEachSecond()
+    public void Retries_FarBelowTheLimit_CoverOneStallButNoLastingOverload()
     {
+        const int Callers = 2 * LateRetries.Burst;
         var retries = new LateRetries(new(_time));
         var roomy = LimiterDecision.Allowed(10, 5, 0, 0, new(1, 0));
         int Count(long remaining, bool mayBeLateAgain) =>
-            Enumerable.Range(0, 150).Count(_ => retries.TryBegin(roomy, remaining, mayBeLateAgain));
+            Enumerable.Range(0, Callers).Count(_ => retries.TryBegin(roomy, remaining, mayBeLateAgain));
 
         int[] atFirst = [Count(5, mayBeLateAgain: true), Count(5, false), Count(5, false), Count(4, mayBeLateAgain: true)];
         _time.Pass(Second);
 
-        Assert.Equal([0, LateRetries.Budget, 0, 150], atFirst);
-        Assert.Equal(LateRetries.Budget, Count(5, false));
+        Assert.Equal([0, LateRetries.Burst, 0, Callers], atFirst);
+        Assert.Equal(LateRetries.PerSecond, Count(5, false));
     }
 
     [Fact]
@@ -201,6 +242,13 @@ public sealed class StalledCallerTests
         Assert.Equal((false, true), (usual.WasLateAt(call, clock.Now - 1), usual.WasLateAt(call, clock.Now)));
         usual.NotePunctual([call]);
         Assert.False(usual.WasLateAt(call, clock.Now));
+    }
+
+    private static async Task RollBackAsync(IRules rules, Rule[] mistake)
+    {
+        var earlier = rules.Current.Rules;
+        await rules.ReplaceAsync(mistake);
+        await rules.ReplaceAsync(earlier);
     }
 
     /// <summary>A caller outside the bucket's queue has a timer of its own. The bucket may make another one before it.</summary>
