@@ -50,8 +50,8 @@ public sealed class CallPermit : IAsyncDisposable
     /// has expired stays so, and a started permit stays started.
     /// </summary>
     /// <returns>
-    /// <see cref="PermitOutcome.Started"/>: make the call now. <see cref="PermitOutcome.Expired"/>: it is too late, or a pause has
-    /// begun, so do not make it.
+    /// <see cref="PermitOutcome.Started"/>: make the call now. <see cref="PermitOutcome.Expired"/>: it is too late, or a pause or a
+    /// block has begun, so do not make it.
     /// <see cref="PermitOutcome.Refused"/> or <see cref="PermitOutcome.Unavailable"/>: there is no permit.
     /// </returns>
     /// <exception cref="OperationCanceledException">Cancelled. The call must not be made; disposing returns the permit.</exception>

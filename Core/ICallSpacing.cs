@@ -4,7 +4,7 @@ namespace Throttle.Core;
 /// Keeps calls under rules of the algorithm <c>spacing</c> an interval apart by the instants at which they run, not only by those
 /// at which they were granted. <see cref="PermitExtensions"/> does all of this for you.
 /// </summary>
-/// <remarks>Under other rules, only a pause keeps a granted call from starting. Safe from any number of threads.</remarks>
+/// <remarks>Under other rules, only a pause or a block keeps a granted call from starting. Safe from any number of threads.</remarks>
 public interface ICallSpacing
 {
     /// <summary>Asks, just before a granted call is made, whether it may start now. Asking again is safe until the call is made.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Prefetching;
@@ -28,6 +29,9 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
 
     /// <summary>Whether to answer at the granted instant instead of at once.</summary>
     public bool WaitUntilDue { get; init; }
+
+    /// <summary>A single request that may wait, to match it again afterwards. It is large, so other requests do not carry it.</summary>
+    public StrongBox<ThrottleRequest>? Waiter { get; init; }
 
     /// <summary>The id of a single request; null if it has none.</summary>
     public OnceRequest? Once { get; init; }

@@ -5,8 +5,8 @@ using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
 
-/// <summary>The last check before a caller that may wait goes: a pause may have begun, or its instant may be long past.</summary>
-internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, Pauses pauses)
+/// <summary>The last check before a caller that may wait goes: a pause or a block may have begun, or it may be late.</summary>
+internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, Pauses pauses, Blocks blocks)
 {
     // A caller that was answered sooner has not waited. A pause since then is like one that begins while its call is on the way.
     private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
@@ -20,6 +20,11 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
     public ValueTask<bool> MustAskAgainAsync(BucketRequests request)
     {
         var waited = clock.Now - request.AskedAt;
+        if (waited >= LeastWaitTicks && IsBlocked(request))
+        {
+            return ReturnBlockedAsync(request);
+        }
+
         var mayBePaused = pauses.MayExist && waited >= LeastWaitTicks;
         var mayBeLate = waited > _lateness.LeastTicks;
         var needsCheck = request.WaitUntilDue ? mayBePaused || mayBeLate : mayBeLate && IsAnswerSlow(request);
@@ -30,6 +35,18 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
 
         _usual.NotePunctual(request.Calls);
         return new(false);
+    }
+
+    private bool IsBlocked(BucketRequests request) =>
+        request is { Calls.Length: > 0, Waiter: { } waiter }
+        && blocks.Stop(waiter.Value, request.Calls)
+        && Array.TrueForAll(request.Calls, call => CanWithdraw(request, call));
+
+    private async ValueTask<bool> ReturnBlockedAsync(BucketRequests request)
+    {
+        var dueAt = request.Answers.Max(answer => answer.Value.Grant.ValidAt);
+        await allOrNone.ReturnAllAsync(request, WithdrawCause.Refused, _lateness.FindOverdue(request, dueAt)).ConfigureAwait(false);
+        return true;
     }
 
     /// <summary>Whether a delay would end long after the granted instant. It trusts the clock of this process.</summary>

@@ -7,11 +7,11 @@ namespace Throttle.Core.Engine;
 
 /// <summary>The sequence that answers every request: take all permits or none, count without room, wait, and heed pauses.</summary>
 internal sealed class Enforcement(
-    IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, JointWait jointWait, ShadowRules shadows, Pauses pauses)
+    IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, JointWait jointWait, ShadowRules shadows, Pauses pauses, Blocks blocks)
 {
     private readonly PlainFallback _fallback = new(allOrNone);
     private readonly LeaseWait _leaseWait = new(clock, allOrNone, jointWait, new(buckets, clock));
-    private readonly DueCallers _due = new(buckets, clock, allOrNone, pauses);
+    private readonly DueCallers _due = new(buckets, clock, allOrNone, pauses, blocks);
 
     /// <summary>Answers requests. A stale answer tells that a request must be matched and asked again.</summary>
     /// <returns>The calls to show, with their answers: <paramref name="all"/>, unless it has overflow chains.</returns>
@@ -112,7 +112,7 @@ internal sealed class Enforcement(
         return shown;
     }
 
-    /// <summary>Waits for the granted instant, or for the end of a pause. After a pause or a stall, the request is asked again.</summary>
+    /// <summary>Waits for the granted instant, or for the end of a pause. After a pause, block or stall, it asks again.</summary>
     private async Task WaitAsync(BucketRequests others, BucketRequests shown, CancellationToken cancellationToken)
     {
         bool mustAskAgain;

@@ -4,7 +4,7 @@ using Throttle.Core.Rules;
 
 namespace Throttle.Core.Engine;
 
-/// <content>Starts granted calls, unless a pause or a rule that spaces them keeps them back.</content>
+/// <content>Starts granted calls, unless a pause, a block or a rule that spaces them keeps them back.</content>
 public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
 {
     /// <inheritdoc/>
@@ -70,7 +70,8 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
     private async ValueTask<StartDecision> StartAsync(List<CallGrant> granted, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (await Pauses.ReadAsync(granted.Select(each => each.Call), cancellationToken).ConfigureAwait(false) > 0)
+        var isBlocked = granted.Exists(each => _blocks.Stop(each.Call));
+        if (isBlocked || await Pauses.ReadAsync(granted.Select(each => each.Call), cancellationToken).ConfigureAwait(false) > 0)
         {
             return StartDecision.Of(StartAnswer.Expired);
         }

@@ -23,6 +23,7 @@ public sealed partial class ThrottleEngine : IThrottle
     private readonly ThrottleInstruments _instruments;
     private readonly DecisionMonitor? _monitor;
     private readonly RequestMatcher _matcher;
+    private readonly Blocks _blocks;
     private readonly Enforcement _enforcement;
     private readonly DecisionMaker _decisions;
     private readonly FormerPayers _formerPayers;
@@ -56,7 +57,8 @@ public sealed partial class ThrottleEngine : IThrottle
         _decisions = new(clock, instruments, rules, watch);
         var allOrNone = new AllOrNone(buckets, clock);
         Pauses = new(buckets, clock);
-        _enforcement = new(buckets, clock, allOrNone, new(buckets, clock, allOrNone), new(buckets, allOrNone, _decisions), Pauses);
+        _blocks = new(rules, _matcher, clock);
+        _enforcement = new(buckets, clock, allOrNone, new(buckets, clock, allOrNone), new(buckets, allOrNone, _decisions), Pauses, _blocks);
         _formerPayers = new(buckets, _matcher, clock);
         _excess = new(buckets, rules.Overrides, clock, instruments);
         _overflowRefunds = new(buckets, _matcher, rules.Overrides, _clock);
@@ -187,6 +189,7 @@ public sealed partial class ThrottleEngine : IThrottle
             MaxWaitTicks = request.MaxWait.Ticks,
             AskedAt = request.MaxWait == TimeSpan.Zero ? 0 : _clock.Now,
             WaitUntilDue = waitUntilDue,
+            Waiter = request.MaxWait == TimeSpan.Zero ? null : new(request),
             Once = request.Id is null ? null : new(_buckets, RequestNote.Of(request)),
         };
         if (all.Once is not null && _formerPayers.MayExist(calls))

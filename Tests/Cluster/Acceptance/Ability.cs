@@ -15,6 +15,9 @@ internal enum Ability
     /// <summary>The caller can wait for permits.</summary>
     Waiting,
 
+    /// <summary>The throttle can still refuse a caller that waits.</summary>
+    Recalling,
+
     /// <summary>The caller can report the end of its handler.</summary>
     Leases,
 

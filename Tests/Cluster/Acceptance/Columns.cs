@@ -3,6 +3,8 @@ namespace Throttle.Tests.Cluster.Acceptance;
 /// <summary>The ways in, and the reasons of the cells that cannot apply.</summary>
 internal static class Columns
 {
+    private static readonly (Ability, string) WaitsOutItsDelay = (Ability.Recalling, "The caller has its answer before it waits.");
+
     public static IReadOnlyList<Column> All { get; } =
     [
         new(
@@ -26,9 +28,9 @@ internal static class Columns
         new("endpoint", hosts => new MiddlewareWay(hosts, namesRules: true), (Ability.Matching, "RequireThrottle names the rules.")),
         new("RateLimiter", hosts => new RateLimiterWay(hosts)),
         new("outgoing", hosts => new OutgoingWay(hosts)),
-        new("HTTP", hosts => new HttpWay(hosts)),
-        new("gRPC", hosts => new GrpcWay(hosts)),
-        new("RESP", hosts => new RespWay(hosts)),
+        new("HTTP", hosts => new HttpWay(hosts), WaitsOutItsDelay),
+        new("gRPC", hosts => new GrpcWay(hosts), WaitsOutItsDelay),
+        new("RESP", hosts => new RespWay(hosts), WaitsOutItsDelay),
         new(
             "forward auth",
             hosts => new ForwardAuthWay(hosts),

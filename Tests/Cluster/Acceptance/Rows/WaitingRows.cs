@@ -3,7 +3,8 @@ namespace Throttle.Tests.Cluster.Acceptance;
 /// <summary>Every rule holds at the instant when a caller goes, and nobody waits longer than the rules demand.</summary>
 internal static class WaitingRows
 {
-    private const string OneInTenSeconds = "id: api, key: [user], limit: { algorithm: gcra, burst: 1, rate: 1/10s }";
+    private const string EachTenSeconds = "{ algorithm: gcra, burst: 1, rate: 1/10s }";
+    private const string OneInTenSeconds = $"id: api, key: [user], limit: {EachTenSeconds}";
 
     private static readonly string[] TwoLogs =
     [
@@ -39,6 +40,15 @@ internal static class WaitingRows
             Assert.Equal([0, 10, 20, 30, 40], scene.Seconds);
         }, Ability.Waiting),
 
+        new("waiting: blocked meanwhile", [WithTrial(EachTenSeconds)], async scene =>
+        {
+            await scene.SendAsync(scene.Ann with { Waits = true, Plan = "trial" }, calls: 3);
+            await scene.PassAsync(15);
+            await scene.EditAsync(WithTrial("{ algorithm: block }"));
+            await scene.FinishAsync();
+            Assert.Equal([0, 10], scene.Seconds);
+        }, Ability.Waiting, Ability.Recalling),
+
         new("waiting: two logs", TwoLogs, async scene =>
         {
             await scene.SendAtOnceAsync(scene.Ann with { Waits = true }, calls: 60);
@@ -69,6 +79,9 @@ internal static class WaitingRows
             Bounds.OfTokenBucket(scene.Seconds, capacity: 2, perSecond: 1);
         }, Ability.Waiting, Ability.TwoRules),
     ];
+
+    private static string WithTrial(string limit) =>
+        $"id: api, key: [user], limit: {{ by: plan, default: {EachTenSeconds}, trial: {limit} }}";
 
     /// <summary>Ann's calls wait long for her own rule. Bob must not wait for them, and two newcomers meet her second call.</summary>
     private static async Task PlaySlowKeyAsync(Scene scene)
