@@ -137,17 +137,13 @@ public sealed partial class RemoteThrottle
 
     private async ValueTask<bool> ReturnOverdueAsync(Decision decision, CancellationToken cancellationToken)
     {
-        var message = new Wire.ReturnRequest { OverdueGranted = RequestMessages.Write(decision) };
-        if (decision.Hold is { } hold)
+        if (decision.Hold is not { } hold)
         {
-            message.OverdueHold = hold;
-        }
-        else if (message.OverdueGranted.Rules.Count == 0)
-        {
-            return true;
+            return false;
         }
 
-        var returning = TryCallAsync((server, call) => server.ReturnAsync(message, call), decision.Hold is not null, cancellationToken);
+        var message = new Wire.ReturnRequest { OverdueHold = hold };
+        var returning = TryCallAsync((server, call) => server.ReturnAsync(message, call), isRepeatable: true, cancellationToken);
         var (answer, _) = await returning.ConfigureAwait(false);
         ForgetRefusals(decision.Rules.Select(rule => (rule.Rule.Id, rule.Key)));
         return answer is { Returned: true };

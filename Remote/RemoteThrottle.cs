@@ -68,7 +68,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
             TakeRules));
         _supplies = new(_options.TimeProvider, _options.MaxPrefetch);
         _failures = new(Log, TimeProvider.System);
-        _waits = new(this, new(_options.TimeProvider));
+        _waits = new(this, _asking, new(_options.TimeProvider));
         Spacing = new RemoteSpacing(this);
     }
 
@@ -90,7 +90,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
 
     /// <inheritdoc/>
     public async ValueTask<Failure?> CheckHealthAsync(CancellationToken cancellationToken = default) =>
-        (await SendAsync(new(), [], cancellationToken).ConfigureAwait(false)).Failure;
+        (await SendAsync(new(), [], kept: null, cancellationToken).ConfigureAwait(false)).Failure;
 
     /// <inheritdoc/>
     public ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default) =>
@@ -102,7 +102,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
 
     /// <inheritdoc/>
     public ValueTask<Decision> PeekAsync(ThrottleRequest request, CancellationToken cancellationToken = default) =>
-        AskAsync(request with { Id = null }, new() { Peek = true }, cancellationToken);
+        AskAsync(request with { Id = null }, new() { Peek = true }, kept: null, cancellationToken);
 
     /// <inheritdoc/>
     /// <remarks>At most 1,000 requests.</remarks>
@@ -112,7 +112,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
         ArgumentNullException.ThrowIfNull(requests);
         var message = new Wire.AcquireEachRequest();
         message.Requests.Add(requests.Select(request => RequestMessages.Write(request)));
-        var answer = await SendAsync(message, requests, cancellationToken).ConfigureAwait(false);
+        var answer = await SendAsync(message, requests, kept: null, cancellationToken).ConfigureAwait(false);
         if (answer.Failure is { } failure)
         {
             return [.. requests.Select(request => _rules.Decide(request, failure))];
@@ -135,26 +135,27 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
     }
 
     private ValueTask<Decision> WaitAsync(in ThrottleRequest request, CancellationToken cancellationToken) =>
-        _waits.AcquireAsync(request, asked => AskAsync(asked, whenDue: true, cancellationToken));
+        _waits.AcquireAsync(request, (asked, kept) => AskAsync(asked, new() { WhenDue = true }, kept, cancellationToken));
 
     private ValueTask<Decision> AskAsync(in ThrottleRequest request, bool whenDue, CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<Decision>(cancellationToken)
         : TryAnswer(request, out var known, out var decision) ? new(decision)
-        : known is null ? AskAsync(request, new() { WhenDue = whenDue }, cancellationToken)
+        : known is null ? AskAsync(request, new() { WhenDue = whenDue }, kept: null, cancellationToken)
         : AskAndLearnAsync(known, request, new() { WhenDue = whenDue }, cancellationToken);
 
     private async ValueTask<Decision> AskAndLearnAsync(
         KnownRequest known, ThrottleRequest request, Wire.AcquireEachRequest message, CancellationToken cancellationToken)
     {
-        var decision = await AskAsync(request, message, cancellationToken).ConfigureAwait(false);
+        var decision = await AskAsync(request, message, kept: null, cancellationToken).ConfigureAwait(false);
         known.Learn(request, decision);
         return decision;
     }
 
-    private async ValueTask<Decision> AskAsync(ThrottleRequest request, Wire.AcquireEachRequest message, CancellationToken cancellationToken)
+    private async ValueTask<Decision> AskAsync(
+        ThrottleRequest request, Wire.AcquireEachRequest message, KeptAnswer? kept, CancellationToken cancellationToken)
     {
         message.Requests.Add(RequestMessages.Write(request));
-        var answer = await SendAsync(message, [request], cancellationToken).ConfigureAwait(false);
+        var answer = await SendAsync(message, [request], kept, cancellationToken).ConfigureAwait(false);
         return answer.Failure is { } failure ? _rules.Decide(request, failure)
             : answer.Response!.Errors is [var error, ..] ? throw AnswerMessages.FaultOf(error)
             : Read(request, answer.Response.Decisions[0]);
@@ -169,7 +170,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
 
     /// <summary>Sends requests, and returns the answer of the server or the reason why there is none.</summary>
     private async ValueTask<(Wire.AcquireEachResponse? Response, Failure? Failure)> SendAsync(
-        Wire.AcquireEachRequest message, IReadOnlyList<ThrottleRequest> requests, CancellationToken cancellationToken)
+        Wire.AcquireEachRequest message, IReadOnlyList<ThrottleRequest> requests, KeptAnswer? kept, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
 
@@ -188,7 +189,7 @@ public sealed partial class RemoteThrottle : IThrottle, IRemoteThrottle, IDispos
         try
         {
             var isRepeatable = message.Peek || requests.All(request => request.Id is not null);
-            var response = await _asking.AskAsync(message, bytes, isRepeatable, cancellationToken).ConfigureAwait(false);
+            var response = await _asking.AskAsync(message, bytes, isRepeatable, kept, cancellationToken).ConfigureAwait(false);
             if (response.Errors is not [{ Code: not (int)StatusCode.InvalidArgument } error, ..])
             {
                 return (response, null);

@@ -41,13 +41,13 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
 
     /// <summary>Waits for the delay of a permit.</summary>
     /// <returns>False if the process has stalled so long that the call must ask again. The permit is then returned.</returns>
-    public async ValueTask<bool> ForInstantAsync(ThrottleRequest request, CallPermit permit, CancellationToken cancellationToken)
+    public async ValueTask<bool> ForInstantAsync(CallPermit permit, CancellationToken cancellationToken)
     {
         var decision = permit.Decision;
         var begunAt = clock.Now;
         await ForAsync(decision.Delay, cancellationToken).ConfigureAwait(false);
         var lateTicks = clock.Now - begunAt - decision.Delay.Ticks;
-        if (!await _late.TryReturnAsync(request, decision, lateTicks).ConfigureAwait(false))
+        if (!_late.IsLate(decision, lateTicks) || !await _late.TryReturnAsync(decision).ConfigureAwait(false))
         {
             return true;
         }

@@ -12,19 +12,18 @@ internal sealed class LateDecisions(IThrottle throttle, MonotonicClock clock)
     /// <summary>Whether a caller can be late on this clock.</summary>
     public bool AreWatched => _lateness.LeastTicks != Ticks.Never;
 
-    /// <summary>Gives back the permits of a late caller.</summary>
-    /// <param name="request">The request with which the caller would ask again.</param>
+    /// <summary>Whether the caller of a decision should give its permits back, and ask again.</summary>
     /// <param name="decision">Its decision.</param>
     /// <param name="lateTicks">The time since its instant.</param>
-    /// <returns>Whether the caller must ask again. If it could then pay a quota or credits twice, it goes late instead.</returns>
-    public async ValueTask<bool> TryReturnAsync(ThrottleRequest request, Decision decision, long lateTicks)
-    {
-        var mayBeLate = lateTicks > _lateness.LeastTicks && decision is { IsAllowed: true, IsRepeated: false };
-        if (!mayBeLate || !decision.Rules.Any(answer => IsLate(answer, lateTicks)))
-        {
-            return false;
-        }
+    public bool IsLate(Decision decision, long lateTicks) =>
+        lateTicks > _lateness.LeastTicks
+        && decision is { IsAllowed: true, IsRepeated: false }
+        && decision.Rules.Any(answer => IsLate(answer, lateTicks));
 
+    /// <summary>Gives back the permits of a late caller, by its hold.</summary>
+    /// <returns>Whether the caller must ask again. If it could then pay a quota or credits twice, it goes late instead.</returns>
+    public async ValueTask<bool> TryReturnAsync(Decision decision)
+    {
         var lasting = decision.Rules.Where(IsLasting).Select(answer => answer.Rule.BucketsId).ToList();
         if (lasting.Count > 0 && !await TryReturnAsync(decision, lasting.Contains).ConfigureAwait(false))
         {
@@ -33,7 +32,7 @@ internal sealed class LateDecisions(IThrottle throttle, MonotonicClock clock)
 
         // The other limits are soon whole again, so their permits may lapse. A repeat of an id would get the same lease.
         var isReturned = await TryReturnAsync(decision, rule => !lasting.Contains(rule)).ConfigureAwait(false);
-        if (!isReturned && request.Id is null && decision.Lease is { } lease)
+        if (!isReturned && decision.Hold is null && decision.Lease is { } lease)
         {
             await throttle.EndLeaseAsync(lease).ConfigureAwait(false);
         }

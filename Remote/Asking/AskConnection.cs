@@ -34,15 +34,18 @@ internal sealed partial class AskConnection : IDisposable
     /// <param name="request">The request.</param>
     /// <param name="bytes">Its size.</param>
     /// <param name="isRepeatable">Whether to send it again if the stream ends before the answer. Both attempts share one deadline.</param>
+    /// <param name="kept">Keeps the answer open; null if it is final at once.</param>
     /// <param name="cancellationToken">
     /// Gives the request up. If the server has decided it already, its answer is returned. Otherwise the answer is an error.
     /// </param>
     /// <exception cref="RpcException">The server could not be reached, or was lost.</exception>
     /// <exception cref="TimeoutException">There was no answer in time.</exception>
-    public async Task<AcquireEachResponse> AskAsync(AcquireEachRequest request, int bytes, bool isRepeatable, CancellationToken cancellationToken)
+    public async Task<AcquireEachResponse> AskAsync(
+        AcquireEachRequest request, int bytes, bool isRepeatable, KeptAnswer? kept, CancellationToken cancellationToken)
     {
         var (startedAt, ask) = (_settings.Time.GetTimestamp(), new PendingAsk(request, bytes));
         var patience = _settings.Timeout + AtLeastZero(request.Requests.Count == 0 ? default : request.Requests.Max(one => MessageTime.Read(one.Wait)));
+        kept?.Keep(ask);
         AcquireEachResponse answer;
         try
         {
@@ -50,7 +53,7 @@ internal sealed partial class AskConnection : IDisposable
         }
         catch (RpcException) when (isRepeatable && StreamOf(ask) is not null && !cancellationToken.IsCancellationRequested && !_closing.IsCancellationRequested)
         {
-            return await AskAgainAsync(ask, startedAt, patience, cancellationToken).ConfigureAwait(false);
+            return await AskAgainAsync(ask, startedAt, patience, kept, cancellationToken).ConfigureAwait(false);
         }
 
         if (!IsCutShort(ask, answer, startedAt))
@@ -61,12 +64,39 @@ internal sealed partial class AskConnection : IDisposable
         // A refusal has taken nothing, so the wait can go on at another server. If there is none, the refusal stands.
         try
         {
-            var later = await AskAgainAsync(ask, startedAt, patience, cancellationToken).ConfigureAwait(false);
+            var later = await AskAgainAsync(ask, startedAt, patience, kept, cancellationToken).ConfigureAwait(false);
             return later.Errors.Count == 0 || cancellationToken.IsCancellationRequested ? later : answer;
         }
         catch (Exception e) when (e is RpcException or TimeoutException or ObjectDisposedException)
         {
             return answer;
+        }
+    }
+
+    /// <summary>Asks the server of a kept answer to take it back. Only the stream of that answer knows its number.</summary>
+    /// <exception cref="RpcException">The server was lost.</exception>
+    /// <exception cref="TimeoutException">There was no answer in time.</exception>
+    public async Task<bool> TryReturnOverdueAsync(PendingAsk kept)
+    {
+        var ask = new PendingAsk(new() { Overdue = kept.Request.Number }, bytes: 0);
+        lock (_gate)
+        {
+            if (kept.Stream?.TrySend(ask) != true)
+            {
+                return false;
+            }
+        }
+
+        var answer = await AwaitAnswerAsync(ask, _settings.Timeout, CancellationToken.None).ConfigureAwait(false);
+        return answer.Returned;
+    }
+
+    /// <summary>Returns the stream that carries a request; null while no server can have seen it.</summary>
+    public AskStream? StreamOf(PendingAsk ask)
+    {
+        lock (_gate)
+        {
+            return ask.Stream;
         }
     }
 
@@ -118,7 +148,8 @@ internal sealed partial class AskConnection : IDisposable
         return hasTimeLeft && StreamOf(ask) is { IsServerStopping: true };
     }
 
-    private Task<AcquireEachResponse> AskAgainAsync(PendingAsk ask, long startedAt, TimeSpan patience, CancellationToken cancellationToken)
+    private Task<AcquireEachResponse> AskAgainAsync(
+        PendingAsk ask, long startedAt, TimeSpan patience, KeptAnswer? kept, CancellationToken cancellationToken)
     {
         var again = ask.Request.Clone();
         var spent = _settings.Time.GetElapsedTime(startedAt);
@@ -127,13 +158,20 @@ internal sealed partial class AskConnection : IDisposable
             one.Wait = MessageTime.Write(AtLeastZero(MessageTime.Read(one.Wait) - spent));
         }
 
-        return AskAsync(new(again, ask.Bytes), AtLeastZero(patience - spent), cancellationToken);
+        var next = new PendingAsk(again, ask.Bytes);
+        kept?.Keep(next);
+        return AskAsync(next, AtLeastZero(patience - spent), cancellationToken);
     }
 
-    private async Task<AcquireEachResponse> AskAsync(PendingAsk ask, TimeSpan patience, CancellationToken cancellationToken)
+    private Task<AcquireEachResponse> AskAsync(PendingAsk ask, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        Send(ask);
+        return AwaitAnswerAsync(ask, patience, cancellationToken);
+    }
+
+    private async Task<AcquireEachResponse> AwaitAnswerAsync(PendingAsk ask, TimeSpan patience, CancellationToken cancellationToken)
     {
         var sentAt = _settings.Time.GetTimestamp();
-        Send(ask);
         try
         {
             return await ask.Task.WaitAsync(patience, _settings.Time, cancellationToken).ConfigureAwait(false);
@@ -174,14 +212,6 @@ internal sealed partial class AskConnection : IDisposable
                 _queued.Enqueue(ask);
                 StartConnecting(_settings.Timeout);
             }
-        }
-    }
-
-    private AskStream? StreamOf(PendingAsk ask)
-    {
-        lock (_gate)
-        {
-            return ask.Stream;
         }
     }
 

@@ -76,6 +76,20 @@ internal sealed class AskStream : IDisposable
         return TrySend(ask);
     }
 
+    /// <summary>Like <see cref="TryAsk"/>, but also while the stream waits for its last answers.</summary>
+    public bool TrySend(PendingAsk ask)
+    {
+        var number = ask.Request.Number = Interlocked.Increment(ref _last);
+        _open[number] = ask;
+        ask.Request.OldestOpen = FindOldestOpen(number);
+        _silence.Expect();
+
+        // If the request is no longer there, the end of the stream has failed it.
+        var isTaken = _unsent.Writer.TryWrite(ask.Request) || !_open.TryRemove(number, out _);
+        ask.Stream = isTaken ? this : null;
+        return isTaken;
+    }
+
     /// <summary>Asks the server to give up a request. It answers what has become of it.</summary>
     public void Cancel(ulong number) => _unsent.Writer.TryWrite(new() { Number = number, Cancel = true });
 
@@ -96,6 +110,13 @@ internal sealed class AskStream : IDisposable
         Forget(ask.Request.Number);
     }
 
+    /// <summary>Forgets a request. The last one ends a stream that takes no more.</summary>
+    public void Forget(ulong number)
+    {
+        _open.TryRemove(number, out _);
+        EndIfDone();
+    }
+
     /// <summary>Takes no more requests, and ends the stream after the last answer.</summary>
     public void Retire()
     {
@@ -109,19 +130,6 @@ internal sealed class AskStream : IDisposable
     /// <summary>Ends the stream.</summary>
     public void Dispose() => End(new RpcException(new(StatusCode.Cancelled, "The stream is not needed.")));
 
-    private bool TrySend(PendingAsk ask)
-    {
-        var number = ask.Request.Number = Interlocked.Increment(ref _last);
-        _open[number] = ask;
-        ask.Request.OldestOpen = FindOldestOpen(number);
-        _silence.Expect();
-
-        // If the request is no longer there, the end of the stream has failed it.
-        var isTaken = _unsent.Writer.TryWrite(ask.Request) || !_open.TryRemove(number, out _);
-        ask.Stream = isTaken ? this : null;
-        return isTaken;
-    }
-
     private ulong FindOldestOpen(ulong newest)
     {
         while (_oldestOpen < newest && !_open.ContainsKey(_oldestOpen))
@@ -130,13 +138,6 @@ internal sealed class AskStream : IDisposable
         }
 
         return _oldestOpen;
-    }
-
-    /// <summary>Forgets a request. The last one ends a stream that takes no more.</summary>
-    private void Forget(ulong number)
-    {
-        _open.TryRemove(number, out _);
-        EndIfDone();
     }
 
     /// <summary>Sends an empty request. A ping of HTTP/2 would end at a proxy, and would not count as activity of the stream.</summary>
@@ -201,7 +202,7 @@ internal sealed class AskStream : IDisposable
             IsServerStopping = true;
             Retire();
         }
-        else if (_open.TryGetValue(answer.Number, out var asked) && asked.TrySetResult(answer))
+        else if (_open.TryGetValue(answer.Number, out var asked) && asked.TrySetResult(answer) && !asked.IsKept)
         {
             Forget(answer.Number);
         }

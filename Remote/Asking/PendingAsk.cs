@@ -10,6 +10,9 @@ internal sealed class PendingAsk(AcquireEachRequest request, int bytes) : TaskCo
     /// <summary>The size of the request, without its number.</summary>
     public int Bytes => bytes;
 
+    /// <summary>Whether it stays open after its answer; see <see cref="KeptAnswer"/>.</summary>
+    public bool IsKept { get; set; }
+
     /// <summary>The stream that carries the request; null while no server can have seen it.</summary>
     public AskStream? Stream { get; set; }
 }

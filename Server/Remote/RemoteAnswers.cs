@@ -120,6 +120,21 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
             await throttle.ReturnAsync(decision.AsUnseen(), CancellationToken.None).ConfigureAwait(false);
     }
 
+    /// <summary>Returns the permits of decisions whose caller has missed its instant. It never throws.</summary>
+    /// <returns>Whether the engine has accepted the returns. It repeats those that fail.</returns>
+    public async Task<bool> TakeBackOverdueAsync(IReadOnlyList<Decision> decisions)
+    {
+        var returning = Task.WhenAll(decisions.Where(decision => decision.IsAllowed).Reverse().Select(ReturnAsync));
+        await returning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return returning.IsCompletedSuccessfully;
+
+        async Task ReturnAsync(Decision decision)
+        {
+            var overdue = Decision.OfOverdue(decision.Rules, decision.Hold, decision.At);
+            await throttle.ReturnAsync(overdue, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Writes a problem.</summary>
     public static Wire.Error ErrorOf(ApiProblem problem) => new()
     {

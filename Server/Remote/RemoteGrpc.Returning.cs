@@ -44,8 +44,7 @@ internal sealed partial class RemoteGrpc
     private async Task<Wire.ReturnResponse> ReturnGrantsAsync(HttpContext http, Wire.ReturnRequest request)
     {
         // Leases are proofs. Nobody can guess them. Bytes that are read as no lease prove nothing.
-        var grants = request.OverdueGranted ?? request.Granted;
-        if (grants.Rules.Any(rule => rule.Grant is null || RuleMessages.Read(rule.Grant).LeaseId == Guid.Empty))
+        if (request.Granted.Rules.Any(rule => rule.Grant is null || RuleMessages.Read(rule.Grant).LeaseId == Guid.Empty))
         {
             await http.RequireAsync(TokenPolicies.Refund).ConfigureAwait(false);
         }
@@ -54,12 +53,7 @@ internal sealed partial class RemoteGrpc
             http.RequireAsk();
         }
 
-        var granted = requests.Read(http, grants);
-        if (request.OverdueGranted is not null)
-        {
-            granted = Decision.OfOverdue(granted.Rules, hold: null, granted.At);
-        }
-
+        var granted = requests.Read(http, request.Granted);
         return await replay.RunAsync<Wire.ReturnResponse>(
             http, request, isEdit: false, async () => new() { Returned = await admin.ReturnAsync(http.NoteOf(), granted).ConfigureAwait(false) }).ConfigureAwait(false);
     }

@@ -59,13 +59,14 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
     {
         if (request.Cancel || request.Abandon)
         {
-            await CancelAsync(request.Number).ConfigureAwait(false);
-            if (request.Abandon && _unconfirmed.Abandon(request.Number) is { } decisions)
-            {
-                Interlocked.Increment(ref _unfinished);
-                _ = TakeBackAsync(decisions);
-            }
+            await GiveUpAsync(request).ConfigureAwait(false);
+            return;
+        }
 
+        if (request.Overdue != 0)
+        {
+            Interlocked.Increment(ref _unfinished);
+            _ = TakeBackOverdueAsync(request.Number, _unconfirmed.Abandon(request.Overdue));
             return;
         }
 
@@ -90,6 +91,16 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
         _open.TryAdd(request.Number, cancelling);
         Interlocked.Increment(ref _unfinished);
         _ = SendLaterAsync(deciding, unconfirmed, cancelling);
+    }
+
+    private async ValueTask GiveUpAsync(Wire.AcquireEachRequest request)
+    {
+        await CancelAsync(request.Number).ConfigureAwait(false);
+        if (request.Abandon && _unconfirmed.Abandon(request.Number) is { } decisions)
+        {
+            Interlocked.Increment(ref _unfinished);
+            _ = TakeBackAsync(decisions);
+        }
     }
 
     private async ValueTask CancelAsync(ulong number)
@@ -123,6 +134,13 @@ internal sealed class RemoteStream(RemoteAnswers answers, FailClosedFeed failClo
     private async Task TakeBackAsync(IReadOnlyList<Decision> decisions)
     {
         await answers.TakeBackAsync(decisions).ConfigureAwait(false);
+        Finish();
+    }
+
+    private async Task TakeBackOverdueAsync(ulong number, IReadOnlyList<Decision>? decisions)
+    {
+        var isReturned = decisions is not null && await answers.TakeBackOverdueAsync(decisions).ConfigureAwait(false);
+        await SendAsync(new Wire.AcquireEachResponse { Number = number, Returned = isReturned }).ConfigureAwait(false);
         Finish();
     }
 

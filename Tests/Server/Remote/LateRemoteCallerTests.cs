@@ -7,17 +7,20 @@ using Throttle.Core.Rules;
 using Throttle.Core.Time;
 using Throttle.Remote;
 using Throttle.Server;
+using Throttle.Server.Access;
 
 namespace Throttle.Tests.Server.Remote;
 
 /// <summary>A client waits a second for its permit, and stalls for longer. Meanwhile another caller takes the next permit.</summary>
-public sealed class LateRemoteCallerTests : IAsyncLifetime
+/// <remarks>Its token has only the scope <c>ask</c>.</remarks>
+public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Stall = TimeSpan.FromSeconds(3);
     private static readonly Rule Credits = LimitBy.Credits("paid", 9, 9);
     private static readonly Rule Places = LimitBy.Concurrency("places", 1, "1h");
 
+    private readonly TempFolder _folder = new();
     private readonly StallingTime _clientTime = new();
     private readonly VirtualTimeProvider _serverTime = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
     private LocalThrottle _local = null!;
@@ -43,6 +46,8 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime
         await _local.DisposeAsync();
     }
 
+    public void Dispose() => _folder.Dispose();
+
     [Theory]
     [MemberData(nameof(RatesAndIds))]
     public async Task Acquire_Stalled_WaitsForANewInstantAndPaysOnce(string rate, string? id)
@@ -54,6 +59,24 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime
 
         Assert.False(_watched.Latest.IsCompleted);
         _serverTime.Advance(Second);
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Fact]
+    public async Task Acquire_StalledOnAStreamThatHasFilledUp_WaitsForANewInstantAndPaysOnce()
+    {
+        await StartAsync(OneASecond("bucket"), Credits);
+        var large = new ThrottleRequest([("padding", new string('x', 900))], Cost: 0) { Rule = Credits.Id };
+
+        var stalled = await StallInAcquireAsync(id: null, async () =>
+        {
+            await _remote.ReserveEachAsync([.. Enumerable.Repeat(large, 600)]);
+            await _remote.ReserveEachAsync([.. Enumerable.Repeat(large, 600)]);
+        });
+        await _watched.UntilAskedAsync(times: 2);
+        _serverTime.Advance(Second);
+
         Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.Equal(8, await RemainingAsync(Credits));
     }
@@ -148,19 +171,23 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime
         var store = new LocalRules(rules);
         _local = new(store, new() { TimeProvider = _serverTime });
         _watched = new(_local);
-        _server = await RemoteHarness.StartServerAsync(store, _watched);
-        _remote = new(RemoteHarness.AddressOf(_server), new() { TimeProvider = _clientTime });
+        var secret = AccessToken.Create();
+        var tokenFile = _folder.PathOf("tokens.json");
+        await new TokenList([new("app", AccessScopes.Ask, AccessToken.HashOf(secret))]).WriteAsync(tokenFile, CancellationToken.None);
+        _server = await RemoteHarness.StartServerAsync(store, _watched, tokenFile);
+        _remote = new(RemoteHarness.AddressOf(_server), new() { TimeProvider = _clientTime, Token = secret });
         await TakeRateAsync();
     }
 
     /// <summary>The client of this test does not really stand still, so the server holds its return back instead.</summary>
-    private async Task<Task<Decision>> StallInAcquireAsync(string? id)
+    private async Task<Task<Decision>> StallInAcquireAsync(string? id, Func<Task>? beforeStall = null)
     {
         var stallEnds = new TaskCompletionSource();
         _watched.ReturnsGoOn = stallEnds.Task;
         var request = new ThrottleRequest([], MaxWait: TimeSpan.FromSeconds(30)) { Id = id is null ? null : new(id) };
         var stalled = _remote.AcquireAsync(request).AsTask();
         await _watched.UntilAskedAsync(times: 1);
+        await (beforeStall?.Invoke() ?? Task.CompletedTask);
 
         _clientTime.Pass(Stall);
         _serverTime.Advance(Second);
@@ -219,7 +246,13 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime
         public override async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
         {
             await ReturnsGoOn;
-            return TakesPermitsBack && await inner.ReturnAsync(decision, cancellationToken);
+            if (TakesPermitsBack)
+            {
+                return await inner.ReturnAsync(decision, cancellationToken);
+            }
+
+            // A bucket can forget an id. Without an id, only a fault keeps permits from coming back.
+            return decision.Hold is null ? throw new InvalidOperationException("The return has failed.") : false;
         }
     }
 

@@ -42,10 +42,11 @@ internal sealed class RemoteHarness : EngineHarness
     }
 
     /// <summary>Starts a server that offers a throttle over gRPC.</summary>
-    public static async Task<ThrottleServer> StartServerAsync(LocalRules rules, IThrottle throttle)
+    public static async Task<ThrottleServer> StartServerAsync(LocalRules rules, IThrottle throttle, string? tokenFile = null)
     {
         var server = new ServerBuilder(new TestEngine(rules, builder => builder.Services.AddSingleton(throttle)));
         server.Options.Urls = ["http://127.0.0.1:0"];
+        server.Options.Tokens = tokenFile;
         server.Get<RedisOptions>().Port = "0";
         GrpcCaller.Listen(server);
         return await server.StartAsync();
