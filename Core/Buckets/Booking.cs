@@ -30,8 +30,21 @@ internal readonly record struct Booking<TState>(long At, long Permits, ILimiter<
         return answer.NeverFits ? Ticks.Never : answer.RetryAfterTicks;
     }
 
-    /// <summary>Takes the permits, even if an edit or a settlement has left no room for them.</summary>
+    /// <summary>Takes the permits at their instant, even if an edit or a settlement has left no room for them.</summary>
+    /// <remarks>The caller goes in any case. A reservation of later windows would lock out others long after it has gone.</remarks>
     public void Charge(ref TState state, ILimiter<TState> limiter, long now)
+    {
+        var lacksRoom = Member is null && !limiter.Peek(state, Math.Min(Permits, limiter.Limit), now).IsAllowed;
+        if (lacksRoom && (limiter.TryCountNow(ref state, Permits, now) || limiter.TryCharge(ref state, Permits, now)))
+        {
+            return;
+        }
+
+        Reserve(ref state, limiter, now);
+    }
+
+    /// <summary>Takes the permits for the first instant with room, or else beyond the limit.</summary>
+    public void Reserve(ref TState state, ILimiter<TState> limiter, long now)
     {
         var answer = (Member ?? limiter).Acquire(ref state, Permits, now, Ticks.Never);
         if (answer.IsAllowed || limiter.TryCharge(ref state, Permits, now))

@@ -128,7 +128,7 @@ internal sealed class Bookings<TState>
             permits += _items[i].Permits;
             if (i + 1 == Count || permits + _items[i + 1].Permits > limiter.Limit)
             {
-                new Booking<TState>(0, permits).Charge(ref state, limiter, now: 0);
+                new Booking<TState>(0, permits).Reserve(ref state, limiter, now: 0);
                 permits = 0;
             }
         }

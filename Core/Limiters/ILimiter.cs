@@ -175,6 +175,11 @@ public interface ILimiter<TState>
     /// <summary>Returns 0 if the algorithm lets a caller wait this long behind so many others, or else the ticks until a retry.</summary>
     internal long RetryInsteadOf(long waitTicks, long maxWaitTicks, int ahead) => waitTicks > maxWaitTicks ? waitTicks : 0;
 
+    /// <summary>Counts a call that goes now although there is no room. It then stops counting when any other call of now does.</summary>
+    /// <returns>False if the algorithm keeps a debt instead.</returns>
+    internal bool TryCountNow(ref TState state, long permits, long now) =>
+        this is ICountingLimiter<TState> window && window.TryCount(ref state, permits, now);
+
     /// <summary>Returns the bytes of the arrays to which a state refers.</summary>
     internal long ArrayBytesOf(in TState state) => 0;
 

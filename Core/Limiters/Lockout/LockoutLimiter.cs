@@ -127,6 +127,9 @@ internal sealed class LockoutLimiter<TState>(ILimiter<TState> inner, long lockou
     public bool TryCount(ref LockoutState<TState> state, long permits, long now) =>
         _inner is ICountingLimiter<TState> window && window.TryCount(ref state.Inner, permits, now);
 
+    public bool TryCountNow(ref LockoutState<TState> state, long permits, long now) =>
+        _inner.TryCountNow(ref state.Inner, permits, state.Lockout.InnerTime(now));
+
     public long MissingOf(in LockoutState<TState> state, long now) =>
         state.Lockout.Holds(now) ? Math.Max(Limit, _inner.MissingOf(state.Inner, state.Lockout.Since)) : _inner.MissingOf(state.Inner, now);
 

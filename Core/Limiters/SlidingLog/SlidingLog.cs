@@ -149,17 +149,18 @@ internal sealed class SlidingLog : ILimiter<SlidingLogState>, ICountingLimiter<S
     public long UsedOf(in SlidingLogState state, long now) =>
         Math.Min(Limits.MaxPermits, InWindow(state, FirstInWindow(state, Math.Max(now, state.Last))));
 
+    /// <remarks>A log must not grow without a bound, so use beyond the limit joins its newest entry.</remarks>
     public bool TryCount(ref SlidingLogState state, long permits, long now)
     {
         Forget(ref state, now);
-        var newest = state.Entries.Count > 0 ? state.Entries[state.Entries.Count - 1].At : 0;
-        var counted = Math.Min(permits, Limits.MaxPermits - state.Total);
-        if (counted > 0)
-        {
-            // A log must not grow without a bound, so use beyond the limit joins its newest entry.
-            Append(ref state, state.Entries.Count >= Limit ? newest : Math.Max(newest, state.Last), counted);
-        }
+        Count(ref state, permits, notBefore: state.Entries.Count >= Limit ? 0 : state.Last);
+        return true;
+    }
 
+    public bool TryCountNow(ref SlidingLogState state, long permits, long now)
+    {
+        Forget(ref state, now);
+        Count(ref state, permits, notBefore: state.Last);
         return true;
     }
 
@@ -233,6 +234,16 @@ internal sealed class SlidingLog : ILimiter<SlidingLogState>, ICountingLimiter<S
         }
 
         return scaled;
+    }
+
+    private static void Count(ref SlidingLogState state, long permits, long notBefore)
+    {
+        var newest = state.Entries.Count > 0 ? state.Entries[state.Entries.Count - 1].At : 0;
+        var counted = Math.Min(permits, Limits.MaxPermits - state.Total);
+        if (counted > 0)
+        {
+            Append(ref state, Math.Max(newest, notBefore), counted);
+        }
     }
 
     private static void Append(ref SlidingLogState state, long at, long permits)

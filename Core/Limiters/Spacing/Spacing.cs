@@ -60,6 +60,19 @@ internal sealed class Spacing : ISpacedLimiter<SpacingState>
     public long RetryInsteadOf(long waitTicks, long maxWaitTicks, int ahead) =>
         waitTicks <= maxWaitTicks && ahead < _reservations ? 0 : waitTicks;
 
+    /// <remarks>Behind a started call, the caller will wait for its turn. It then needs a later slot.</remarks>
+    public bool TryCountNow(ref SpacingState state, long permits, long now)
+    {
+        Pass(ref state, now);
+        if (After(state.StartedAt) > state.Last)
+        {
+            return false;
+        }
+
+        Run(ref state, new(state.Last, state.Last));
+        return true;
+    }
+
     /// <summary>Reserves the next slot, however long the wait; null when too many are reserved already.</summary>
     public Slot? Reserve(ref SpacingState state, long now)
     {
