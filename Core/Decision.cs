@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
@@ -206,15 +207,26 @@ public sealed partial class Decision
     /// <summary>Whether the caller has missed its instant. A return then leaves out the permits that have refilled since.</summary>
     internal bool IsOverdue => _ofId is { IsOverdue: true };
 
+    /// <summary>The request of a decision with a delay, so that its start can look for a new block; otherwise null.</summary>
+    internal ThrottleRequest? Asked => _ofId?.Asked?.Value;
+
     /// <summary>Returns a decision that <see cref="IsOverdue"/>, and serves only for a return.</summary>
     /// <param name="granted">The answers whose permits go back.</param>
-    /// <param name="hold">Their hold, which is then used in their place; null if the request had no id.</param>
+    /// <param name="hold">Their hold, which is then used in their place.</param>
     /// <param name="at">The instant of the permits.</param>
-    internal static Decision OfOverdue(IReadOnlyList<RuleDecision> granted, string? hold, DateTimeOffset at)
+    internal static Decision OfOverdue(IReadOnlyList<RuleDecision> granted, string hold, DateTimeOffset at)
     {
         var decision = Of(default, granted, decisive: -1, isAllowed: true, TimeSpan.Zero, at);
         decision._ofId = new(null, null, false) { Hold = hold, IsOverdue = true };
         return decision;
+    }
+
+    /// <summary>Returns a copy that <see cref="IsOverdue"/>. Its return ends only this call of its id, and no repeat.</summary>
+    internal Decision AsOverdue()
+    {
+        var copy = (Decision)MemberwiseClone();
+        copy._ofId = (_ofId ?? new(null, null, false)) with { IsOverdue = true };
+        return copy;
     }
 
     /// <summary>Returns a copy that <see cref="IsUnseen"/>.</summary>
@@ -223,6 +235,13 @@ public sealed partial class Decision
         var copy = (Decision)MemberwiseClone();
         copy._ofId = (_ofId ?? new(null, null, false)) with { IsUnseen = true };
         return copy;
+    }
+
+    /// <summary>Sets <see cref="Asked"/>. Call it last, before anybody else has the decision.</summary>
+    internal Decision WithAsked(in ThrottleRequest request)
+    {
+        _ofId = (_ofId ?? new(null, null, false)) with { Asked = new(request) };
+        return this;
     }
 
     /// <summary>Adds what the buckets said about the request's id. Call it before anybody else has the decision.</summary>
@@ -311,6 +330,8 @@ public sealed partial class Decision
         public bool IsUnseen { get; init; }
 
         public bool IsOverdue { get; init; }
+
+        public StrongBox<ThrottleRequest>? Asked { get; init; }
 
         public TimeSpan? RetryHint { get; init; }
     }

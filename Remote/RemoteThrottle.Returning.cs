@@ -137,16 +137,11 @@ public sealed partial class RemoteThrottle
 
     private async ValueTask<bool> ReturnOverdueAsync(Decision decision, CancellationToken cancellationToken)
     {
-        if (decision.Hold is not { } hold)
-        {
-            return false;
-        }
-
-        var message = new Wire.ReturnRequest { OverdueHold = hold };
-        var returning = TryCallAsync((server, call) => server.ReturnAsync(message, call), isRepeatable: true, cancellationToken);
-        var (answer, _) = await returning.ConfigureAwait(false);
+        var message = new Wire.ReturnRequest { OverdueHold = decision.Hold };
+        var returning = CallAsync((server, call) => server.ReturnAsync(message, call), isRepeatable: true, cancellationToken);
+        var answer = await returning.ConfigureAwait(false);
         ForgetRefusals(decision.Rules.Select(rule => (rule.Rule.Id, rule.Key)));
-        return answer is { Returned: true };
+        return answer.Returned;
     }
 
     private async ValueTask<Wire.ReturnResponse?> TryEndLeaseAsync(string lease, CancellationToken cancellationToken)

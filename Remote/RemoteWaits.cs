@@ -8,7 +8,7 @@ namespace Throttle.Remote;
 /// <summary>Lets callers that wait in the server ask again, if this process has stalled beyond their instants.</summary>
 internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, MonotonicClock clock)
 {
-    private readonly LateDecisions _late = new(throttle, clock);
+    private readonly LateDecisions _late = new(clock);
     private readonly StallWatch _stalls = new(clock);
 
     /// <summary>Whether a request could be late.</summary>
@@ -33,7 +33,8 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
                 lateTicks = _stalls.End(begunAt);
             }
 
-            var isLate = request.MaxWait > TimeSpan.Zero && _late.IsLate(decision, lateTicks);
+            var isIdForgotten = request.Id is { } id && clock.Now - begunAt >= id.Lifetime.Ticks;
+            var isLate = request.MaxWait > TimeSpan.Zero && !isIdForgotten && _late.IsLate(decision, lateTicks);
             if (!isLate || !await TryReturnAsync(decision, kept).ConfigureAwait(false))
             {
                 return decision;
@@ -43,10 +44,26 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
         }
     }
 
-    /// <summary>A hold also tells whether the buckets still know the id, without which a repeat would pay twice.</summary>
+    /// <returns>Whether the caller must ask again. If it could then pay a quota or credits twice, it goes late instead.</returns>
     private async Task<bool> TryReturnAsync(Decision decision, KeptAnswer kept)
     {
-        var isReturned = decision.Hold is null && await kept.TryReturnOverdueAsync().ConfigureAwait(false);
-        return isReturned || await _late.TryReturnAsync(decision).ConfigureAwait(false);
+        if (await kept.TryReturnOverdueAsync().ConfigureAwait(false))
+        {
+            return true;
+        }
+
+        // The server is lost, or of version 0.4.0. A repeat of an id would get the same permits.
+        if (decision.Hold is not null || decision.Rules.Any(LateDecisions.IsLasting))
+        {
+            return false;
+        }
+
+        // The other limits are soon whole again, so their permits may lapse.
+        if (decision.Lease is { } lease)
+        {
+            await throttle.EndLeaseAsync(lease, CancellationToken.None).ConfigureAwait(false);
+        }
+
+        return true;
     }
 }

@@ -65,10 +65,7 @@ internal sealed partial class AdminBuckets
             var rule = rules.Current.RuleIdOf(one.Rule.BucketsId);
             var isRecorded = one.Limiter.Grant is { Permits: > 0 } grant && grant.LeaseId == Guid.Empty && (HasBalances(one.Rule) || HasBalances(RuleOf(rule)));
             var before = isRecorded ? await LevelAsync(rule, one.Key).ConfigureAwait(false) : null;
-            var part = granted.IsOverdue
-                ? Decision.OfOverdue([one], hold: null, granted.At)
-                : Decision.Of(default, [one], -1, isAllowed: true, TimeSpan.Zero, granted.At);
-            if (!await throttle.ReturnAsync(part).ConfigureAwait(false))
+            if (!await throttle.ReturnAsync(Decision.Of(default, [one], -1, isAllowed: true, TimeSpan.Zero, granted.At)).ConfigureAwait(false))
             {
                 isReturned = false;
             }

@@ -11,7 +11,8 @@ namespace Throttle.AspNetCore.Outgoing;
 /// </summary>
 internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
 {
-    private readonly LateDecisions _late = new(throttle, clock);
+    private readonly LateDecisions _late = new(clock);
+    private readonly OverdueHolds _holds = new(throttle, clock.Time);
 
     /// <summary>Waits until no pause holds a request back, unless it may not wait that long.</summary>
     /// <returns>Whether it has waited.</returns>
@@ -41,13 +42,14 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
 
     /// <summary>Waits for the delay of a permit.</summary>
     /// <returns>False if the process has stalled so long that the call must ask again. The permit is then returned.</returns>
-    public async ValueTask<bool> ForInstantAsync(CallPermit permit, CancellationToken cancellationToken)
+    public async ValueTask<bool> ForInstantAsync(ThrottleRequest request, CallPermit permit, CancellationToken cancellationToken)
     {
         var decision = permit.Decision;
         var begunAt = clock.Now;
         await ForAsync(decision.Delay, cancellationToken).ConfigureAwait(false);
         var lateTicks = clock.Now - begunAt - decision.Delay.Ticks;
-        if (!_late.IsLate(decision, lateTicks) || !await _late.TryReturnAsync(decision).ConfigureAwait(false))
+        var isLate = _late.IsLate(decision, lateTicks);
+        if (!isLate || !await _holds.TryReturnAsync(decision, keepsItsId: request.Id is not null).ConfigureAwait(false))
         {
             return true;
         }

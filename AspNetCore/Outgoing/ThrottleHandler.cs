@@ -125,7 +125,7 @@ public sealed class ThrottleHandler : DelegatingHandler
     private async Task<HttpResponseMessage?> StartAsync(
         HttpRequestMessage request, string api, ThrottleRequest asked, CallPermit permit, CancellationToken cancellationToken)
     {
-        var isInTime = _remote is null || await _remote.ForInstantAsync(permit, cancellationToken).ConfigureAwait(false);
+        var isInTime = _remote is null || await _remote.ForInstantAsync(asked, permit, cancellationToken).ConfigureAwait(false);
 
         // The API may have refused another call in the meantime. Disposing the permit gives this call's permits back.
         if (!isInTime || HoldOf(api, _clock.Now) > 0)

@@ -1,5 +1,6 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
+using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Rules;
 using Throttle.Core.Usage;
@@ -17,11 +18,9 @@ public sealed partial class ThrottleEngine
             return true;
         }
 
-        if (decision is { IsOverdue: true, Hold: { } hold })
+        if (decision is { IsOverdue: true, Request: null, Hold: { } hold })
         {
-            var ops = Price(hold, cost: 0, attributes: default).ConvertAll(priced => (priced.Call, priced.Op with { IsOverdue = true }));
-            var settled = await SettleAsync(ops, attributes: default, cancellationToken).ConfigureAwait(false);
-            return settled.All(rule => rule.Settlement is { IsReturned: true });
+            return await ReturnOverdueAsync(hold, cancellationToken).ConfigureAwait(false);
         }
 
         var isReturned = true;
@@ -42,6 +41,20 @@ public sealed partial class ThrottleEngine
         }
 
         return isReturned;
+    }
+
+    /// <returns>False if a bucket has forgotten the request.</returns>
+    /// <exception cref="FailureException">A bucket did not answer. It may still take its permits back.</exception>
+    private async ValueTask<bool> ReturnOverdueAsync(string hold, CancellationToken cancellationToken)
+    {
+        var ops = Price(hold, cost: 0, attributes: default).ConvertAll(priced => (priced.Call, priced.Op with { IsOverdue = true }));
+        var settled = await SettleAsync(ops, attributes: default, cancellationToken).ConfigureAwait(false);
+        if (settled.Select(rule => rule.Error).FirstOrDefault(error => error is not null) is { } failure)
+        {
+            throw new FailureException(failure);
+        }
+
+        return settled.All(rule => rule.Settlement is { IsReturned: true });
     }
 
     /// <summary>Finds the bucket that granted permits; null if it no longer exists.</summary>
@@ -179,7 +192,7 @@ public sealed partial class ThrottleEngine
     private async ValueTask<Answer<bool>> ReturnAsync(
         BucketCall call, LimiterDecision granted, Decision decision, CancellationToken cancellationToken)
     {
-        if (decision.Request is { } request && !decision.IsUnseen)
+        if (decision is { Request: { } request, IsUnseen: false, IsOverdue: false })
         {
             var settled = await _buckets.RunAsync(call, new SettleOp(request.Id, Units: 0), cancellationToken).ConfigureAwait(false);
             Count(call, settled.Value.Returned);
@@ -192,9 +205,18 @@ public sealed partial class ThrottleEngine
             { IsOverdue: true } => ReturnOp.OfOverdue(granted),
             _ => ReturnOp.Of(granted),
         };
-        var answer = decision.Request is { } unseen
-            ? new(new(await new OnceRequest(_buckets, unseen, decision.Granted).WithdrawAsync(call, WithdrawCause.Refused).ConfigureAwait(false) > 0, default))
-            : await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        Answer<ReturnResult> answer;
+        if (decision.Request is { } unused)
+        {
+            var cause = decision.IsOverdue ? WithdrawCause.Overdue : WithdrawCause.Refused;
+            var returned = await new OnceRequest(_buckets, unused, decision.Granted).WithdrawAsync(call, cause).ConfigureAwait(false);
+            answer = new(new(returned > 0, default));
+        }
+        else
+        {
+            answer = await _buckets.RunAsync(call, op, cancellationToken).ConfigureAwait(false);
+        }
+
         Count(call, answer.Value.IsReturned && granted.Grant.LeaseId == default ? granted.Grant.Permits : 0);
         return answer.IsAnswered ? new(answer.Value.IsReturned) : answer.Without<bool>();
     }

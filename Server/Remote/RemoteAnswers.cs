@@ -124,15 +124,12 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
     /// <returns>Whether the engine has accepted the returns. It repeats those that fail.</returns>
     public async Task<bool> TakeBackOverdueAsync(IReadOnlyList<Decision> decisions)
     {
-        var returning = Task.WhenAll(decisions.Where(decision => decision.IsAllowed).Reverse().Select(ReturnAsync));
+        var returning = Task.WhenAll(decisions.Reverse().Select(ReturnAsync));
         await returning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return returning.IsCompletedSuccessfully;
 
-        async Task ReturnAsync(Decision decision)
-        {
-            var overdue = Decision.OfOverdue(decision.Rules, decision.Hold, decision.At);
-            await throttle.ReturnAsync(overdue, CancellationToken.None).ConfigureAwait(false);
-        }
+        async Task ReturnAsync(Decision decision) =>
+            await throttle.ReturnAsync(decision.AsOverdue(), CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>Writes a problem.</summary>

@@ -1,6 +1,8 @@
 using System.Net;
 using Throttle.AspNetCore.Outgoing;
 using Throttle.Core;
+using Throttle.Core.Buckets;
+using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
@@ -54,7 +56,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     {
         await StartAsync(OneASecond(rate), Credits);
 
-        var stalled = await StallInAcquireAsync(id);
+        var stalled = await StallInAcquireAsync(IdOf(id));
         await _watched.UntilAskedAsync(times: 2);
 
         Assert.False(_watched.Latest.IsCompleted);
@@ -90,7 +92,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         await StartAsync(OneASecond("bucket"), daily);
         await _local.AcquireAsync(new ThrottleRequest([]) { Rule = daily.Id });
 
-        var stalled = await StallInAcquireAsync(id);
+        var stalled = await StallInAcquireAsync(IdOf(id));
         await _watched.UntilAskedAsync(times: 2);
         _serverTime.Advance(Second);
 
@@ -106,7 +108,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         await StartAsync(OneASecond("bucket"), Credits, Places);
         _watched.TakesPermitsBack = false;
 
-        var decision = await (await StallInAcquireAsync(id)).WaitAsync(Patience.OfTest);
+        var decision = await (await StallInAcquireAsync(IdOf(id))).WaitAsync(Patience.OfTest);
 
         Assert.Equal((true, 1), (decision.IsAllowed, _watched.Asked));
         Assert.Equal((8, 0), (await RemainingAsync(Credits), await RemainingAsync(Places)));
@@ -145,6 +147,41 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         Assert.Equal(8, await RemainingAsync(Credits));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Handler_StalledAndItsReturnFails_WaitsForANewInstantAndPaysOnce(bool hasEffect)
+    {
+        await StartAsync(OneASecond("log"), Credits);
+        using var client = CreateClient();
+        _watched.TakesPermitsBack = hasEffect;
+        _watched.ConfirmsReturns = false;
+
+        var call = await StallInHandlerAsync(client, Stall);
+        var waitsAgain = _clientTime.NextTimer(state => state is TimedWaiter);
+        await _clientTime.FireUntilAsync(Task.WhenAny(waitsAgain, call), "the call wakes");
+
+        Assert.False(call.IsCompleted);
+        _watched.TakesPermitsBack = true;
+        _watched.ConfirmsReturns = true;
+        _clientTime.Pass(Second);
+        _serverTime.Advance(Second);
+        await _clientTime.FireUntilAsync(Task.WhenAll(call, _watched.Confirmed), "the call is sent, and the return is repeated");
+        Assert.Equal(HttpStatusCode.OK, (await call).StatusCode);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Fact]
+    public async Task Acquire_StalledBeyondTheLifeOfItsId_GoesLateAndPaysOnce()
+    {
+        await StartAsync(OneASecond("bucket"), Credits);
+
+        var stalled = await StallInAcquireAsync(new("late") { Lifetime = Stall });
+
+        Assert.Equal((true, 1), ((await stalled.WaitAsync(Patience.OfTest)).IsAllowed, _watched.Asked));
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
     [Fact]
     public async Task Handler_StalledBeyondTheLifeOfItsId_GoesLateAndPaysOnce()
     {
@@ -157,6 +194,8 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.OK, (await call).StatusCode);
         Assert.Equal(8, await RemainingAsync(Credits));
     }
+
+    private static RequestId? IdOf(string? text) => text is null ? null : new(text);
 
     private static Rule OneASecond(string rate) => rate switch
     {
@@ -180,11 +219,11 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     }
 
     /// <summary>The client of this test does not really stand still, so the server holds its return back instead.</summary>
-    private async Task<Task<Decision>> StallInAcquireAsync(string? id, Func<Task>? beforeStall = null)
+    private async Task<Task<Decision>> StallInAcquireAsync(RequestId? id, Func<Task>? beforeStall = null)
     {
         var stallEnds = new TaskCompletionSource();
         _watched.ReturnsGoOn = stallEnds.Task;
-        var request = new ThrottleRequest([], MaxWait: TimeSpan.FromSeconds(30)) { Id = id is null ? null : new(id) };
+        var request = new ThrottleRequest([], MaxWait: TimeSpan.FromSeconds(30)) { Id = id };
         var stalled = _remote.AcquireAsync(request).AsTask();
         await _watched.UntilAskedAsync(times: 1);
         await (beforeStall?.Invoke() ?? Task.CompletedTask);
@@ -219,7 +258,11 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
 
     private sealed class WatchedThrottle(IThrottle inner) : DelegatingThrottle
     {
+        private readonly TaskCompletionSource _confirmed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private volatile int _asked;
+
+        /// <summary>Completes with the first return that succeeds.</summary>
+        public Task Confirmed => _confirmed.Task;
 
         public int Asked => _asked;
 
@@ -229,6 +272,8 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         public Task ReturnsGoOn { get; set; } = Task.CompletedTask;
 
         public bool TakesPermitsBack { get; set; } = true;
+
+        public bool ConfirmsReturns { get; set; } = true;
 
         protected override IThrottle Inner => inner;
 
@@ -246,13 +291,14 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         public override async ValueTask<bool> ReturnAsync(Decision decision, CancellationToken cancellationToken = default)
         {
             await ReturnsGoOn;
-            if (TakesPermitsBack)
+            var isReturned = TakesPermitsBack && await inner.ReturnAsync(decision, cancellationToken);
+            if (!TakesPermitsBack || !ConfirmsReturns)
             {
-                return await inner.ReturnAsync(decision, cancellationToken);
+                throw new FailureException(Failure.Of(FailureReason.NoAnswer));
             }
 
-            // A bucket can forget an id. Without an id, only a fault keeps permits from coming back.
-            return decision.Hold is null ? throw new InvalidOperationException("The return has failed.") : false;
+            _confirmed.TrySetResult();
+            return isReturned;
         }
     }
 

@@ -1,0 +1,83 @@
+using Throttle.Core;
+using Throttle.Core.Engine;
+using Throttle.Core.Failures;
+
+namespace Throttle.AspNetCore.Outgoing;
+
+/// <summary>Gives the permits of a late call back to a server, by the hold of its decision.</summary>
+internal sealed class OverdueHolds(IThrottle throttle, TimeProvider time)
+{
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns quotas and credits first, so that a call which goes after all still has its other permits.</summary>
+    /// <param name="decision">The decision of the call.</param>
+    /// <param name="keepsItsId">Whether the call would ask again with the same id.</param>
+    /// <returns>Whether the call must ask again. If the server would charge it twice, it goes late instead.</returns>
+    public async ValueTask<bool> TryReturnAsync(Decision decision, bool keepsItsId)
+    {
+        var lasting = decision.Rules.Where(LateDecisions.IsLasting).Select(answer => answer.Rule.BucketsId).ToList();
+        try
+        {
+            if (lasting.Count > 0 && !await TryReturnAsync(decision, lasting.Contains).ConfigureAwait(false))
+            {
+                return false;
+            }
+
+            // The other limits are soon whole again, so their permits may lapse.
+            await TryReturnAsync(decision, rule => !lasting.Contains(rule)).ConfigureAwait(false);
+        }
+        catch (FailureException)
+        {
+            // The permits may have come back, so the call must not go. A later return would also cancel a repeat of the id.
+            if (!keepsItsId)
+            {
+                _ = ReturnLaterAsync(decision);
+            }
+        }
+
+        return true;
+    }
+
+    private async Task ReturnLaterAsync(Decision decision)
+    {
+        var startedAt = time.GetTimestamp();
+        while (time.GetElapsedTime(startedAt) < RequestId.MaxLifetime)
+        {
+            await Task.Delay(RetryPause, time).ConfigureAwait(false);
+            try
+            {
+                await TryReturnAsync(decision, _ => true).ConfigureAwait(false);
+                return;
+            }
+            catch (FailureException)
+            {
+                // The outage lasts.
+            }
+            catch (ObjectDisposedException)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <returns>Whether the server has confirmed that the permits of these rules came back.</returns>
+    /// <exception cref="FailureException">The server or a bucket did not answer.</exception>
+    private async Task<bool> TryReturnAsync(Decision decision, Predicate<string> isMeant)
+    {
+        if (decision.Hold is not { } whole || LeaseText.Only(whole, isMeant) is not { } hold)
+        {
+            return false;
+        }
+
+        RuleDecision[] rules = [.. decision.Rules.Where(answer => isMeant(answer.Rule.BucketsId))];
+        try
+        {
+            return await throttle.ReturnAsync(Decision.OfOverdue(rules, hold, decision.At)).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is UnauthorizedAccessException or ArgumentException)
+        {
+            // The token is no longer valid, or the server is of version 0.4.0.
+            return false;
+        }
+    }
+}
