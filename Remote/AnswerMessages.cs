@@ -21,6 +21,11 @@ internal static class AnswerMessages
             decision.WithAnswerOfId(message.Hold.Length > 0 ? message.Hold : null, message.Repeated);
         }
 
+        if (decision.Delay > TimeSpan.Zero)
+        {
+            decision.WithAsked(request);
+        }
+
         return decision.WithRetryHint(MessageTime.Read(message.RetryHint));
     }
 

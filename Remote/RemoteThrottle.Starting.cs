@@ -29,9 +29,13 @@ public sealed partial class RemoteThrottle
         private static Wire.StartRequest CallOf(Decision decision)
         {
             ArgumentNullException.ThrowIfNull(decision);
-            return decision.IsAllowed
-                ? new() { Granted = RequestMessages.Write(decision) }
-                : throw new ArgumentException("The decision is a refusal: it granted nothing that could begin.", nameof(decision));
+            if (!decision.IsAllowed)
+            {
+                throw new ArgumentException("The decision is a refusal: it granted nothing that could begin.", nameof(decision));
+            }
+
+            var asked = decision.Asked is { } request ? RequestMessages.Write(request) : null;
+            return new() { Granted = RequestMessages.Write(decision), Asked = asked };
         }
 
         private static Wire.StartRequest CallOf(in ThrottleRequest request, DateTimeOffset at) =>

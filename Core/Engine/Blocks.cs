@@ -24,6 +24,9 @@ internal sealed class Blocks(IRules rules, RequestMatcher matcher, MonotonicCloc
         return Array.Exists(granted, call => IsBlockedIn(set, call)) || MatchesBlock(set, request);
     }
 
+    /// <summary>Whether a decision with a delay knows its request, and a block now matches that.</summary>
+    public bool Stop(Decision decision) => decision.Asked is { } request && MatchesBlock(rules.Current, request);
+
     /// <summary>Whether the bucket of a grant is blocked, whichever plan its request has named.</summary>
     /// <param name="call">A call under the current rules.</param>
     public bool Stop(in BucketCall call)

@@ -13,8 +13,11 @@ public sealed partial class ThrottleEngine : ICallSpacing, IClockedThrottle
     TimeProvider IClockedThrottle.Time => _clock.Time;
 
     /// <inheritdoc/>
-    public ValueTask<StartDecision> StartAsync(Decision decision, CancellationToken cancellationToken = default) =>
-        StartAsync(Granted(decision), cancellationToken);
+    public ValueTask<StartDecision> StartAsync(Decision decision, CancellationToken cancellationToken = default)
+    {
+        var granted = Granted(decision);
+        return _blocks.Stop(decision) ? new(StartDecision.Of(StartAnswer.Expired)) : StartAsync(granted, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public ValueTask<StartDecision> StartAsync(

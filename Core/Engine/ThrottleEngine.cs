@@ -204,7 +204,7 @@ public sealed partial class ThrottleEngine : IThrottle
         var shown = await _enforcement.AnswerAsync(all, cancellationToken).ConfigureAwait(false);
         if (_decisions.Decide(request, shown, all.Chains) is { } decision)
         {
-            return decision;
+            return decision.Delay > TimeSpan.Zero ? decision.WithAsked(request) : decision;
         }
 
         request = request with { MaxWait = Ticks.ToTimeSpan(Math.Max(0, Ticks.Add(all.AskedAt, all.MaxWaitTicks) - _clock.Now)) };

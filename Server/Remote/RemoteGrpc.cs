@@ -114,8 +114,8 @@ internal sealed partial class RemoteGrpc(
     public override async Task<Wire.StartResponse> Start(Wire.StartRequest request, ServerCallContext context)
     {
         var http = context.GetHttpContext();
-        var start = request.Granted is { } granted
-            ? await throttle.Spacing.StartAsync(requests.Read(http, granted), context.CancellationToken).ConfigureAwait(false)
+        var start = request.Granted is not null
+            ? await throttle.Spacing.StartAsync(GrantedOf(http, request), context.CancellationToken).ConfigureAwait(false)
             : await Misuse.CatchAsync(
                 (asked, cancelled) => throttle.Spacing.StartAsync(asked, AtOf(request), cancelled), CallOf(http, request), "", context.CancellationToken).ConfigureAwait(false);
         return new()
@@ -153,6 +153,12 @@ internal sealed partial class RemoteGrpc(
     }
 
     private static DateTimeOffset AtOf(Wire.StartRequest call) => RemoteRequests.InstantOf(call.At) ?? throw RemoteRequests.Missing("at");
+
+    private Decision GrantedOf(HttpContext http, Wire.StartRequest call)
+    {
+        var decision = requests.Read(http, call.Granted);
+        return call.Asked is null ? decision : decision.WithAsked(requests.Read(http, call.Asked));
+    }
 
     private ThrottleRequest CallOf(HttpContext http, Wire.StartRequest call) => requests.Read(http, call.Request ?? throw RemoteRequests.Missing("call"));
 
