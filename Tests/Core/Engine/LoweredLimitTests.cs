@@ -1,4 +1,3 @@
-using Throttle.Core;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
 using Throttle.Core.Rules;
