@@ -31,7 +31,7 @@ public sealed record RequestId(string Text)
     /// <summary>The longest time for which an id can be remembered: one hour.</summary>
     public static readonly TimeSpan MaxLifetime = TimeSpan.FromHours(1);
 
-    /// <summary>How long the id is remembered, from 1 ms to <see cref="MaxLifetime"/>.</summary>
+    /// <summary>How long the id is remembered after the request may go, from 1 ms to <see cref="MaxLifetime"/>.</summary>
     public TimeSpan Lifetime { get; init; } = DefaultLifetime;
 
     /// <summary>What happens to the permits when this time ends, unless the request was settled.</summary>

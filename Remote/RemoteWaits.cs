@@ -33,7 +33,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
                 lateTicks = _stalls.End(begunAt);
             }
 
-            var isIdForgotten = request.Id is { } id && clock.Now - begunAt >= id.Lifetime.Ticks;
+            var isIdForgotten = request.Id is { } id && lateTicks >= id.Lifetime.Ticks;
             var isLate = request.MaxWait > TimeSpan.Zero && !isIdForgotten && _late.IsLate(decision, lateTicks);
             if (!isLate || !await TryReturnAsync(decision, kept).ConfigureAwait(false))
             {

@@ -40,7 +40,7 @@ public ref partial struct BucketRef<TState>
 
         if (decision.IsAllowed && (request.Units > 0 || request.IsHold))
         {
-            Remember(Open(request, decision));
+            Remember(Open(request, decision, decision.DelayTicks));
             Undo = new UndoOp.OfRequest(request.Id);
         }
 
@@ -216,7 +216,9 @@ public ref partial struct BucketRef<TState>
             ? resting.Bucket.Peek(0, Now)
             : Peek(0);
 
-    private readonly RequestEntry Open(RequestNote request, in LimiterDecision decision) => new(request.Id, Ticks.Add(Now, request.LifeTicks))
+    /// <summary>The life of a request begins when its caller goes.</summary>
+    private readonly RequestEntry Open(RequestNote request, in LimiterDecision decision, long delayTicks) => new(
+        request.Id, Ticks.Add(Ticks.Add(Now, delayTicks), request.LifeTicks))
     {
         Content = request.Content,
         Units = request.Units,
@@ -241,7 +243,7 @@ public ref partial struct BucketRef<TState>
     /// <summary>Leaves a new request to the overflow.</summary>
     private OnceAnswer Pass(AcquireOnceOp op, in LimiterDecision own)
     {
-        Remember(Open(op.Request, Peek(0)) with { IsPassedOn = true });
+        Remember(Open(op.Request, Peek(0), op.NotBeforeTicks ?? 0) with { IsPassedOn = true });
         Undo = new UndoOp.OfRequest(op.Request.Id);
         return new(OnceOutcome.New, own.AsRefusal(Peek(0))) { Secret = op.Request.Secret, IsPassedOn = true };
     }

@@ -8,7 +8,7 @@ namespace Throttle.Core.Buckets;
 /// <param name="Id">Part of the hash of the id.</param>
 /// <param name="Content">Part of the hash of the attributes, the cost, the rule and the key. They must be the same when the request is repeated.</param>
 /// <param name="Units">The request's cost, before each rule multiplies it.</param>
-/// <param name="LifeTicks">How long to remember the request, in ticks.</param>
+/// <param name="LifeTicks">How long to remember the request after its delay, in ticks.</param>
 /// <param name="ReturnsAtEnd">Whether the permits come back at the end of this time; see <see cref="OnExpiry.Return"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RequestNote(Guid Id, long Content, long Units, long LifeTicks, bool ReturnsAtEnd)

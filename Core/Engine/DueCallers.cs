@@ -44,8 +44,8 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
 
     private async ValueTask<bool> ReturnBlockedAsync(BucketRequests request)
     {
-        var dueAt = request.Answers.Max(answer => answer.Value.Grant.ValidAt);
-        await allOrNone.ReturnAllAsync(request, WithdrawCause.Refused, _lateness.FindOverdue(request, dueAt)).ConfigureAwait(false);
+        var overdue = _lateness.FindOverdue(request, DueAtOf(request));
+        await allOrNone.ReturnAllAsync(request, WithdrawCause.Refused, overdue).ConfigureAwait(false);
         return true;
     }
 
@@ -112,5 +112,8 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
 
     /// <summary>A repeat has the permits of an earlier call. If the buckets have forgotten its id, a request would pay twice.</summary>
     private bool CanWithdraw(BucketRequests request, in BucketCall call) =>
-        request.Once is not { } once || (!once.IsRepeated(call) && clock.Now - request.AskedAt < once.Request.LifeTicks);
+        request.Once is not { } once || (!once.IsRepeated(call) && clock.Now - DueAtOf(request) < once.Request.LifeTicks);
+
+    private static long DueAtOf(BucketRequests request) =>
+        Math.Max(request.AskedAt, request.Answers.Max(answer => answer.Value.Grant.ValidAt));
 }

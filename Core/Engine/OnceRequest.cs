@@ -2,6 +2,7 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
+using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
 
@@ -20,6 +21,9 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
 
     public RequestNote Request => request;
 
+    /// <summary>The ticks for which other rules make the caller wait. A balance does not know them, but must keep the id as long.</summary>
+    public long DelayTicks { get; set; }
+
     /// <summary>The buckets that have granted the call.</summary>
     public GrantedCall? Granted => Volatile.Read(ref _granted);
 
@@ -36,7 +40,7 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
     public ValueTask<Answer<LimiterDecision>> BookAsync(
         BucketCall call, long notBeforeTicks, long maxWaitTicks, CancellationToken cancellationToken)
     {
-        var op = OpFor(call, maxWaitTicks) with { Request = request.Again(), NotBeforeTicks = notBeforeTicks };
+        var op = OpFor(call, maxWaitTicks) with { Request = NoteFor(call).Again(), NotBeforeTicks = notBeforeTicks };
         return AskAsync(call, op, cancellationToken);
     }
 
@@ -46,7 +50,7 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
         BucketCall call, long? notBeforeTicks, long maxWaitTicks, PassOn passOn, CancellationToken cancellationToken)
     {
         // A bucket can be asked twice, and a late withdrawal of the first call must not end the second.
-        var op = OpFor(call, maxWaitTicks) with { Request = request.Again(), PassOn = passOn, NotBeforeTicks = notBeforeTicks };
+        var op = OpFor(call, maxWaitTicks) with { Request = NoteFor(call).Again(), PassOn = passOn, NotBeforeTicks = notBeforeTicks };
         var before = Granted;
         var answer = await AskAsync(call, op, cancellationToken).ConfigureAwait(false);
         return (answer, !ReferenceEquals(Granted, before) && Granted!.IsPassedOn);
@@ -62,7 +66,11 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
     private static bool MayBeGrantedUnseen(in Answer<OnceAnswer> answer) => answer.Error is { IsOutcomeUnknown: true }
         || answer.Value is { WasResent: true, IsPassedOn: false } and ({ Outcome: OnceOutcome.NoRoom } or { Decision.IsAllowed: false });
 
-    private AcquireOnceOp OpFor(in BucketCall call, long maxWaitTicks) => new(request, call.Permits, maxWaitTicks) { IsWithdrawable = true };
+    private AcquireOnceOp OpFor(in BucketCall call, long maxWaitTicks) =>
+        new(NoteFor(call), call.Permits, maxWaitTicks) { IsWithdrawable = true };
+
+    private RequestNote NoteFor(in BucketCall call) =>
+        DelayTicks == 0 || call.IsTimed ? request : request with { LifeTicks = Ticks.Add(request.LifeTicks, DelayTicks) };
 
     private async ValueTask<Answer<LimiterDecision>> WaitForLeaseAsync(BucketCall call, long maxWaitTicks, CancellationToken cancellationToken)
     {

@@ -56,6 +56,26 @@ public abstract partial class EngineContract
         Assert.Equal(rules == "one rate" ? balance : balance - 1, await BalanceAsync(engine));
     }
 
+    [Theory]
+    [InlineData("one rate")]
+    [InlineData("rate and credits")]
+    [InlineData("rate and overflow")]
+    [InlineData("lease and credits")]
+    public async Task Wait_LongerThanTheLifeOfItsIdAndBlocked_IsRefusedAndPaysNothing(string rules)
+    {
+        await using var engine = await StartAsync(RulesOfWait(rules));
+        await engine.Throttle.AcquireAsync([("user", "1")]);
+        var balance = await BalanceAsync(engine);
+        var waiting = engine.Throttle.AcquireAsync(Patient("1") with { Id = new("brief") { Lifetime = TimeSpan.FromSeconds(3) } }).AsTask();
+        await engine.SettleAsync();
+
+        await OverrideAsync(engine, "1", Unpaid);
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.False((await waiting.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(balance, await BalanceAsync(engine));
+    }
+
     [Fact]
     public async Task Wait_UnderAQuotaThatIsBlockedMeanwhile_LeavesTheQuotaWhole()
     {

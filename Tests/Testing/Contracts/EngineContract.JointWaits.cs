@@ -83,6 +83,44 @@ public abstract partial class EngineContract
         Assert.Equal((87, 87), (before!.Value.Limiter.Remaining, after!.Value.Limiter.Remaining));
     }
 
+    [Theory]
+    [InlineData(false, 2, 8)]
+    [InlineData(false, 3, 5)]
+    [InlineData(true, 2, 8)]
+    [InlineData(true, 3, 5)]
+    public async Task JointWait_OfAHold_BeginsItsLifeAtItsInstant(bool isByOverflow, int settledAfterSeconds, long left)
+    {
+        var credits = LimitBy.Credits("paid", 9, 9) with { OnlyByName = isByOverflow };
+        var quota = LimitBy.SlidingLog("quota", 4, "1d") with { Overflow = isByOverflow ? "paid" : null, OnlyByName = !isByOverflow };
+        await using var engine = await StartAsync(LimitBy.SlidingLog("rate", 4, "1m"), quota, credits);
+        await engine.Throttle.AcquireAsync(new([], Cost: 4) { Rule = "rate" });
+        await engine.Throttle.AcquireAsync(new([], Cost: 4) { Rule = "quota" });
+        var id = new RequestId("brief") { Lifetime = TimeSpan.FromSeconds(3) };
+
+        var held = await engine.Throttle.ReserveAsync(Patient("1") with { Cost = 4, Id = id });
+        await engine.AdvanceAsync(held.Delay + TimeSpan.FromSeconds(settledAfterSeconds));
+        await engine.Throttle.SettleAsync(held.Hold!, cost: 1);
+
+        Assert.Equal(left, (await engine.Throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
+    }
+
+    [Fact]
+    public async Task JointWait_RepeatedLongAfterItWasAsked_PaysOnce()
+    {
+        var quota = LimitBy.SlidingLog("quota", 1, "1d") with { Overflow = "paid" };
+        var credits = LimitBy.Credits("paid", 9, 9) with { OnlyByName = true };
+        await using var engine = await StartAsync(LimitBy.SlidingLog("rate", 1, "9m"), quota, credits);
+        await engine.Throttle.AcquireAsync([]);
+        var request = Patient("1") with { Id = new("repeated") };
+        await engine.Throttle.ReserveAsync(request);
+
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(8));
+        var repeat = await engine.Throttle.ReserveAsync(request);
+
+        Assert.Equal((true, TimeSpan.FromMinutes(1)), (repeat.IsRepeated, repeat.Delay));
+        Assert.Equal(8, (await engine.Throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
+    }
+
     [Fact]
     public async Task JointWait_BeyondTheEndOfAWindow_CountsInTheNextOne()
     {
