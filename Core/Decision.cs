@@ -123,7 +123,7 @@ public sealed partial class Decision
             }
 
             var enforced = Rules.Where(rule => rule.Rule.Mode == RuleMode.Enforce);
-            return _ofId?.RetryHint ?? enforced.Append(Single).Max(rule => rule.RetryHint);
+            return _ofId is { RetryHint.Ticks: > 0 } ofId ? ofId.RetryHint : enforced.Append(Single).Max(rule => rule.RetryHint);
         }
     }
 
@@ -333,6 +333,6 @@ public sealed partial class Decision
 
         public StrongBox<ThrottleRequest>? Asked { get; init; }
 
-        public TimeSpan? RetryHint { get; init; }
+        public TimeSpan RetryHint { get; init; }
     }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
 using Throttle.Core.Limiters;
 using Throttle.Core.Prefetching;
@@ -29,9 +28,6 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
 
     /// <summary>Whether to answer at the granted instant instead of at once.</summary>
     public bool WaitUntilDue { get; init; }
-
-    /// <summary>A single request that may wait, to match it again afterwards. It is large, so other requests do not carry it.</summary>
-    public StrongBox<ThrottleRequest>? Waiter { get; init; }
 
     /// <summary>The id of a single request; null if it has none.</summary>
     public OnceRequest? Once { get; init; }
@@ -113,6 +109,9 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
 
     /// <summary>Returns the request as if it were made now, with the same deadline. Both share their answers.</summary>
     public BucketRequests From(long now) => this with { AskedAt = now, MaxWaitTicks = Math.Max(0, Ticks.Add(AskedAt, MaxWaitTicks) - now) };
+
+    /// <summary>Returns the ticks until <see cref="BookedFor"/>; 0 if that has come.</summary>
+    public long TicksUntilBooked(long now) => Math.Max(0, BookedFor - now);
 
     /// <summary>Returns a source that is cancelled when the request may wait no longer.</summary>
     public CancellationTokenSource CancelAtDeadline(MonotonicClock clock)

@@ -17,10 +17,10 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
 
     /// <summary>Checks a granted request whose instant has come, or whose caller will wait out its delay elsewhere.</summary>
     /// <returns>Whether the caller must ask again. It then has no permits.</returns>
-    public ValueTask<bool> MustAskAgainAsync(BucketRequests request)
+    public ValueTask<bool> MustAskAgainAsync(in ThrottleRequest asked, BucketRequests request)
     {
         var waited = clock.Now - request.AskedAt;
-        if (waited >= LeastWaitTicks && IsBlocked(request))
+        if (waited >= LeastWaitTicks && IsBlocked(asked, request))
         {
             return ReturnBlockedAsync(request);
         }
@@ -37,9 +37,9 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         return new(false);
     }
 
-    private bool IsBlocked(BucketRequests request) =>
-        request is { Calls.Length: > 0, Waiter: { } waiter }
-        && blocks.Stop(waiter.Value, request.Calls)
+    private bool IsBlocked(in ThrottleRequest asked, BucketRequests request) =>
+        request.Calls.Length > 0
+        && blocks.Stop(asked, request.Calls)
         && Array.TrueForAll(request.Calls, call => CanWithdraw(request, call));
 
     private async ValueTask<bool> ReturnBlockedAsync(BucketRequests request)

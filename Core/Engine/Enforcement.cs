@@ -14,11 +14,15 @@ internal sealed class Enforcement(
     private readonly DueCallers _due = new(buckets, clock, allOrNone, pauses, blocks);
 
     /// <summary>Answers requests. A stale answer tells that a request must be matched and asked again.</summary>
+    /// <param name="all">The requests.</param>
+    /// <param name="waiter">A single request that may wait, to match it again afterwards. It is large, so others pass null.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The calls to show, with their answers: <paramref name="all"/>, unless it has overflow chains.</returns>
-    public ValueTask<BucketRequests> AnswerAsync(BucketRequests all, CancellationToken cancellationToken) =>
+    public ValueTask<BucketRequests> AnswerAsync(
+        BucketRequests all, StrongBox<ThrottleRequest>? waiter, CancellationToken cancellationToken) =>
         Array.Exists(all.Calls, ShadowRules.IsShadow)
-            ? AnswerWithShadowsAsync(all, cancellationToken)
-            : EnforceAsync(all, cancellationToken);
+            ? AnswerWithShadowsAsync(all, waiter, cancellationToken)
+            : EnforceAsync(all, waiter, cancellationToken);
 
     /// <summary>Gives one request the answers that it would get, and takes nothing.</summary>
     /// <returns>The same as <see cref="AnswerAsync"/>.</returns>
@@ -35,7 +39,8 @@ internal sealed class Enforcement(
         return isRefused ? OverflowAnswers.ShowRefused(others) : OverflowAnswers.ShowPaid(others);
     }
 
-    private async ValueTask<BucketRequests> AnswerWithShadowsAsync(BucketRequests all, CancellationToken cancellationToken)
+    private async ValueTask<BucketRequests> AnswerWithShadowsAsync(
+        BucketRequests all, StrongBox<ThrottleRequest>? waiter, CancellationToken cancellationToken)
     {
         BucketRequests? shown = null;
         await shadows.AnswerAsync(all, AnswerEnforcedAsync).ConfigureAwait(false);
@@ -45,19 +50,20 @@ internal sealed class Enforcement(
         {
             if (all.Chains is null)
             {
-                await EnforceAsync(enforced, cancellationToken).ConfigureAwait(false);
+                await EnforceAsync(enforced, waiter, cancellationToken).ConfigureAwait(false);
                 return;
             }
 
             // Shadow rules only need to know whether the request goes on.
-            shown = await EnforceAsync(enforced with { Chains = all.Chains }, cancellationToken).ConfigureAwait(false);
+            shown = await EnforceAsync(enforced with { Chains = all.Chains }, waiter, cancellationToken).ConfigureAwait(false);
             var allowed = new Answer<LimiterDecision>(LimiterDecision.Allowed(0, 0, 0, 0, default));
             Array.Fill(enforced.Answers, shown.IsRefused(Range.All) ? Answer<LimiterDecision>.Stale : allowed);
         }
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<BucketRequests> EnforceAsync(BucketRequests all, CancellationToken cancellationToken)
+    private async ValueTask<BucketRequests> EnforceAsync(
+        BucketRequests all, StrongBox<ThrottleRequest>? waiter, CancellationToken cancellationToken)
     {
         var others = all.WithoutChainedCalls();
         if (all is { IsSingle: true, Calls.Length: 1, Once: null, Chains: null })
@@ -85,9 +91,9 @@ internal sealed class Enforcement(
         }
 
         var shown = others.Chains is null ? all : await ShowChainsAsync(others, cancellationToken).ConfigureAwait(false);
-        if (all.MaxWaitTicks > 0)
+        if (waiter is not null)
         {
-            await WaitAsync(others, shown, cancellationToken).ConfigureAwait(false);
+            await WaitAsync(waiter.Value, others, shown, cancellationToken).ConfigureAwait(false);
         }
 
         return shown;
@@ -113,7 +119,7 @@ internal sealed class Enforcement(
     }
 
     /// <summary>Waits for the granted instant, or for the end of a pause. After a pause, block or stall, it asks again.</summary>
-    private async Task WaitAsync(BucketRequests others, BucketRequests shown, CancellationToken cancellationToken)
+    private async Task WaitAsync(ThrottleRequest asked, BucketRequests others, BucketRequests shown, CancellationToken cancellationToken)
     {
         bool mustAskAgain;
         if (others.IsStopped)
@@ -124,7 +130,7 @@ internal sealed class Enforcement(
         else
         {
             await allOrNone.WaitUntilDueAsync(shown, cancellationToken).ConfigureAwait(false);
-            mustAskAgain = await _due.MustAskAgainAsync(shown).ConfigureAwait(false);
+            mustAskAgain = await _due.MustAskAgainAsync(asked, shown).ConfigureAwait(false);
         }
 
         if (mustAskAgain)

@@ -77,6 +77,13 @@ internal sealed class InTurnAcquisition(IBuckets buckets, MonotonicClock clock, 
     {
         var first = all.Calls[step[0]];
         var maxWaitTicks = WaitLeft(first);
+        if (all is { Once: { } once, BookedFor: > 0 })
+        {
+            var taking = once.AcquireAheadAsync(first, all.TicksUntilBooked(clock.Now), maxWaitTicks, cancellationToken);
+            all.Answers[step[0]] = await taking.ConfigureAwait(false);
+            return;
+        }
+
         if (all.Once is not null || first.IsLeased)
         {
             all.Answers[step[0]] = await (all.Once?.AcquireAsync(first, maxWaitTicks, cancellationToken)

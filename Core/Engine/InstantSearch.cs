@@ -131,7 +131,6 @@ internal sealed class InstantSearch(IBuckets buckets, MonotonicClock clock, AllO
         // After a pause, a balance can make its callers wait, too.
         var now = clock.Now;
         rest = rest with { AskedAt = now, MaxWaitTicks = Math.Max(Pause.ShortestWaitTicks, _instant - now) };
-        request.Once?.DelayTicks = Math.Max(0, _instant - now);
         await allOrNone.AcquireAsync(rest, cancellationToken).ConfigureAwait(false);
         request.CopyAnswers(rest.Answers, places);
         return !rest.IsStopped;

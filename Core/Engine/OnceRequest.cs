@@ -21,9 +21,6 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
 
     public RequestNote Request => request;
 
-    /// <summary>The ticks for which other rules make the caller wait. A balance does not know them, but must keep the id as long.</summary>
-    public long DelayTicks { get; set; }
-
     /// <summary>The buckets that have granted the call.</summary>
     public GrantedCall? Granted => Volatile.Read(ref _granted);
 
@@ -36,21 +33,30 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
             ? WaitForLeaseAsync(call, maxWaitTicks, cancellationToken)
             : AskAsync(call, OpFor(call, maxWaitTicks), cancellationToken);
 
+    /// <summary>Takes permits from a balance now, for a caller that waits for other rules. The id lives that much longer.</summary>
+    public ValueTask<Answer<LimiterDecision>> AcquireAheadAsync(
+        BucketCall call, long aheadTicks, long maxWaitTicks, CancellationToken cancellationToken) =>
+        AskAsync(call, OpFor(call, maxWaitTicks) with { Request = Extended(aheadTicks) }, cancellationToken);
+
     /// <summary>Takes permits for the first instant with room between two delays; see <see cref="BookingCalls"/>.</summary>
     public ValueTask<Answer<LimiterDecision>> BookAsync(
         BucketCall call, long notBeforeTicks, long maxWaitTicks, CancellationToken cancellationToken)
     {
-        var op = OpFor(call, maxWaitTicks) with { Request = NoteFor(call).Again(), NotBeforeTicks = notBeforeTicks };
+        var op = OpFor(call, maxWaitTicks) with { Request = request.Again(), NotBeforeTicks = notBeforeTicks };
         return AskAsync(call, op, cancellationToken);
     }
 
     /// <summary>Takes permits from a bucket in a chain of overflows.</summary>
+    /// <remarks>A timed bucket books them for the instant that is <paramref name="aheadTicks"/> away; null means now.</remarks>
     /// <returns>The answer, and whether the bucket has left the request to its overflow. The call must then be paid or withdrawn.</returns>
     public async ValueTask<(Answer<LimiterDecision> Answer, bool IsPassedOn)> AcquireAsync(
-        BucketCall call, long? notBeforeTicks, long maxWaitTicks, PassOn passOn, CancellationToken cancellationToken)
+        BucketCall call, long? aheadTicks, long maxWaitTicks, PassOn passOn, CancellationToken cancellationToken)
     {
         // A bucket can be asked twice, and a late withdrawal of the first call must not end the second.
-        var op = OpFor(call, maxWaitTicks) with { Request = NoteFor(call).Again(), PassOn = passOn, NotBeforeTicks = notBeforeTicks };
+        var op = OpFor(call, maxWaitTicks) with { PassOn = passOn };
+        op = call.IsTimed
+            ? op with { Request = request.Again(), NotBeforeTicks = aheadTicks }
+            : op with { Request = Extended(aheadTicks ?? 0).Again() };
         var before = Granted;
         var answer = await AskAsync(call, op, cancellationToken).ConfigureAwait(false);
         return (answer, !ReferenceEquals(Granted, before) && Granted!.IsPassedOn);
@@ -66,11 +72,9 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
     private static bool MayBeGrantedUnseen(in Answer<OnceAnswer> answer) => answer.Error is { IsOutcomeUnknown: true }
         || answer.Value is { WasResent: true, IsPassedOn: false } and ({ Outcome: OnceOutcome.NoRoom } or { Decision.IsAllowed: false });
 
-    private AcquireOnceOp OpFor(in BucketCall call, long maxWaitTicks) =>
-        new(NoteFor(call), call.Permits, maxWaitTicks) { IsWithdrawable = true };
+    private AcquireOnceOp OpFor(in BucketCall call, long maxWaitTicks) => new(request, call.Permits, maxWaitTicks) { IsWithdrawable = true };
 
-    private RequestNote NoteFor(in BucketCall call) =>
-        DelayTicks == 0 || call.IsTimed ? request : request with { LifeTicks = Ticks.Add(request.LifeTicks, DelayTicks) };
+    private RequestNote Extended(long ticks) => request with { LifeTicks = Ticks.Add(request.LifeTicks, ticks) };
 
     private async ValueTask<Answer<LimiterDecision>> WaitForLeaseAsync(BucketCall call, long maxWaitTicks, CancellationToken cancellationToken)
     {

@@ -237,7 +237,8 @@ internal sealed class OverflowChains
     {
         var call = link.Call;
         link.IsPassedOn = false;
-        var notBefore = call.IsTimed && _request.BookedFor > 0 ? Math.Max(0, _request.BookedFor - _clock.Now) : (long?)null;
+        var ahead = _request.BookedFor > 0 ? _request.TicksUntilBooked(_clock.Now) : (long?)null;
+        var notBefore = call.IsTimed ? ahead : null;
         maxWaitTicks = notBefore ?? maxWaitTicks;
         if (_isLooking)
         {
@@ -247,7 +248,7 @@ internal sealed class OverflowChains
         {
             var when = link.IsBeforeChosen ? PassOn.Always : PassOn.IfLacking;
             var passOn = mayPassOn ? when : PassOn.Never;
-            var asking = once.AcquireAsync(call, notBefore, maxWaitTicks, passOn, cancellationToken);
+            var asking = once.AcquireAsync(call, ahead, maxWaitTicks, passOn, cancellationToken);
             var (answer, isPassedOn) = await asking.ConfigureAwait(false);
             link.Answer = isPassedOn ? new(answer.Value.AsRefusal(answer.Value)) : answer;
             link.IsHeld = isPassedOn || answer.IsGranted();

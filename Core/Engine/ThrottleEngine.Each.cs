@@ -129,7 +129,7 @@ public sealed partial class ThrottleEngine
     {
         // A batch that has started runs to its end. No call waits, so there is no reason to cancel and give permits back.
         cancellationToken.ThrowIfCancellationRequested();
-        await _enforcement.AnswerAsync(all, CancellationToken.None).ConfigureAwait(false);
+        await _enforcement.AnswerAsync(all, waiter: null, CancellationToken.None).ConfigureAwait(false);
         for (var i = 0; i < places.Count; i++)
         {
             decisions[places[i]] = _decisions.Decide(requests[places[i]], all.Calls.AsSpan(all.Requests[i]), all.Answers.AsSpan(all.Requests[i]))!;

@@ -189,7 +189,6 @@ public sealed partial class ThrottleEngine : IThrottle
             MaxWaitTicks = request.MaxWait.Ticks,
             AskedAt = request.MaxWait == TimeSpan.Zero ? 0 : _clock.Now,
             WaitUntilDue = waitUntilDue,
-            Waiter = request.MaxWait == TimeSpan.Zero ? null : new(request),
             Once = request.Id is null ? null : new(_buckets, RequestNote.Of(request)),
         };
         if (all.Once is not null && _formerPayers.MayExist(calls))
@@ -201,7 +200,8 @@ public sealed partial class ThrottleEngine : IThrottle
             all = WithChains(all, request, formerPayers: null);
         }
 
-        var shown = await _enforcement.AnswerAsync(all, cancellationToken).ConfigureAwait(false);
+        var waiter = request.MaxWait == TimeSpan.Zero ? null : new StrongBox<ThrottleRequest>(request);
+        var shown = await _enforcement.AnswerAsync(all, waiter, cancellationToken).ConfigureAwait(false);
         if (_decisions.Decide(request, shown, all.Chains) is { } decision)
         {
             return decision.Delay > TimeSpan.Zero ? decision.WithAsked(request) : decision;
