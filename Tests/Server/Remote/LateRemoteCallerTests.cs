@@ -176,7 +176,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     {
         await StartAsync(OneASecond("bucket"), Credits);
 
-        var stalled = await StallInAcquireAsync(new("late") { Lifetime = Stall });
+        var stalled = await StallInAcquireAsync(new("late") { Lifetime = Second });
 
         Assert.Equal((true, 1), ((await stalled.WaitAsync(Patience.OfTest)).IsAllowed, _watched.Asked));
         Assert.Equal(8, await RemainingAsync(Credits));
