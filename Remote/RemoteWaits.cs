@@ -33,8 +33,10 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
                 lateTicks = _stalls.End(begunAt);
             }
 
-            var isIdForgotten = request.Id is { } id && lateTicks >= id.Lifetime.Ticks;
-            var isLate = request.MaxWait > TimeSpan.Zero && !isIdForgotten && _late.IsLate(decision, lateTicks);
+            // The id of a repeat that has not waited may be near its end.
+            var isReplay = decision.IsRepeated && decision.At.UtcTicks <= begunAt;
+            var mayPayTwice = isReplay || (request.Id is { } id && lateTicks >= id.Lifetime.Ticks);
+            var isLate = request.MaxWait > TimeSpan.Zero && !mayPayTwice && _late.IsLate(decision, lateTicks);
             if (!isLate || !await TryReturnAsync(decision, kept).ConfigureAwait(false))
             {
                 return decision;

@@ -48,7 +48,9 @@ internal sealed class RemoteWait(IThrottle throttle, MonotonicClock clock)
         var begunAt = clock.Now;
         await ForAsync(decision.Delay, cancellationToken).ConfigureAwait(false);
         var lateTicks = clock.Now - begunAt - decision.Delay.Ticks;
-        var isLate = _late.IsLate(decision, lateTicks);
+
+        // Cancelling the hold of a repeat would also refund its first call.
+        var isLate = !decision.IsRepeated && _late.IsLate(decision, lateTicks);
         if (!isLate || !await _holds.TryReturnAsync(decision, keepsItsId: request.Id is not null).ConfigureAwait(false))
         {
             return true;

@@ -16,8 +16,8 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
     private readonly UsualLateness _usual = new(clock, new Lateness(clock).LeastTicks);
 
     /// <summary>Checks a granted request whose instant has come, or whose caller will wait out its delay elsewhere.</summary>
-    /// <returns>Whether the caller must ask again. It then has no permits.</returns>
-    public ValueTask<bool> MustAskAgainAsync(in ThrottleRequest asked, BucketRequests request)
+    /// <returns>Whether the caller must ask again. It has no permits then, nor if its answers have become a refusal.</returns>
+    public ValueTask<bool> MustAskAgainAsync(in ThrottleRequest asked, BucketRequests request, CancellationToken cancellationToken)
     {
         var waited = clock.Now - request.AskedAt;
         if (waited >= LeastWaitTicks && IsBlocked(asked, request))
@@ -28,19 +28,21 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         var mayBePaused = pauses.MayExist && waited >= LeastWaitTicks;
         var mayBeLate = waited > _lateness.LeastTicks;
         var needsCheck = request.WaitUntilDue ? mayBePaused || mayBeLate : mayBeLate && IsAnswerSlow(request);
-        if (needsCheck)
+        if (needsCheck && !IsReplay(request))
         {
-            return CheckAsync(request);
+            return CheckAsync(request, cancellationToken);
         }
 
         _usual.NotePunctual(request.Calls);
         return new(false);
     }
 
+    /// <summary>Whether a repeat only fetches the answer of an earlier instant. Its id could expire before it has asked again.</summary>
+    private static bool IsReplay(BucketRequests request) =>
+        request.Once?.Granted is { IsAnyRepeated: true } && DueAtOf(request) == request.AskedAt;
+
     private bool IsBlocked(in ThrottleRequest asked, BucketRequests request) =>
-        request.Calls.Length > 0
-        && blocks.Stop(asked, request.Calls)
-        && Array.TrueForAll(request.Calls, call => CanWithdraw(request, call));
+        request.Calls.Length > 0 && blocks.Stop(asked, request.Calls) && CanWithdraw(request);
 
     private async ValueTask<bool> ReturnBlockedAsync(BucketRequests request)
     {
@@ -57,14 +59,13 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         return timed.Exists(place => goesAt - request.Answers[place].Value.Grant.ValidAt > _lateness.LeastTicks);
     }
 
-    private async ValueTask<bool> CheckAsync(BucketRequests request)
+    private async ValueTask<bool> CheckAsync(BucketRequests request, CancellationToken cancellationToken)
     {
         var granted = request.Where(place => request.Answers[place].IsGranted());
         var pausable = granted.FindAll(place => Pauses.CanPause(request.Calls[place]));
         var readAt = clock.Now;
-        var reading = pausable.Select(place => buckets.RunAsync(request.Calls[place], PauseOp.Read, CancellationToken.None).AsTask());
-        var levels = await Task.WhenAll(reading).ConfigureAwait(false);
-        var isPaused = Array.Exists(levels, level => level.Value.RetryAfterTicks > 0);
+        var levels = await ReadAsync(request, pausable).ConfigureAwait(false);
+        var isPaused = IsPaused(levels);
         if (isPaused && !request.WaitUntilDue)
         {
             // The delay may outlast the pause.
@@ -74,7 +75,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         if (isPaused)
         {
             await allOrNone.ReturnAsync(request, granted).ConfigureAwait(false);
-            return true;
+            return request.Once is null || await WaitOutPauseAsync(request, pausable, levels, cancellationToken).ConfigureAwait(false);
         }
 
         List<int> late = [.. pausable.Where((place, i) => IsLate(request, place, levels[i], readAt))];
@@ -87,12 +88,40 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         return true;
     }
 
+    /// <summary>Asking again at once could pass the pause, because another call with the same id may still have the permits.</summary>
+    /// <returns>False if the pause refuses the request.</returns>
+    private async ValueTask<bool> WaitOutPauseAsync(
+        BucketRequests request, List<int> places, Answer<LimiterDecision>[] levels, CancellationToken cancellationToken)
+    {
+        while (IsPaused(levels))
+        {
+            foreach (var (place, level) in places.Zip(levels).Where(read => read.Second.IsAnswered))
+            {
+                request.Answers[place] = level;
+            }
+
+            if (!await pauses.MustAskAgainAsync(request, cancellationToken).ConfigureAwait(false))
+            {
+                return false;
+            }
+
+            levels = await ReadAsync(request, places).ConfigureAwait(false);
+        }
+
+        return true;
+    }
+
+    private Task<Answer<LimiterDecision>[]> ReadAsync(BucketRequests request, List<int> places) =>
+        Task.WhenAll(places.Select(place => buckets.RunAsync(request.Calls[place], PauseOp.Read, CancellationToken.None).AsTask()));
+
+    private static bool IsPaused(Answer<LimiterDecision>[] levels) => Array.Exists(levels, level => level.Value.RetryAfterTicks > 0);
+
     private bool IsLate(BucketRequests request, int place, in Answer<LimiterDecision> level, long readAt)
     {
         var call = request.Calls[place];
         var granted = request.Answers[place].Value;
         var failsOpen = !level.IsAnswered && !level.Stops(call.Rule);
-        if (!call.IsTimed || granted.Grant.Permits == 0 || failsOpen || !CanWithdraw(request, call))
+        if (!call.IsTimed || granted.Grant.Permits == 0 || failsOpen || !CanWithdraw(request))
         {
             return false;
         }
@@ -110,9 +139,9 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
             && _retries.TryBegin(granted, level.Value.Remaining, mayBeLateAgain: _usual.WasLateAt(call, request.AskedAt));
     }
 
-    /// <summary>A repeat has the permits of an earlier call. If the buckets have forgotten its id, a request would pay twice.</summary>
-    private bool CanWithdraw(BucketRequests request, in BucketCall call) =>
-        request.Once is not { } once || (!once.IsRepeated(call) && clock.Now - DueAtOf(request) < once.Request.LifeTicks);
+    /// <summary>If the buckets have forgotten its id, a request would pay twice.</summary>
+    private bool CanWithdraw(BucketRequests request) =>
+        request.Once is not { } once || clock.Now - DueAtOf(request) < once.Request.LifeTicks;
 
     private static long DueAtOf(BucketRequests request) =>
         Math.Max(request.AskedAt, request.Answers.Max(answer => answer.Value.Grant.ValidAt));

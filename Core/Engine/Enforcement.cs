@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
 using Throttle.Core.Time;
 
@@ -91,12 +92,32 @@ internal sealed class Enforcement(
         }
 
         var shown = others.Chains is null ? all : await ShowChainsAsync(others, cancellationToken).ConfigureAwait(false);
-        if (waiter is not null)
+        if (all.Once?.Granted is { IsAnyRepeated: true } && !others.IsStopped && FindTooLate(shown) is [_, ..] tooLate)
+        {
+            await RefuseRepeatAsync(shown, tooLate).ConfigureAwait(false);
+        }
+        else if (waiter is not null)
         {
             await WaitAsync(waiter.Value, others, shown, cancellationToken).ConfigureAwait(false);
         }
 
         return shown;
+    }
+
+    /// <summary>A repeat gets the instant of the first call, which may have accepted a longer wait.</summary>
+    private static List<int> FindTooLate(BucketRequests repeat) =>
+        repeat.Where(place => repeat.Calls[place].IsTimed && repeat.Answers[place].Value.DelayTicks > repeat.MaxWaitTicks);
+
+    /// <summary>Refuses a repeat until its instant. The first call keeps the permits.</summary>
+    private async Task RefuseRepeatAsync(BucketRequests repeat, List<int> tooLate)
+    {
+        var granted = repeat.Where(place => repeat.Answers[place].IsGranted());
+        await allOrNone.ReturnAsync(repeat, granted, WithdrawCause.Refused).ConfigureAwait(false);
+        foreach (var place in tooLate)
+        {
+            var grant = repeat.Answers[place].Value;
+            repeat.Answers[place] = new(LimiterDecision.Refused(grant.Limit, grant.Remaining, grant.DelayTicks, grant.ResetAfterTicks));
+        }
     }
 
     private Task TakeJointlyAsync(BucketRequests request, CancellationToken cancellationToken) =>
@@ -130,7 +151,7 @@ internal sealed class Enforcement(
         else
         {
             await allOrNone.WaitUntilDueAsync(shown, cancellationToken).ConfigureAwait(false);
-            mustAskAgain = await _due.MustAskAgainAsync(asked, shown).ConfigureAwait(false);
+            mustAskAgain = await _due.MustAskAgainAsync(asked, shown, cancellationToken).ConfigureAwait(false);
         }
 
         if (mustAskAgain)

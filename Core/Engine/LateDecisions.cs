@@ -17,7 +17,7 @@ internal sealed class LateDecisions(MonotonicClock clock)
     /// <param name="lateTicks">The time since its instant.</param>
     public bool IsLate(Decision decision, long lateTicks) =>
         lateTicks > _lateness.LeastTicks
-        && decision is { IsAllowed: true, IsRepeated: false }
+        && decision.IsAllowed
         && decision.Rules.Any(answer => IsLate(answer, lateTicks));
 
     /// <summary>Whether an answer has taken permits that are not soon there again, as of a quota or a balance.</summary>

@@ -41,7 +41,10 @@ internal static class OverflowAnswers
                 rules[i] = rules[i] with { PaidBy = link.Last.Call.Rule.Id };
             }
 
-            var mayDecide = rules[i].Rule.Mode == RuleMode.Enforce && (link is null || chains.Heads.Any(head => head.Decisive == link));
+            // A pause can stop a waiting caller after its chain has paid.
+            var stopsPaidChain = link is { IsRefused: false } && !rules[i].IsAllowed;
+            var answersForChain = link is null || stopsPaidChain || chains.Heads.Any(head => head.Decisive == link);
+            var mayDecide = rules[i].Rule.Mode == RuleMode.Enforce && answersForChain;
             if (mayDecide && rules[i].RetryHint > hint)
             {
                 hint = rules[i].RetryHint;

@@ -68,6 +68,29 @@ public sealed class StalledCallerTests
         }
     }
 
+    [Fact]
+    public async Task Acquire_RepeatOfACancelledCallLongAfterItsInstant_WaitsForAnotherAndPaysOnce()
+    {
+        using var throttle = Throttle([OneASecond["sliding-log"], .. Payers]);
+        await throttle.AcquireAsync([]);
+        using var leaving = new CancellationTokenSource();
+        var first = throttle.AcquireAsync(Patient with { Id = new("stalled") }, leaving.Token).AsTask();
+        var repeat = throttle.AcquireAsync(Patient with { Id = new("stalled") }).AsTask();
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        _time.Pass(TimeSpan.FromMinutes(4));
+        var newcomer = await throttle.AcquireAsync([]);
+
+        var waitsAgain = NextWait(isInQueue: false);
+        _time.FireDue();
+        Assert.Same(waitsAgain, await Task.WhenAny(repeat, waitsAgain).WaitAsync(Patience.OfTest));
+        _time.Pass(Second);
+        await _time.FireUntilAsync(repeat, "the caller goes");
+
+        Assert.Equal(newcomer.At + Second, (await repeat).At);
+        Assert.Equal(97, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
+    }
+
     [Theory]
     [InlineData("override", false)]
     [InlineData("override", true)]

@@ -66,6 +66,26 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Acquire_StalledRepeatOfACancelledCall_WaitsForANewInstantAndPaysOnce()
+    {
+        await StartAsync(OneASecond("log"), Credits);
+        using var leaving = new CancellationTokenSource();
+        var first = _local.AcquireAsync(new ThrottleRequest([], MaxWait: Stall) { Id = new("late") }, leaving.Token).AsTask();
+
+        var stalled = await StallInAcquireAsync(new("late"), async () =>
+        {
+            await leaving.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        });
+        await _watched.UntilAskedAsync(times: 2);
+
+        Assert.False(_watched.Latest.IsCompleted);
+        _serverTime.Advance(Second);
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Fact]
     public async Task Acquire_StalledOnAStreamThatHasFilledUp_WaitsForANewInstantAndPaysOnce()
     {
         await StartAsync(OneASecond("bucket"), Credits);
@@ -183,6 +203,27 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Acquire_StalledRepeatOfACallThatHasGone_PaysOnce()
+    {
+        await StartAsync(OneASecond("bucket"), Credits);
+        var request = new ThrottleRequest([], MaxWait: Stall) { Id = new("gone") { Lifetime = 2 * Stall } };
+        _serverTime.Advance(Second);
+        await _local.AcquireAsync(request);
+        _serverTime.Advance(Stall + Second);
+        _clientTime.Pass(Stall + (2 * Second));
+        _watched.AfterAsking = () =>
+        {
+            _watched.AfterAsking = null;
+            _clientTime.Pass(Stall);
+            _serverTime.Advance(Stall);
+        };
+
+        var repeat = await _remote.AcquireAsync(request);
+
+        Assert.Equal((true, true, 8), (repeat.IsAllowed, repeat.IsRepeated, await RemainingAsync(Credits)));
+    }
+
+    [Fact]
     public async Task Handler_StalledBeyondTheLifeOfItsId_GoesLateAndPaysOnce()
     {
         await StartAsync(OneASecond("bucket"), Credits);
@@ -271,6 +312,8 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
 
         public Task ReturnsGoOn { get; set; } = Task.CompletedTask;
 
+        public Action? AfterAsking { get; set; }
+
         public bool TakesPermitsBack { get; set; } = true;
 
         public bool ConfirmsReturns { get; set; } = true;
@@ -285,6 +328,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
             var asking = inner.AcquireAsync(request, cancellationToken).AsTask();
             Latest = asking;
             _asked++;
+            AfterAsking?.Invoke();
             return new(asking);
         }
 
