@@ -6,7 +6,7 @@ using Throttle.Core.Time;
 namespace Throttle.Core.Engine;
 
 /// <summary>The last check before a caller that may wait goes: a pause or a block may have begun, or it may be late.</summary>
-internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNone allOrNone, Pauses pauses, Blocks blocks)
+internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Pauses pauses, Blocks blocks)
 {
     // A caller that was answered sooner has not waited. A pause since then is like one that begins while its call is on the way.
     private const long LeastWaitTicks = 10 * TimeSpan.TicksPerMillisecond;
@@ -16,7 +16,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
     private readonly UsualLateness _usual = new(clock, new Lateness(clock).LeastTicks);
 
     /// <summary>Checks a granted request whose instant has come, or whose caller will wait out its delay elsewhere.</summary>
-    /// <returns>Whether the caller must ask again. It has no permits then, nor if its answers have become a refusal.</returns>
+    /// <returns>Whether the caller must ask again. It then has no permits. A long pause turns its answers into a refusal.</returns>
     public ValueTask<bool> MustAskAgainAsync(in ThrottleRequest asked, BucketRequests request, CancellationToken cancellationToken)
     {
         var waited = clock.Now - request.AskedAt;
@@ -37,7 +37,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         return new(false);
     }
 
-    /// <summary>Whether a repeat only fetches the answer of an earlier instant. Its id could expire before it has asked again.</summary>
+    /// <summary>Whether a repeat came after its instant. If it asked again, its id could expire, and it would pay twice.</summary>
     private static bool IsReplay(BucketRequests request) =>
         request.Once?.Granted is { IsAnyRepeated: true } && DueAtOf(request) == request.AskedAt;
 
@@ -65,7 +65,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
         var pausable = granted.FindAll(place => Pauses.CanPause(request.Calls[place]));
         var readAt = clock.Now;
         var levels = await ReadAsync(request, pausable).ConfigureAwait(false);
-        var isPaused = IsPaused(levels);
+        var isPaused = Pauses.TicksLeftOf(levels) > 0;
         if (isPaused && !request.WaitUntilDue)
         {
             // The delay may outlast the pause.
@@ -93,7 +93,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
     private async ValueTask<bool> WaitOutPauseAsync(
         BucketRequests request, List<int> places, Answer<LimiterDecision>[] levels, CancellationToken cancellationToken)
     {
-        while (IsPaused(levels))
+        while (Pauses.TicksLeftOf(levels) > 0)
         {
             foreach (var (place, level) in places.Zip(levels).Where(read => read.Second.IsAnswered))
             {
@@ -112,9 +112,7 @@ internal sealed class DueCallers(IBuckets buckets, MonotonicClock clock, AllOrNo
     }
 
     private Task<Answer<LimiterDecision>[]> ReadAsync(BucketRequests request, List<int> places) =>
-        Task.WhenAll(places.Select(place => buckets.RunAsync(request.Calls[place], PauseOp.Read, CancellationToken.None).AsTask()));
-
-    private static bool IsPaused(Answer<LimiterDecision>[] levels) => Array.Exists(levels, level => level.Value.RetryAfterTicks > 0);
+        pauses.ReadLevelsAsync(places.Select(place => request.Calls[place]), CancellationToken.None);
 
     private bool IsLate(BucketRequests request, int place, in Answer<LimiterDecision> level, long readAt)
     {

@@ -12,7 +12,7 @@ internal sealed class Enforcement(
 {
     private readonly PlainFallback _fallback = new(allOrNone);
     private readonly LeaseWait _leaseWait = new(clock, allOrNone, jointWait, new(buckets, clock));
-    private readonly DueCallers _due = new(buckets, clock, allOrNone, pauses, blocks);
+    private readonly DueCallers _due = new(clock, allOrNone, pauses, blocks);
 
     /// <summary>Answers requests. A stale answer tells that a request must be matched and asked again.</summary>
     /// <param name="all">The requests.</param>
@@ -92,9 +92,9 @@ internal sealed class Enforcement(
         }
 
         var shown = others.Chains is null ? all : await ShowChainsAsync(others, cancellationToken).ConfigureAwait(false);
-        if (all.Once?.Granted is { IsAnyRepeated: true } && !others.IsStopped && FindTooLate(shown) is [_, ..] tooLate)
+        if (all.Once?.Granted is { IsAnyRepeated: true } && !others.IsStopped && FindBeyondWait(shown) is [_, ..] distant)
         {
-            await RefuseRepeatAsync(shown, tooLate).ConfigureAwait(false);
+            await RefuseRepeatAsync(shown, distant).ConfigureAwait(false);
         }
         else if (waiter is not null)
         {
@@ -105,15 +105,15 @@ internal sealed class Enforcement(
     }
 
     /// <summary>A repeat gets the instant of the first call, which may have accepted a longer wait.</summary>
-    private static List<int> FindTooLate(BucketRequests repeat) =>
+    private static List<int> FindBeyondWait(BucketRequests repeat) =>
         repeat.Where(place => repeat.Calls[place].IsTimed && repeat.Answers[place].Value.DelayTicks > repeat.MaxWaitTicks);
 
     /// <summary>Refuses a repeat until its instant. The first call keeps the permits.</summary>
-    private async Task RefuseRepeatAsync(BucketRequests repeat, List<int> tooLate)
+    private async Task RefuseRepeatAsync(BucketRequests repeat, List<int> distant)
     {
         var granted = repeat.Where(place => repeat.Answers[place].IsGranted());
         await allOrNone.ReturnAsync(repeat, granted, WithdrawCause.Refused).ConfigureAwait(false);
-        foreach (var place in tooLate)
+        foreach (var place in distant)
         {
             var grant = repeat.Answers[place].Value;
             repeat.Answers[place] = new(LimiterDecision.Refused(grant.Limit, grant.Remaining, grant.DelayTicks, grant.ResetAfterTicks));

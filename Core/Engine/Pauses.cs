@@ -49,9 +49,18 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock)
     /// <summary>Returns the ticks until the last pause of some buckets ends; 0 if there is none. A bucket that does not answer counts as not paused.</summary>
     public async ValueTask<long> ReadAsync(IEnumerable<BucketCall> calls, CancellationToken cancellationToken)
     {
-        var asking = calls.Where(call => _mayBePaused && CanPause(call)).Select(call => buckets.RunAsync(call, PauseOp.Read, cancellationToken).AsTask());
-        return (await Task.WhenAll(asking).ConfigureAwait(false)).Select(answer => answer.Value.RetryAfterTicks).DefaultIfEmpty().Max();
+        var pausable = calls.Where(call => _mayBePaused && CanPause(call));
+        var levels = await ReadLevelsAsync(pausable, cancellationToken).ConfigureAwait(false);
+        return TicksLeftOf(levels);
     }
+
+    /// <summary>Returns the level of each bucket. A paused bucket answers with a refusal until the end of its pause.</summary>
+    public Task<Answer<LimiterDecision>[]> ReadLevelsAsync(IEnumerable<BucketCall> calls, CancellationToken cancellationToken) =>
+        Task.WhenAll(calls.Select(call => buckets.RunAsync(call, PauseOp.Read, cancellationToken).AsTask()));
+
+    /// <summary>Returns the ticks until the last pause among some levels ends; 0 if there is none.</summary>
+    public static long TicksLeftOf(Answer<LimiterDecision>[] levels) =>
+        levels.Select(level => level.Value.RetryAfterTicks).DefaultIfEmpty().Max();
 
     /// <summary>Waits for the end of a pause that has refused a request which may wait.</summary>
     /// <returns>Whether the caller must ask again.</returns>
