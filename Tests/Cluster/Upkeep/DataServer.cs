@@ -114,6 +114,9 @@ internal sealed class DataServer : IAsyncDisposable
 
     public ValueTask<RawRecord[]> ScanAsync() => Records.PagesAsync(null, default).SelectMany(page => page).ToArrayAsync();
 
+    /// <summary>Returns the pages of buckets and queues. Those of a snapshot stay for a moment after a restart, and are left out.</summary>
+    public async Task<RawRecord[]> PagesAsync() => [.. (await ScanAsync()).Where(raw => raw.Name.IsOfBucket() && raw.Name.IsPage())];
+
     /// <summary>Returns kind and key of the records of buckets, in order.</summary>
     public async Task<string[]> StoredAsync() =>
         [.. (await ScanAsync()).Where(raw => raw.Name.IsOfBucket()).Select(raw => $"{raw.Name.Kind()} {raw.Name.Key}").Order(StringComparer.Ordinal)];

@@ -74,7 +74,7 @@ public sealed class PagedLettersTests : IAsyncLifetime
     [InlineData(4, 15)]
     public async Task Page_ThatIsGone_CostsOnlyItsLetters(int placeBySize, int left)
     {
-        var pages = (await _server.ScanAsync()).Where(raw => raw.Name.IsPage()).OrderBy(raw => raw.Value.Length);
+        var pages = (await _server.PagesAsync()).OrderBy(raw => raw.Value.Length);
         await _server.Records.DeleteAllAsync([pages.ElementAt(placeBySize)]);
 
         await _server.StartAsync();
@@ -86,5 +86,5 @@ public sealed class PagedLettersTests : IAsyncLifetime
     private static ValueTask<int> CountLettersAsync(DataServer server) =>
         server.Server.Services.GetRequiredService<IWorkQueues>().ReadDeadLettersAsync("mail", "acme").CountAsync();
 
-    private async Task<int> CountPagesAsync() => (await _server.ScanAsync()).Count(raw => raw.Name.IsPage());
+    private async Task<int> CountPagesAsync() => (await _server.PagesAsync()).Length;
 }

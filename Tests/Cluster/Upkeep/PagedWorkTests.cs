@@ -20,7 +20,7 @@ public sealed class PagedWorkTests : IAsyncLifetime
     [Fact]
     public async Task Sweep_KeepsNamedPages_AndDeletesOrphansAfterAnHour()
     {
-        var page = (await _server.ScanAsync()).First(raw => raw.Name.IsPage());
+        var page = (await _server.PagesAsync())[0];
         var orphan = page.Name with { State = "items-1" };
         await _server.Records.PutAsync(orphan, Throttle.Silo.Backups.StoreExport.Sealed(orphan, page.Value[..^5])!);
 
@@ -55,14 +55,14 @@ public sealed class PagedWorkTests : IAsyncLifetime
     [Fact]
     public async Task Page_ThatIsGone_CostsOnlyItsItems()
     {
-        await _server.Records.DeleteAllAsync((await _server.ScanAsync()).Where(raw => raw.Name.IsPage()).Take(1));
+        await _server.Records.DeleteAllAsync((await _server.PagesAsync()).Take(1));
 
         await _server.StartAsync();
 
         Assert.Equal(3, await LengthAsync());
     }
 
-    private async Task<int> CountPagesAsync() => (await _server.ScanAsync()).Count(raw => raw.Name.IsPage());
+    private async Task<int> CountPagesAsync() => (await _server.PagesAsync()).Length;
 
     private async Task<int> LengthAsync() => (await _server.SendAsync("GET /v1/queues/mail/acme")).GetProperty("length").GetInt32();
 }
