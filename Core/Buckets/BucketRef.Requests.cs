@@ -13,12 +13,14 @@ public ref partial struct BucketRef<TState>
     internal OnceAnswer AcquireOnce(AcquireOnceOp op)
     {
         var request = op.Request;
-        switch (FindRequest(request.Id))
+        if (FindKnown(request.Id) is { } known)
         {
-            case { State: RequestState.Open or RequestState.Settled } known when known.EndsAt > Now:
-                return Repeat(known, op);
-            case { State: RequestState.Cancelled } cancelled when cancelled.Calls.IsPast(request.Call):
-                return new(OnceOutcome.Late, Peek(0));
+            return Repeat(known, op);
+        }
+
+        if (IsBarred(request.Id, request.Call))
+        {
+            return new(OnceOutcome.Late, Peek(0));
         }
 
         if (op.PassOn == PassOn.Always)
@@ -142,6 +144,19 @@ public ref partial struct BucketRef<TState>
         };
     }
 
+    /// <summary>Runs a <see cref="KeepRequestOp"/>.</summary>
+    internal bool Keep(KeepRequestOp op)
+    {
+        var endsAt = Ticks.Add(Now, op.Ticks);
+        if (FindKnown(op.Id) is not { } known || known.EndsAt >= endsAt)
+        {
+            return false;
+        }
+
+        Remember(known with { EndsAt = endsAt });
+        return true;
+    }
+
     /// <summary>Runs a <see cref="WithdrawOp"/>.</summary>
     internal long Withdraw(WithdrawOp op)
     {
@@ -204,6 +219,10 @@ public ref partial struct BucketRef<TState>
     }
 
     private readonly bool IsBarred(Guid id, long call) => FindRequest(id) is { State: RequestState.Cancelled } cancelled && cancelled.Calls.IsPast(call);
+
+    /// <summary>Finds a request whose repeat takes nothing.</summary>
+    private readonly RequestEntry? FindKnown(Guid id) =>
+        FindRequest(id) is { State: RequestState.Open or RequestState.Settled } request && request.EndsAt > Now ? request : null;
 
     private readonly RequestEntry? FindRequest(Guid id) => _ledger?.Ids?.Find(id) as RequestEntry;
 

@@ -53,6 +53,7 @@ internal static class KeyLimit
     public static string? CallerToFollow(object? op, string? caller, Plans? plans) =>
         plans is not null
         && op is CreditOp or DebitOp or RefundOp or ReturnOp or WithdrawOp or SettleOp or StandingOp or FindReceiptOp or FindRequestOp
+            or KeepRequestOp
             ? CallerText.Of(plan: null, CallerText.CycleOf(caller))
             : caller;
 

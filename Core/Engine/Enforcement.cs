@@ -67,6 +67,11 @@ internal sealed class Enforcement(
         BucketRequests all, StrongBox<ThrottleRequest>? waiter, CancellationToken cancellationToken)
     {
         var others = all.WithoutChainedCalls();
+        if (waiter is not null)
+        {
+            all.Once?.PossiblePayers = others.Calls.Concat(others.Chains?.Calls ?? []);
+        }
+
         if (all is { IsSingle: true, Calls.Length: 1, Once: null, Chains: null })
         {
             // Only here does a caller wait in the bucket's own queue, where it moves up if others leave.
@@ -107,6 +112,15 @@ internal sealed class Enforcement(
     /// <summary>A repeat gets the instant of the first call, which may have accepted a longer wait.</summary>
     private static List<int> FindBeyondWait(BucketRequests repeat) =>
         repeat.Where(place => repeat.Calls[place].IsTimed && repeat.Answers[place].Value.DelayTicks > repeat.MaxWaitTicks);
+
+    /// <summary>A rule that did not know the first call can give a repeat a later instant.</summary>
+    private static void KeepIdOfRepeat(BucketRequests request)
+    {
+        if (request is { Once: { Granted.IsAnyRepeated: true } once, DelayTicks: > 0 })
+        {
+            once.KeepDuring(request.DelayTicks);
+        }
+    }
 
     /// <summary>Refuses a repeat until its instant. The first call keeps the permits.</summary>
     private async Task RefuseRepeatAsync(BucketRequests repeat, List<int> distant)
@@ -150,6 +164,7 @@ internal sealed class Enforcement(
         }
         else
         {
+            KeepIdOfRepeat(shown);
             await allOrNone.WaitUntilDueAsync(shown, cancellationToken).ConfigureAwait(false);
             mustAskAgain = await _due.MustAskAgainAsync(asked, shown, cancellationToken).ConfigureAwait(false);
         }

@@ -60,6 +60,9 @@ internal sealed class OverflowChains
     /// <summary>The first link of each chain.</summary>
     public IReadOnlyList<OverflowLink> Heads => _heads;
 
+    /// <summary>The calls of all links.</summary>
+    public IEnumerable<BucketCall> Calls => _links.Values.Select(link => link.Call);
+
     /// <summary>Whether a chain was asked, and nobody in it pays.</summary>
     public bool IsRefused => Refusal is not null;
 

@@ -101,6 +101,15 @@ public sealed class VirtualTimeProvider : TimeProvider
         return timer;
     }
 
+    /// <summary>Counts the timers that will fire at an instant.</summary>
+    internal int CountTimersAt(DateTimeOffset instant)
+    {
+        lock (_gate)
+        {
+            return _timers.Count(timer => timer.Due == instant.UtcTicks);
+        }
+    }
+
     private void MoveTo(long end)
     {
         while (TakeDue(end) is { } timer)

@@ -208,6 +208,16 @@ internal static class OpRows
             static pack => new(pack.Guid(), pack.Number(), pack.Permits(), pack.Length("until")),
             WriteSettled,
             ReadSettled),
+        new OpRow<KeepRequestOp, bool>(
+            "keep",
+            static (op, pack) =>
+            {
+                pack.Add(op.Id);
+                pack.Add(op.Ticks);
+            },
+            static pack => new(pack.Guid(), pack.Length("keep")),
+            static (isExtended, pack) => pack.Add(isExtended),
+            static pack => pack.Flag()),
     ];
 
     private static readonly FrozenDictionary<string, OpRow> ByName = All.ToFrozenDictionary(row => row.Name, StringComparer.Ordinal);

@@ -14,6 +14,7 @@ public sealed class BookCoverageTests
     [
         "FactorOp", "FindReceiptOp", "HoldersOp", "MissingOp", "PeekOp", "StandingOp", "AdminBuckets.Dispose", "AdminBuckets.SetFactorAsync",
         "IThrottle.CheckHealthAsync", "IThrottle.InspectAsync", "IThrottle.PeekAsync", "PauseOp", "IThrottle.PauseAsync",
+        "KeepRequestOp",
     ];
 
     /// <summary>Leases, spacing, prefetch, inline limits and regions have no account. The stories check their bounds.</summary>

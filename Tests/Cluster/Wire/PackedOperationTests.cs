@@ -142,6 +142,7 @@ public sealed class PackedOperationTests
             $"settle {PackedId} 13 1 0 0 1 0 0 1",
             (new(null, 0, Allowed), $"0 0 {PackedAllowed}")),
         Of(new WithdrawOp(Id, 6, WithdrawCause.Overdue), $"withdraw {PackedId} 6 3", (7, "7")),
+        Of(new KeepRequestOp(Id, 90), $"keep {PackedId} 90", (true, "1"), (false, "0")),
         Of(
             new ChargeExcessOp(Id, -5, 7, 90),
             $"excess {PackedId} -5 7 90",

@@ -35,5 +35,8 @@ public sealed class LocalHarness : EngineHarness
         return Task.CompletedTask;
     }
 
+    public override Task SettleWaitersAsync(int callers, TimeSpan delay) =>
+        Eventually.IsTrueAsync(() => _time.CountTimersAt(Now + delay) >= callers, $"{callers} callers wait for {delay}");
+
     public override ValueTask DisposeAsync() => _throttle.DisposeAsync();
 }

@@ -73,6 +73,9 @@ internal sealed class RemoteHarness : EngineHarness
     /// <remarks>The server starts the requests of one stream in order. So when this one is answered, those before it have reached their buckets.</remarks>
     public override async Task SettleAsync() => await _remote.ReserveEachAsync([]);
 
+    public override Task SettleWaitersAsync(int callers, TimeSpan delay) =>
+        Eventually.IsTrueAsync(() => _time.CountTimersAt(Now + delay) >= callers, $"{callers} callers wait for {delay}");
+
     public override async ValueTask DisposeAsync()
     {
         _remote.Dispose();

@@ -5,7 +5,7 @@ namespace Throttle.Testing;
 /// <content>A request is repeated while its first call waits a minute for the rule <c>api</c>.</content>
 public abstract partial class EngineContract
 {
-    private static readonly ThrottleRequest RepeatedWaiter = Patient("1") with { Id = new("waiting") };
+    private static readonly ThrottleRequest RepeatedWaiter = Patient("1") with { Id = new("waiting"), MaxWait = TimeSpan.FromMinutes(20) };
 
     public static TheoryData<string, string> RepeatedWaits()
     {
@@ -15,6 +15,18 @@ public abstract partial class EngineContract
             cases.Add(rules, "waits");
             cases.Add(rules, "is cancelled");
             cases.Add(rules, "has reserved");
+        }
+
+        return cases;
+    }
+
+    public static TheoryData<string, string, int> PausedRepeats()
+    {
+        var cases = new TheoryData<string, string, int>();
+        foreach (var row in RepeatedWaits())
+        {
+            cases.Add((string)row[0], (string)row[1], 2);
+            cases.Add((string)row[0], (string)row[1], 8);
         }
 
         return cases;
@@ -34,39 +46,22 @@ public abstract partial class EngineContract
         Assert.Equal(first == "has reserved" ? balance - PriceUnder(rules) : balance, await BalanceAsync(engine));
     }
 
+    /// <summary>The longer pause outlasts the five minutes for which an id is kept.</summary>
     [Theory]
-    [MemberData(nameof(RepeatedWaits))]
-    public async Task RepeatedWait_PausedMeanwhile_GoesAfterThePauseAndPaysOnce(string rules, string first)
+    [MemberData(nameof(PausedRepeats))]
+    public async Task RepeatedWait_PausedMeanwhile_GoesAfterThePauseAndPaysOnce(string rules, string first, int minutes)
     {
         await using var engine = await StartAsync(RulesOfWait(rules));
         var (calls, balance) = await BeginRepeatedWaitAsync(engine, first);
 
-        await engine.Throttle.PauseAsync(Patient("1") with { Rule = "api" }, TimeSpan.FromMinutes(2));
+        await PauseRuleAsync(engine, "api", minutes);
         await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
-        await engine.SettleAsync();
+        await engine.SettleWaitersAsync(calls.Length, TimeSpan.FromMinutes(minutes - 1));
 
         Assert.DoesNotContain(calls, call => call.IsCompleted);
-        await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await engine.AdvanceAsync(TimeSpan.FromMinutes(minutes - 1));
         Assert.All(await Task.WhenAll(calls).WaitAsync(Patience.OfTest), decision => Assert.True(decision.IsAllowed));
         Assert.Equal(balance - PriceUnder(rules), await BalanceAsync(engine));
-    }
-
-    [Fact]
-    public async Task RepeatedWait_PausedAgainDuringItsPause_GoesAfterBoth()
-    {
-        await using var engine = await StartAsync(RulesOfWait("one rate"));
-        var (calls, _) = await BeginRepeatedWaitAsync(engine, "has reserved");
-        await engine.Throttle.PauseAsync(Patient("1"), TimeSpan.FromMinutes(2));
-        await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
-        await engine.SettleAsync();
-
-        await engine.Throttle.PauseAsync(Patient("1"), TimeSpan.FromMinutes(2));
-        await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
-        await engine.SettleAsync();
-
-        Assert.False(calls[0].IsCompleted);
-        await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
-        Assert.True((await calls[0].WaitAsync(Patience.OfTest)).IsAllowed);
     }
 
     [Theory]

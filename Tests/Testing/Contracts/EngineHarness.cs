@@ -21,6 +21,9 @@ public abstract class EngineHarness : IAsyncDisposable
     /// <summary>Returns once every call of <c>AcquireAsync</c> that has started is answered, or waits for its turn.</summary>
     public virtual Task SettleAsync() => Task.CompletedTask;
 
+    /// <summary>Returns once so many callers wait for the end of a delay. Unlike new calls, they may have been woken just before.</summary>
+    public virtual Task SettleWaitersAsync(int callers, TimeSpan delay) => SettleAsync();
+
     /// <summary>Returns once the overrides of <see cref="Rules"/> are in force everywhere.</summary>
     public virtual Task SpreadOverridesAsync() => Task.CompletedTask;
 
