@@ -283,12 +283,33 @@ public ref partial struct BucketRef<TState>
                 return new(OnceOutcome.Late, Peek(0));
             }
 
-            Remember(known with { Calls = op.IsWithdrawable ? known.Calls.With(request.Call) : known.Calls with { Holding = [] } });
+            known = known with { Calls = op.IsWithdrawable ? known.Calls.With(request.Call) : known.Calls with { Holding = [] } };
+            Remember(known);
+        }
+
+        if (op.Given is { } given && given.LeaseId != default && given.LeaseId != known.Grant.LeaseId)
+        {
+            known = KeepOneLease(known, given, request.Call);
         }
 
         // If an edit has removed the overflow since, the request stays paid.
         var decision = known.IsPassedOn && op.PassOn != PassOn.Never ? Peek(op.Permits).AsRefusal(Peek(0)) : Again(known.Grant);
         return new(OnceOutcome.Repeated, decision) { Secret = known.Secret, IsPassedOn = known.IsPassedOn };
+    }
+
+    /// <summary>Two calls of a request have both waited in line. They share the first lease, unless that has ended.</summary>
+    private RequestEntry KeepOneLease(RequestEntry known, in Grant second, long call)
+    {
+        var hasEnded = known.Grant.LeaseId != default && new RenewOp(known.Grant.LeaseId).Run(ref this) is null;
+        if (!hasEnded)
+        {
+            Return(second, isOfBalance: false);
+            return known;
+        }
+
+        var replaced = known with { Grant = second, Calls = new(call) };
+        Remember(replaced);
+        return replaced;
     }
 
     /// <summary>Returns the answer to a request that already has its permits.</summary>
