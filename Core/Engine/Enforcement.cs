@@ -67,11 +67,7 @@ internal sealed class Enforcement(
         BucketRequests all, StrongBox<ThrottleRequest>? waiter, CancellationToken cancellationToken)
     {
         var others = all.WithoutChainedCalls();
-        if (waiter is not null)
-        {
-            all.Once?.PossiblePayers = others.Calls.Concat(others.Chains?.Calls ?? []);
-        }
-
+        using var keeper = waiter is null ? null : AttachKeeper(others);
         if (all is { IsSingle: true, Calls.Length: 1, Once: null, Chains: null })
         {
             // Only here does a caller wait in the bucket's own queue, where it moves up if others leave.
@@ -109,18 +105,15 @@ internal sealed class Enforcement(
         return shown;
     }
 
+    private IdKeeper? AttachKeeper(BucketRequests request)
+    {
+        request.Once?.Keeper = new(buckets, clock, request);
+        return request.Once?.Keeper;
+    }
+
     /// <summary>A repeat gets the instant of the first call, which may have accepted a longer wait.</summary>
     private static List<int> FindBeyondWait(BucketRequests repeat) =>
         repeat.Where(place => repeat.Calls[place].IsTimed && repeat.Answers[place].Value.DelayTicks > repeat.MaxWaitTicks);
-
-    /// <summary>A rule that did not know the first call can give a repeat a later instant.</summary>
-    private static void KeepIdOfRepeat(BucketRequests request)
-    {
-        if (request is { Once: { Granted.IsAnyRepeated: true } once, DelayTicks: > 0 })
-        {
-            once.KeepDuring(request.DelayTicks);
-        }
-    }
 
     /// <summary>Refuses a repeat until its instant. The first call keeps the permits.</summary>
     private async Task RefuseRepeatAsync(BucketRequests repeat, List<int> distant)
@@ -164,7 +157,7 @@ internal sealed class Enforcement(
         }
         else
         {
-            KeepIdOfRepeat(shown);
+            shown.Once?.Keeper?.KeepGranted(shown.DelayTicks);
             await allOrNone.WaitUntilDueAsync(shown, cancellationToken).ConfigureAwait(false);
             mustAskAgain = await _due.MustAskAgainAsync(asked, shown, cancellationToken).ConfigureAwait(false);
         }

@@ -89,7 +89,7 @@ internal sealed class LeaseWait(MonotonicClock clock, AllOrNone allOrNone, Joint
     /// <returns>See <see cref="TakeAtInstantAsync"/>.</returns>
     private async Task<bool> TakeInTurnAsync(BucketRequests leases, BucketRequests rest, CancellationToken cancellationToken)
     {
-        rest.Once?.KeepDuringAtMost(rest.From(clock.Now).MaxWaitTicks);
+        rest.Once?.Keeper?.KeepUntilGranted();
         if (!MustBookInTurn(leases, rest))
         {
             return !await IsFreeAsync(rest, cancellationToken).ConfigureAwait(false)

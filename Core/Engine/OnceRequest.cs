@@ -21,8 +21,8 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
 
     public RequestNote Request => request;
 
-    /// <summary>Every bucket that could have granted the request before. Only a request that may wait needs them.</summary>
-    public IEnumerable<BucketCall> PossiblePayers { get; set; } = [];
+    /// <summary>Keeps the id alive; null if the caller may not wait.</summary>
+    public IdKeeper? Keeper { get; set; }
 
     /// <summary>The buckets that have granted the call.</summary>
     public GrantedCall? Granted => Volatile.Read(ref _granted);
@@ -71,26 +71,6 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
         ? (await buckets.RunAsync(call, new WithdrawOp(request.Id, grant.Call, cause), CancellationToken.None).ConfigureAwait(false)).Value
         : 0;
 
-    /// <summary>Keeps the id from expiring during a wait. The request would otherwise pay again afterwards.</summary>
-    /// <remarks>The caller does not wait for this, so that a silent bucket cannot make it late.</remarks>
-    public void KeepDuring(long waitTicks)
-    {
-        var op = new KeepRequestOp(request.Id, Ticks.Add(waitTicks, request.LifeTicks));
-        foreach (var call in PossiblePayers.Where(call => call.Rule.Limit.HasBuckets && !call.IsLeased))
-        {
-            _ = KeepAsync(call, op);
-        }
-    }
-
-    /// <summary>The same for a wait that may end much sooner. A hold that returns itself does so on time, and is then charged anew.</summary>
-    public void KeepDuringAtMost(long maxWaitTicks)
-    {
-        if (!request.ReturnsAtEnd)
-        {
-            KeepDuring(Math.Min(maxWaitTicks, Ticks.PerDay));
-        }
-    }
-
     /// <summary>Whether an answer was lost, or another copy of the message could still be granted after a refusal.</summary>
     private static bool MayBeGrantedUnseen(in Answer<OnceAnswer> answer) => answer.Error is { IsOutcomeUnknown: true }
         || answer.Value is { WasResent: true, IsPassedOn: false } and ({ Outcome: OnceOutcome.NoRoom } or { Decision.IsAllowed: false });
@@ -108,7 +88,7 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
         }
 
         // The caller waits in line for a lease as usual, and the bucket notes the lease afterwards.
-        KeepDuringAtMost(maxWaitTicks);
+        Keeper?.KeepUntilGranted();
         answer = await buckets.AcquireAsync(call, maxWaitTicks, waitUntilDue: true, cancellationToken).ConfigureAwait(false);
         return answer.IsGranted()
             ? await AskAsync(call, OpFor(call, 0) with { Given = answer.Value.Grant }, CancellationToken.None).ConfigureAwait(false)
@@ -171,13 +151,6 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
             grant = new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, Granted) { IsPassedOn = answer.IsPassedOn };
         }
         while (!ReferenceEquals(grant.Earlier, Interlocked.CompareExchange(ref _granted, grant, grant.Earlier)));
-    }
-
-    private async Task KeepAsync(BucketCall call, KeepRequestOp op)
-    {
-        // A silo of 0.4.0 rejects the operation.
-        Task keeping = buckets.RunAsync(call, op, CancellationToken.None).AsTask();
-        await keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private Task<Answer<long>> WithdrawUnseenAsync(BucketCall call, AcquireOnceOp op) =>

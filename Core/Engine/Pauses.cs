@@ -82,7 +82,7 @@ internal sealed class Pauses(IBuckets buckets, MonotonicClock clock)
         var left = await ReadAsync(refusing.Select(i => request.Calls[i]), cancellationToken).ConfigureAwait(false);
         if (left > 0)
         {
-            request.Once?.KeepDuring(left);
+            request.Once?.Keeper?.KeepDuring(left);
             await GrantedWait.UntilAsync(clock.Time, clock, Ticks.Add(now, left), cancellationToken).ConfigureAwait(false);
         }
 

@@ -1,6 +1,6 @@
 namespace Throttle.Core.Buckets.Ops;
 
-/// <summary>Makes a bucket remember a request for longer, because a repeat of it waits. The result tells whether that was needed.</summary>
+/// <summary>Makes a bucket remember a request for longer, because a caller of it waits. The result tells whether that was needed.</summary>
 /// <param name="Id">See <see cref="RequestNote.Id"/>.</param>
 /// <param name="Ticks">The time from now for which the request must not expire.</param>
 internal sealed record KeepRequestOp(Guid Id, long Ticks) : IBucketOp<bool>

@@ -122,23 +122,23 @@ public abstract partial class EngineContract
     }
 
     [Fact]
-    public async Task Repeat_OfAHoldThatReturnsItselfAndWaitsForALease_DoesNotDelayTheReturn()
+    public async Task Repeat_ThatHasLeftTheLineForALease_KeepsItsIdNoLonger()
     {
         await using var engine = await StartAsync(PayersOf("credits"));
-        var hold = Patient("1") with { Id = new("held") { OnExpiry = OnExpiry.Return } };
+        var hold = PaidRequest with { Id = new("held") { OnExpiry = OnExpiry.Return } };
         var balance = await BalanceAsync(engine);
         await engine.Throttle.AcquireAsync(hold);
         await engine.Rules.ReplaceAsync([WaitersCredits, LimitBy.Concurrency("new", 1, "20m", "user")]);
-        var other = await engine.Throttle.AcquireAsync(Patient("1") with { Rule = "new" });
-
-        var repeat = engine.Throttle.AcquireAsync(hold).AsTask();
+        await engine.Throttle.AcquireAsync(Patient("1") with { Rule = "new" });
+        var repeat = engine.Throttle.AcquireAsync(hold with { MaxWait = TimeSpan.FromMinutes(6) }).AsTask();
         await engine.SettleAsync();
-        await AdvanceMinutesAsync(engine, 5);
 
-        Assert.Equal(balance, await BalanceAsync(engine));
-        await engine.Throttle.EndLeaseAsync(other.Lease!);
-        Assert.True((await repeat.WaitAsync(Patience.OfTest)).IsAllowed);
+        await AdvanceMinutesAsync(engine, 6);
+
+        Assert.False((await repeat.WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.Equal(balance - 1, await BalanceAsync(engine));
+        await AdvanceMinutesAsync(engine, 5);
+        Assert.Equal(balance, await BalanceAsync(engine));
     }
 
     private static Rule[] PayersOf(string payer) => payer == "credits" ? [WaitersCredits] : RulesOfWait("rate and overflow")[1..];
@@ -163,9 +163,13 @@ public abstract partial class EngineContract
     private static Task<Decision> PauseRuleAsync(EngineHarness engine, string rule, int minutes) =>
         engine.Throttle.PauseAsync(Patient("1") with { Rule = rule }, TimeSpan.FromMinutes(minutes)).AsTask();
 
+    /// <summary>Moves the clock in steps, so that the messages of a timer arrive before an id's time is over.</summary>
     private static async Task AdvanceMinutesAsync(EngineHarness engine, int minutes)
     {
-        await engine.AdvanceAsync(TimeSpan.FromMinutes(minutes));
-        await engine.SettleAsync();
+        for (var i = 0; i < minutes; i++)
+        {
+            await engine.AdvanceAsync(TimeSpan.FromMinutes(1));
+            await engine.SettleAsync();
+        }
     }
 }
