@@ -8,6 +8,7 @@ namespace Throttle.Core;
 /// </summary>
 /// <remarks>
 /// <para>A repeat gets the instant of the first call. If it may not wait that long, it is refused until then.</para>
+/// <para>A repeat shares and renews the lease of its request. Once that has ended, it needs a free place, but pays nothing again.</para>
 /// <para>An id stands for one request. If a bucket gets the same id with another cost or other attributes, that is an error.</para>
 /// <para>A bucket remembers at least its latest <see cref="MaxPerBucket"/> ids, and every open hold. Beyond that, the id that would end first may
 /// be forgotten, and its request would be charged again. When ids have used up their share of the memory, a request with a new id

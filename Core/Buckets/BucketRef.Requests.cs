@@ -275,21 +275,26 @@ public ref partial struct BucketRef<TState>
             return new(OnceOutcome.OtherRequest, Peek(0));
         }
 
-        if (known is { State: RequestState.Open, Calls.AreUnknown: false } && !known.Calls.Contains(request.Call))
+        // An overtaken call may have been withdrawn already. If its caller still waits, it asks again under a new number.
+        var isUnlisted = known is { State: RequestState.Open, Calls.AreUnknown: false } && !known.Calls.Contains(request.Call);
+        if (isUnlisted && op.IsWithdrawable && known.Calls.IsPast(request.Call))
         {
-            // An overtaken call may have been withdrawn already. If its caller still waits, it asks again under a new number.
-            if (op.IsWithdrawable && known.Calls.IsPast(request.Call))
-            {
-                return new(OnceOutcome.Late, Peek(0));
-            }
-
-            known = known with { Calls = op.IsWithdrawable ? known.Calls.With(request.Call) : known.Calls with { Holding = [] } };
-            Remember(known);
+            return new(OnceOutcome.Late, Peek(0));
         }
 
-        if (op.Given is { } given && given.LeaseId != default && given.LeaseId != known.Grant.LeaseId)
+        if (NeedsPlace(known, op))
         {
-            known = KeepOneLease(known, given, request.Call);
+            if (new RenewOp(known.Grant.LeaseId).Run(ref this) is not { } endsAt)
+            {
+                return ReplaceLease(known, op);
+            }
+
+            known = ShareLease(known, endsAt, op.Given);
+        }
+
+        if (isUnlisted)
+        {
+            Remember(known with { Calls = op.IsWithdrawable ? known.Calls.With(request.Call) : known.Calls with { Holding = [] } });
         }
 
         // If an edit has removed the overflow since, the request stays paid.
@@ -297,19 +302,43 @@ public ref partial struct BucketRef<TState>
         return new(OnceOutcome.Repeated, decision) { Secret = known.Secret, IsPassedOn = known.IsPassedOn };
     }
 
-    /// <summary>Two calls of a request have both waited in line. They share the first lease, unless that has ended.</summary>
-    private RequestEntry KeepOneLease(RequestEntry known, in Grant second, long call)
+    /// <summary>Whether a caller will run on this answer, so that its lease must be held. The copy of a message has no such caller.</summary>
+    private readonly bool NeedsPlace(RequestEntry known, AcquireOnceOp op)
     {
-        var hasEnded = known.Grant.LeaseId != default && new RenewOp(known.Grant.LeaseId).Run(ref this) is null;
-        if (!hasEnded)
+        if (!IsLeased || known.Grant.LeaseId == default || !op.IsWithdrawable)
         {
-            Return(second, isOfBalance: false);
-            return known;
+            return false;
         }
 
-        var replaced = known with { Grant = second, Calls = new(call) };
-        Remember(replaced);
-        return replaced;
+        var isCopy = known.Calls.Contains(op.Request.Call) || known.Calls.IsPast(op.Request.Call);
+        return op.Given is { } given ? given.LeaseId != known.Grant.LeaseId : !isCopy;
+    }
+
+    /// <summary>Lets a repeat use the renewed lease of its request. If it has waited in line for another one, that goes back.</summary>
+    private RequestEntry ShareLease(RequestEntry known, long endsAt, Grant? surplus)
+    {
+        if (surplus is { } lease)
+        {
+            Return(lease, isOfBalance: false);
+        }
+
+        var renewed = known with { Grant = known.Grant with { ExpiresAt = endsAt } };
+        Remember(renewed);
+        return renewed;
+    }
+
+    /// <summary>Gives a repeat a new lease, because that of its request has ended.</summary>
+    private OnceAnswer ReplaceLease(RequestEntry known, AcquireOnceOp op)
+    {
+        var decision = op.Given is { } given ? Again(given) : Acquire(op.Permits, 0);
+        if (!decision.IsAllowed)
+        {
+            return new(OnceOutcome.New, decision);
+        }
+
+        Remember(known with { Grant = decision.Grant, Calls = new(op.Request.Call) });
+        Undo = new UndoOp.OfRequest(known.Id);
+        return new(OnceOutcome.Repeated, decision) { Secret = known.Secret };
     }
 
     /// <summary>Returns the answer to a request that already has its permits.</summary>

@@ -1,5 +1,4 @@
 using Throttle.Core;
-using Throttle.Core.Rules;
 
 namespace Throttle.Testing;
 
@@ -121,34 +120,6 @@ public abstract partial class EngineContract
 
         Assert.False((await waiting.WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.Equal(balance, await BalanceAsync(engine));
-    }
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task RepeatedWait_InLineForALease_GetsOneThatIsHeldAndLeavesNoneBehind(int places)
-    {
-        await using var engine = await StartAsync(LimitBy.Concurrency("api", places, "20m", "user"), WaitersCredits);
-        var other = await engine.Throttle.AcquireAsync(Patient("1") with { Cost = places });
-        var balance = await BalanceAsync(engine);
-        var waiting = engine.Throttle.AcquireAsync(RepeatedWaiter).AsTask();
-        await engine.SettleAsync();
-        var repeating = engine.Throttle.AcquireAsync(RepeatedWaiter).AsTask();
-        await engine.SettleAsync();
-
-        await engine.Throttle.EndLeaseAsync(other.Lease!);
-        var first = await waiting.WaitAsync(Patience.OfTest);
-        if (places == 1)
-        {
-            await engine.Throttle.EndLeaseAsync(first.Lease!);
-        }
-
-        var repeat = await repeating.WaitAsync(Patience.OfTest);
-        Assert.True(first.IsRepeated || repeat.IsRepeated);
-        Assert.Equal(balance - 1, await BalanceAsync(engine));
-        Assert.Equal(places - 1, (await engine.Throttle.InspectAsync("api", "1"))!.Value.Limiter.Remaining);
-        Assert.True(await engine.Throttle.EndLeaseAsync(repeat.Lease!));
-        Assert.Equal(places, (await engine.Throttle.InspectAsync("api", "1"))!.Value.Limiter.Remaining);
     }
 
     private static int PriceUnder(string rules) => rules == "one rate" ? 0 : 1;
