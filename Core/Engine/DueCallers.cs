@@ -119,7 +119,8 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         var call = request.Calls[place];
         var granted = request.Answers[place].Value;
         var failsOpen = !level.IsAnswered && !level.Stops(call.Rule);
-        if (!call.IsTimed || granted.Grant.Permits == 0 || failsOpen || !CanWithdraw(request))
+        var wouldGetSameInstant = request.Once?.IsRepeated(call) == true && granted.Grant.ValidAt <= request.AskedAt;
+        if (!call.IsTimed || granted.Grant.Permits == 0 || failsOpen || wouldGetSameInstant || !CanWithdraw(request))
         {
             return false;
         }

@@ -226,6 +226,25 @@ public sealed class StalledCallerTests
     }
 
     [Fact]
+    public async Task Repeat_ThatWaitsForALeaseLongAfterItsInstant_KeepsItsPlaceInLine()
+    {
+        using var throttle = Throttle(LimitBy.SlidingLog("rate", 10, "1s"), LimitBy.Concurrency("places", 1, "1h"));
+        var request = Patient with { Id = new("job") };
+        var first = await throttle.AcquireAsync(request);
+        await throttle.EndLeaseAsync(first.Lease!);
+        var other = await throttle.AcquireAsync([]);
+        _time.Pass(Second);
+        var repeat = throttle.AcquireAsync(request).AsTask();
+        var behind = throttle.AcquireAsync(Patient).AsTask();
+
+        _time.Pass(5 * Second);
+        await throttle.EndLeaseAsync(other.Lease!);
+
+        Assert.Same(repeat, await Task.WhenAny(repeat, behind).WaitAsync(Patience.OfTest));
+        Assert.True((await repeat).IsAllowed);
+    }
+
+    [Fact]
     public void Lateness_OfAllCallersForSomeTime_IsUsualUntilOneIsPunctual()
     {
         var usual = new UsualLateness(new(_time), punctualTicks: 100 * TimeSpan.TicksPerMillisecond);
