@@ -105,7 +105,7 @@ internal sealed record BucketRequests(BucketCall[] Calls, Range[] Requests)
 
     /// <summary>Returns the request without the calls that its chains make.</summary>
     public BucketRequests WithoutChainedCalls() =>
-        Chains is { } chains ? Only(Where(place => !chains.Contains(Calls[place]))) with { Chains = chains } : this;
+        Chains is null ? this : Only(Where(place => !Chains.Contains(Calls[place]))) with { Chains = Chains };
 
     /// <summary>Returns the request as if it were made now, with the same deadline. Both share their answers.</summary>
     public BucketRequests From(long now) => this with { AskedAt = now, MaxWaitTicks = Math.Max(0, Ticks.Add(AskedAt, MaxWaitTicks) - now) };
