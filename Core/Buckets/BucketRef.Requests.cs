@@ -175,7 +175,7 @@ public ref partial struct BucketRef<TState>
                 return request.Grant.LeaseId == default ? request.Cost - ended.Cost : 0;
             }
 
-            if (request.State == RequestState.Open && !others.AreUnknown && (op.Cause != WithdrawCause.NotSaid || request.Calls.Contains(op.Call)))
+            if (!others.AreUnknown && (op.Cause != WithdrawCause.NotSaid || request.Calls.Contains(op.Call)))
             {
                 Remember(request with { Calls = others });
             }

@@ -153,6 +153,31 @@ public sealed class RememberedIdsTests
         Assert.Equal(500, bucket.Peek(0, later).Remaining);
     }
 
+    [Theory]
+    [InlineData("credits", WithdrawCause.Failed, false)]
+    [InlineData("credits", WithdrawCause.Refused, true)]
+    [InlineData("lease", WithdrawCause.Refused, false)]
+    [InlineData("lease", WithdrawCause.Failed, true)]
+    [InlineData("credits that return themselves", WithdrawCause.Failed, true)]
+    internal void Withdraw_OfTwoCallsAfterTheRequestHasExpired_ReturnsThePermitsOnce(string kind, WithdrawCause cause, bool restarts)
+    {
+        var limit = (kind == "lease" ? LimitBy.Concurrency("places", 500, "1h") : LimitBy.Credits("wallet", 1_000, 500, "user")).Limit;
+        var returnsItself = kind == "credits that return themselves";
+        var bucket = Bucket.Create(limit, Now);
+        foreach (var ask in new[] { Ask(1), Ask(2) })
+        {
+            bucket.Run(ask with { IsWithdrawable = true, Request = ask.Request with { ReturnsAtEnd = returnsItself } }, Now);
+        }
+
+        var later = Now + (61 * Ticks.PerSecond);
+        bucket.Run(new WithdrawOp(IdOf(1), 1, cause), later);
+        bucket = restarts ? Bucket.Restore(limit, bucket.Save()) : bucket;
+        Assert.Equal(returnsItself ? 500 : 400, bucket.Peek(0, later).Remaining);
+
+        bucket.Run(new WithdrawOp(IdOf(1), 2, cause), later);
+        Assert.Equal(500, bucket.Peek(0, later).Remaining);
+    }
+
     /// <summary>Messages were so late that their request was sent again by a third call, and its permits were given back during a fifth.</summary>
     [Theory]
     [InlineData(2, OnceOutcome.Late)]
