@@ -43,8 +43,10 @@ public static class WebhookServices
     {
         private readonly Meter _meter;
 
-        public WebhookMeter(WebhookProcessor processor, IThrottle? scope = null)
+        public WebhookMeter(WebhookProcessor processor, IThrottle? throttle = null, IMeterFactory? meters = null)
         {
+            // Without a scope, every server in this process would export these values as its own.
+            var scope = (object?)throttle ?? meters;
             _meter = new(new MeterOptions(ThrottleInstruments.MeterName) { Scope = scope });
             _meter.CreateObservableUpDownCounter(
                 "throttle.webhook.active", () => processor.Active, "{delivery}", "Current deliveries to webhooks. Each uses one connection.");

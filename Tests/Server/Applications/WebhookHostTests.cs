@@ -125,6 +125,23 @@ public sealed class WebhookHostTests
         await host.StopAsync();
     }
 
+    [Fact]
+    public async Task Metrics_OfAHostWithoutAThrottle_StayOutOfAServerInTheSameProcess()
+    {
+        await using var node = await TestNode.StartAsync();
+        var webhooks = node.Node.Services.GetRequiredService<WebhookProcessor>();
+        using var place = await webhooks.EnterAsync(MailTo("http://127.0.0.1/hook"), CancellationToken.None);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddThrottleWebhooks();
+        using var host = builder.Build();
+        await host.StartAsync();
+
+        var metrics = await node.Client.GetStringAsync("/metrics");
+
+        Assert.Contains("throttle_webhook_active{} 1", metrics.Split('\n'));
+        await host.StopAsync();
+    }
+
     private static string SecretOf(int bytes) => $"whsec_{Convert.ToBase64String([.. Enumerable.Repeat((byte)1, bytes)])}";
 
     private static Rule MailTo(string? url) => LimitBy.Queue("mail", 10, "1/s", "to") with { Deliver = new() { Url = url } };
