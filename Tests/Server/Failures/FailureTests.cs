@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Text.Json;
 using Google.Protobuf;
@@ -239,7 +240,9 @@ public sealed class FailureTests
                 }
 
                 builder.Services
-                    .AddSingleton<IThrottle>(new ThrottleEngine(rules, failing, new MonotonicClock(TimeProvider.System), new ThrottleInstruments(failing)))
+                    .AddSingleton(services => new ThrottleInstruments(services.GetRequiredService<IMeterFactory>()))
+                    .AddSingleton<IThrottle>(services => new ThrottleEngine(
+                        rules, failing, new MonotonicClock(TimeProvider.System), services.GetRequiredService<ThrottleInstruments>()))
                     .AddSingleton<IInlineLimits>(failing)
                     .AddSingleton<IWorkQueues>(failing)
                     .AddSingleton<IUsage>(failing)
