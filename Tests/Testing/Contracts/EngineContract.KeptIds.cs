@@ -23,8 +23,9 @@ public abstract partial class EngineContract
         await PauseRuleAsync(engine, "api", minutes: 14);
         await AdvanceMinutesAsync(engine, 4);
         await engine.SettleWaitersAsync(1, TimeSpan.FromMinutes(10));
-        await AdvanceMinutesAsync(engine, 10);
 
+        Assert.False(calls[0].IsCompleted);
+        await AdvanceMinutesAsync(engine, 10);
         Assert.True((await calls[0].WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.Equal(balance - PriceUnder(rules), await BalanceAsync(engine));
     }
