@@ -302,7 +302,7 @@ public ref partial struct BucketRef<TState>
         return new(OnceOutcome.Repeated, decision) { Secret = known.Secret, IsPassedOn = known.IsPassedOn };
     }
 
-    /// <summary>Whether a caller will run on this answer, so that its lease must be held. The copy of a message has no such caller.</summary>
+    /// <summary>Whether the repeat needs a lease that is held. The copy of a message does not, because nobody runs on it.</summary>
     private readonly bool NeedsPlace(RequestEntry known, AcquireOnceOp op)
     {
         if (!IsLeased || known.Grant.LeaseId == default || !op.IsWithdrawable)
