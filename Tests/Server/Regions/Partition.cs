@@ -5,6 +5,7 @@ internal sealed class Partition
 {
     private readonly HashSet<(string From, string To)> _cut = [];
     private readonly Dictionary<string, string> _names = new(StringComparer.Ordinal);
+    private int _delivered;
 
     /// <summary>Whether what is sent arrives, and its answer does not.</summary>
     public bool LosesAnswers { get; set; }
@@ -12,8 +13,8 @@ internal sealed class Partition
     /// <summary>Whether everything arrives twice.</summary>
     public bool DeliversTwice { get; set; }
 
-    /// <summary>Requests that arrived.</summary>
-    public int Delivered { get; private set; }
+    /// <summary>Requests that arrived. A node tells its peers in parallel.</summary>
+    public int Delivered => Volatile.Read(ref _delivered);
 
     public void Name(Uri address, string region) => _names[address.Authority] = region;
 
@@ -43,11 +44,11 @@ internal sealed class Partition
             if (network.DeliversTwice)
             {
                 using var first = await base.SendAsync(await CopyAsync(request), cancellationToken);
-                network.Delivered++;
+                Interlocked.Increment(ref network._delivered);
             }
 
             var response = await base.SendAsync(request, cancellationToken);
-            network.Delivered++;
+            Interlocked.Increment(ref network._delivered);
             if (network.LosesAnswers)
             {
                 response.Dispose();

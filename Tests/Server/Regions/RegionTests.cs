@@ -78,10 +78,10 @@ public sealed class RegionTests
     {
         await using var regions = await Regions.StartAsync(isAutomatic: false, Regions.Quick, "eu", "us", "ap");
         await regions.BurstAsync("eu", 3);
-        await regions.ExchangeAsync();
+        Assert.Equal(3, await regions.ExchangeAsync());
         var before = regions.Network.Delivered;
 
-        await regions.ExchangeAsync();
+        Assert.Equal(3, await regions.ExchangeAsync());
 
         Assert.Equal(6, regions.Network.Delivered - before);
     }

@@ -321,13 +321,14 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         protected override IThrottle Inner => inner;
 
         /// <summary>Returns when so many requests have their answers or their timers.</summary>
-        public Task UntilAskedAsync(int times) => Eventually.IsTrueAsync(() => _asked == times, $"the client has asked {times} times");
+        public Task UntilAskedAsync(int times) =>
+            Eventually.IsTrueAsync(() => Volatile.Read(ref _asked) == times, $"the client has asked {times} times");
 
         public override ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default)
         {
             var asking = inner.AcquireAsync(request, cancellationToken).AsTask();
             Latest = asking;
-            _asked++;
+            Interlocked.Increment(ref _asked);
             AfterAsking?.Invoke();
             return new(asking);
         }
