@@ -13,7 +13,7 @@ public ref partial struct BucketRef<TState>
     internal OnceAnswer AcquireOnce(AcquireOnceOp op)
     {
         var request = op.Request;
-        if (FindKnown(request.Id) is { } known)
+        if (FindRepeated(request) is { } known)
         {
             return Repeat(known, op);
         }
@@ -42,8 +42,7 @@ public ref partial struct BucketRef<TState>
 
         if (decision.IsAllowed && (request.Units > 0 || request.IsHold))
         {
-            Remember(Open(request, decision, decision.DelayTicks));
-            Undo = new UndoOp.OfRequest(request.Id);
+            RememberNew(Open(request, decision, decision.DelayTicks));
         }
 
         return new(OnceOutcome.New, decision) { Secret = request.Secret };
@@ -160,7 +159,7 @@ public ref partial struct BucketRef<TState>
     /// <summary>Runs a <see cref="WithdrawOp"/>.</summary>
     internal long Withdraw(WithdrawOp op)
     {
-        var request = FindRequest(op.Id);
+        var request = _ledger?.Ids?.FindByCall(op.Id, op.Call);
         if (request is { HasEnded: false })
         {
             if (request.Calls.Without(op.Call) is not { } others)
@@ -224,6 +223,19 @@ public ref partial struct BucketRef<TState>
     private readonly RequestEntry? FindKnown(Guid id) =>
         FindRequest(id) is { State: RequestState.Open or RequestState.Settled } request && request.EndsAt > Now ? request : null;
 
+    /// <summary>Finds the request that a message repeats. The copy of a call's own message also repeats an expired request.</summary>
+    private readonly RequestEntry? FindRepeated(RequestNote note)
+    {
+        var own = _ledger?.Ids?.FindByCall(note.Id, note.Call);
+        if (own is null)
+        {
+            return null;
+        }
+
+        var isLateCopy = own is { State: RequestState.Expired, ReturnsAtEnd: false } && own.Calls.Contains(note.Call);
+        return isLateCopy && own.Secret != default ? own : FindKnown(note.Id);
+    }
+
     private readonly RequestEntry? FindRequest(Guid id) => _ledger?.Ids?.Find(id) as RequestEntry;
 
     private readonly RequestEntry? FindRequest(SettleOp op) =>
@@ -262,8 +274,7 @@ public ref partial struct BucketRef<TState>
     /// <summary>Leaves a new request to the overflow.</summary>
     private OnceAnswer Pass(AcquireOnceOp op, in LimiterDecision own)
     {
-        Remember(Open(op.Request, Peek(0), op.NotBeforeTicks ?? 0) with { IsPassedOn = true });
-        Undo = new UndoOp.OfRequest(op.Request.Id);
+        RememberNew(Open(op.Request, Peek(0), op.NotBeforeTicks ?? 0) with { IsPassedOn = true });
         return new(OnceOutcome.New, own.AsRefusal(Peek(0))) { Secret = op.Request.Secret, IsPassedOn = true };
     }
 
@@ -356,6 +367,17 @@ public ref partial struct BucketRef<TState>
         ids.Set(entry);
         (_ledger ??= new()).Ids = ids;
         Expire(ids);
+    }
+
+    private void RememberNew(RequestEntry request)
+    {
+        var earlier = FindRequest(request.Id);
+        Remember(request);
+        Undo = new UndoOp.OfRequest(request.Id);
+        if (earlier is { State: RequestState.Expired } && earlier.Secret != request.Secret)
+        {
+            _ledger?.Ids?.KeepReplaced(earlier);
+        }
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -25,6 +25,9 @@ internal sealed class RememberedIds(long expiredUntil = 0)
     // Null until a hold is first looked for, because most requests with an id are never settled.
     private Dictionary<Guid, RequestEntry>? _bySecret;
 
+    // The replaced requests, by each of their calls.
+    private Dictionary<long, RequestEntry>? _replaced;
+
     // No entry is due before this instant.
     private long _dueAt = Ticks.Never;
     private int _returning;
@@ -95,6 +98,13 @@ internal sealed class RememberedIds(long expiredUntil = 0)
 
     public LedgerEntry? Find(Guid id) => _byId.GetValueOrDefault(id);
 
+    /// <summary>Finds the latest request with an id, unless the call belongs to one that it has replaced.</summary>
+    public RequestEntry? FindByCall(Guid id, long call)
+    {
+        var latest = Find(id) as RequestEntry;
+        return latest?.Calls.Contains(call) == true ? latest : _replaced?.GetValueOrDefault(call) ?? latest;
+    }
+
     public RequestEntry? FindBySecret(Guid secret)
     {
         if (_bySecret is null)
@@ -142,6 +152,15 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         Add(entry);
         Unpaged?[entry.Id] = entry;
         Version++;
+    }
+
+    /// <summary>Keeps an expired request whose id a new one has taken, for a late settlement or withdrawal.</summary>
+    public void KeepReplaced(RequestEntry expired)
+    {
+        if (expired.Secret != default && !IsCrowded)
+        {
+            Set(expired with { Id = expired.Secret });
+        }
     }
 
     /// <summary>Forgets the entries that are due, up to the next open request. That one is removed and returned, so that it can expire.</summary>
@@ -253,6 +272,7 @@ internal sealed class RememberedIds(long expiredUntil = 0)
 
         _byId.TrimExcess();
         _bySecret?.TrimExcess();
+        _replaced?.TrimExcess();
         foreach (var group in _groups)
         {
             group?.ByTime.TrimExcess();
@@ -288,6 +308,27 @@ internal sealed class RememberedIds(long expiredUntil = 0)
         else if (request.Secret != default)
         {
             _bySecret?[request.Secret] = request;
+        }
+
+        if (request.IsReplaced)
+        {
+            CountReplaced(request, change);
+        }
+    }
+
+    private void CountReplaced(RequestEntry request, int change)
+    {
+        _replaced ??= [];
+        foreach (var call in request.Calls.All)
+        {
+            if (change < 0)
+            {
+                _replaced.Remove(call);
+            }
+            else
+            {
+                _replaced[call] = request;
+            }
         }
     }
 

@@ -14,7 +14,7 @@ internal readonly record struct RequestCalls(long Latest, long[]? Holding = null
     /// <summary>Whether no withdrawal can end the request, because some of its calls are not known.</summary>
     public bool AreUnknown => Holding is [];
 
-    private long[] All => Holding ?? [Latest];
+    public long[] All => Holding ?? [Latest];
 
     public bool Contains(long call) => Holding?.Contains(call) ?? call == Latest;
 

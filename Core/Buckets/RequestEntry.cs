@@ -55,6 +55,9 @@ internal sealed record RequestEntry(Guid Id, long EndsAt) : LedgerEntry(Id, Ends
     /// </summary>
     public bool IsPassedOn { get; init; }
 
+    /// <summary>Whether a later request has taken over the id, so that this one is kept under its secret.</summary>
+    public bool IsReplaced => Id == Secret;
+
     /// <summary>Whether the request is settled or cancelled.</summary>
     public bool HasEnded => State is RequestState.Settled or RequestState.Cancelled;
 

@@ -194,7 +194,10 @@ public sealed partial class ThrottleEngine
     {
         if (decision is { Request: { } request, IsUnseen: false, IsOverdue: false })
         {
-            var settled = await _buckets.RunAsync(call, new SettleOp(request.Id, Units: 0), cancellationToken).ConfigureAwait(false);
+            // By now, the id may name a later request.
+            var hold = decision.Granted?.Find(call.Rule.BucketsId, call.Key)?.Hold;
+            var cancel = new SettleOp(hold ?? request.Id, Units: 0) { NeedsSecret = hold is not null };
+            var settled = await _buckets.RunAsync(call, cancel, cancellationToken).ConfigureAwait(false);
             Count(call, settled.Value.Returned);
             return settled.IsAnswered ? new(settled.Value.Settlement is { IsReturned: true }) : settled.Without<bool>();
         }
