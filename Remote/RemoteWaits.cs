@@ -35,7 +35,8 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
 
             // The id of a repeat that has not waited may be near its end.
             var isReplay = decision.IsRepeated && decision.At.UtcTicks <= begunAt;
-            var mayPayTwice = isReplay || (request.Id is { } id && lateTicks >= id.Lifetime.Ticks);
+            var hasExpired = request.Id is { } id && lateTicks >= id.Lifetime.Ticks;
+            var mayPayTwice = isReplay || (hasExpired && decision.Rules.Any(LateDecisions.IsLasting));
             var isLate = request.MaxWait > TimeSpan.Zero && !mayPayTwice && _late.IsLate(decision, lateTicks);
             if (!isLate || !await TryReturnAsync(decision, kept).ConfigureAwait(false))
             {

@@ -20,7 +20,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
     public ValueTask<bool> MustAskAgainAsync(in ThrottleRequest asked, BucketRequests request, CancellationToken cancellationToken)
     {
         var waited = clock.Now - request.AskedAt;
-        if (waited >= LeastWaitTicks && IsBlocked(asked, request))
+        if (waited >= LeastWaitTicks && request.Calls.Length > 0 && blocks.Stop(asked, request.Calls))
         {
             return ReturnBlockedAsync(request);
         }
@@ -40,9 +40,6 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
     /// <summary>Whether a repeat came after its instant. If it asked again, its id could expire, and it would pay twice.</summary>
     private static bool IsReplay(BucketRequests request) =>
         request.Once?.Granted is { IsAnyRepeated: true } && DueAtOf(request) == request.AskedAt;
-
-    private bool IsBlocked(in ThrottleRequest asked, BucketRequests request) =>
-        request.Calls.Length > 0 && blocks.Stop(asked, request.Calls) && CanWithdraw(request);
 
     private async ValueTask<bool> ReturnBlockedAsync(BucketRequests request)
     {
@@ -120,7 +117,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         var granted = request.Answers[place].Value;
         var failsOpen = !level.IsAnswered && !level.Stops(call.Rule);
         var wouldGetSameInstant = request.Once?.IsRepeated(call) == true && granted.Grant.ValidAt <= request.AskedAt;
-        if (!call.IsTimed || granted.Grant.Permits == 0 || failsOpen || wouldGetSameInstant || !CanWithdraw(request))
+        if (!call.IsTimed || granted.Grant.Permits == 0 || failsOpen || wouldGetSameInstant || MayPayTwice(request))
         {
             return false;
         }
@@ -138,9 +135,14 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
             && _retries.TryBegin(granted, level.Value.Remaining, mayBeLateAgain: _usual.WasLateAt(call, request.AskedAt));
     }
 
-    /// <summary>If the buckets have forgotten its id, a request would pay twice.</summary>
-    private bool CanWithdraw(BucketRequests request) =>
-        request.Once is not { } once || clock.Now - DueAtOf(request) < once.Request.LifeTicks;
+    /// <summary>A quota or a balance that has forgotten the id cannot take its permits back.</summary>
+    private bool MayPayTwice(BucketRequests request)
+    {
+        var hasExpired = request.Once is { } once && clock.Now - DueAtOf(request) >= once.Request.LifeTicks;
+        return hasExpired && request.Where(IsLasting).Count > 0;
+
+        bool IsLasting(int place) => request.PermitsOf(place) > 0 && RefundPayers.IsLasting(request.Calls[place].Rule.Limit);
+    }
 
     private static long DueAtOf(BucketRequests request) =>
         Math.Max(request.AskedAt, request.Answers.Max(answer => answer.Value.Grant.ValidAt));

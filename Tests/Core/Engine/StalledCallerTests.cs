@@ -195,6 +195,56 @@ public sealed class StalledCallerTests
         Assert.Equal(98, (await throttle.InspectAsync("day", ""))!.Value.Limiter.Remaining);
     }
 
+    [Fact]
+    public async Task Acquire_StalledBeyondTheLifeOfAnIdThatOverflowed_PaysOnce()
+    {
+        var free = LimitBy.Credits("free", 1, 1) with { Overflow = "paid" };
+        using var throttle = Throttle(OneASecond["sliding-log"], free, Payers[^1]);
+        await throttle.AcquireAsync([]);
+        var stalled = throttle.AcquireAsync(Patient with { Id = new("stalled") }).AsTask();
+
+        _time.Pass(2 * RequestId.MaxLifetime);
+        _time.FireDue();
+
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(99, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
+    }
+
+    [Theory]
+    [InlineData("sliding-log")]
+    [InlineData("token-bucket")]
+    public async Task Acquire_StalledBeyondTheLifeOfItsIdUnderRatesAlone_WaitsForAnotherInstant(string algorithm)
+    {
+        using var throttle = Throttle(OneASecond[algorithm], LimitBy.TokenBucket("wide", 100, "100/s"));
+        await throttle.AcquireAsync([]);
+        var stalled = throttle.AcquireAsync(Patient with { Id = new("stalled") }).AsTask();
+        _time.Pass(RequestId.DefaultLifetime + (2 * Second));
+        var newcomer = await throttle.AcquireAsync([]);
+
+        var waitsAgain = NextWait(isInQueue: false);
+        _time.FireDue();
+        Assert.Same(waitsAgain, await Task.WhenAny(stalled, waitsAgain).WaitAsync(Patience.OfTest));
+        _time.Pass(Second);
+        await _time.FireUntilAsync(stalled, "the caller goes");
+
+        Assert.Equal(newcomer.At + Second, (await stalled).At);
+    }
+
+    [Fact]
+    public async Task Acquire_BlockedAndStalledBeyondTheLifeOfItsId_IsRefusedAndGetsItsCreditsBack()
+    {
+        using var throttle = Throttle(OneASecond["sliding-log"], Payers[^1]);
+        await throttle.AcquireAsync([]);
+        var stalled = throttle.AcquireAsync(Patient with { Id = new("stalled") }).AsTask();
+        await throttle.Rules.SetOverrideAsync(new("rate", "", new BlockSpec(), EditNote.Program));
+
+        _time.Pass(RequestId.DefaultLifetime + (2 * Second));
+        _time.FireDue();
+
+        Assert.False((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(99, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
+    }
+
     [Theory]
     [InlineData("1s", 1000, 100)]
     [InlineData("10ms", 10, 100)]

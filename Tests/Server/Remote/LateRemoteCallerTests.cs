@@ -202,6 +202,21 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         Assert.Equal(8, await RemainingAsync(Credits));
     }
 
+    [Theory]
+    [InlineData("log")]
+    [InlineData("bucket")]
+    public async Task Acquire_StalledBeyondTheLifeOfItsIdUnderARateAlone_WaitsForANewInstant(string rate)
+    {
+        await StartAsync(OneASecond(rate), Places);
+
+        var stalled = await StallInAcquireAsync(new("late") { Lifetime = Second });
+
+        await Eventually.IsTrueAsync(() => stalled.IsCompleted || _watched.Asked == 2, "the client asks again");
+        Assert.False(stalled.IsCompleted);
+        _serverTime.Advance(Second);
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+    }
+
     [Fact]
     public async Task Acquire_StalledRepeatOfACallThatHasGone_PaysOnce()
     {
@@ -321,8 +336,7 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
         protected override IThrottle Inner => inner;
 
         /// <summary>Returns when so many requests have their answers or their timers.</summary>
-        public Task UntilAskedAsync(int times) =>
-            Eventually.IsTrueAsync(() => Volatile.Read(ref _asked) == times, $"the client has asked {times} times");
+        public Task UntilAskedAsync(int times) => Eventually.IsTrueAsync(() => _asked == times, $"the client has asked {times} times");
 
         public override ValueTask<Decision> AcquireAsync(ThrottleRequest request, CancellationToken cancellationToken = default)
         {
