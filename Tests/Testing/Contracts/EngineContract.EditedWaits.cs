@@ -113,6 +113,23 @@ public abstract partial class EngineContract
         Assert.Equal(outcome, (await engine.Throttle.Spacing.StartAsync(reserved)).Outcome);
     }
 
+    [Theory]
+    [InlineData("blocked balance", PermitOutcome.Expired)]
+    [InlineData("block of another key", PermitOutcome.Started)]
+    public async Task Start_OfARequestThatNamesItsPayer_HeedsABlockOfThatRule(string edit, PermitOutcome outcome)
+    {
+        var rules = RulesOfWait("rate and overflow");
+        await using var engine = await StartAsync(rules);
+        await engine.Throttle.AcquireAsync([("user", "1")]);
+        var reserved = await engine.Throttle.ReserveAsync(Patient("1"));
+
+        await EditAsync(engine, rules, edit);
+        await engine.AdvanceAsync(reserved.Delay);
+
+        var ofPayer = Patient("1") with { Rule = reserved.PaidBy };
+        Assert.Equal(outcome, (await engine.Throttle.Spacing.StartAsync(ofPayer, reserved.At)).Outcome);
+    }
+
     [Fact]
     public async Task Start_AfterItsRuleHasBecomeABlock_HasExpired()
     {
