@@ -94,22 +94,32 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         ValueTask<OpReply> AttemptAsync(OpWire wire, CancellationToken deadline)
         {
             messages++;
-            return op is AcquireOnceOp { NotBeforeTicks: not null } booking
-                ? SendBookingAsync(bucket, call, booking, deadline)
+            return OlderFormOf(op) is { } older
+                ? SendInEitherFormAsync(bucket, call, wire, older, deadline)
                 : SendOnceAsync(bucket, call, wire, deadline);
         }
     }
 
-    /// <summary>A silo of 0.4.0 refuses a booking. It then reserves its own next instant, which may be earlier.</summary>
-    private async ValueTask<OpReply> SendBookingAsync(KnownBucket bucket, BucketCall call, AcquireOnceOp op, CancellationToken deadline)
+    /// <summary>A silo of 0.4.0 reserves its own next instant, which may be earlier, and takes overdue permits back in full.</summary>
+    /// <returns>Null if that release reads the operation as it is.</returns>
+    private static OpWire? OlderFormOf(object op) => op switch
+    {
+        AcquireOnceOp { NotBeforeTicks: not null } booking => OpWire.From(booking with { NotBeforeTicks = null }),
+        ReturnOp { IsOverdue: true } back => OpWire.From(back with { IsOverdue = false }),
+        SettleOp { IsOverdue: true } cancel => OpWire.From(cancel with { IsOverdue = false }),
+        _ => null,
+    };
+
+    private async ValueTask<OpReply> SendInEitherFormAsync(
+        KnownBucket bucket, BucketCall call, OpWire wire, OpWire older, CancellationToken deadline)
     {
         try
         {
-            return await SendOnceAsync(bucket, call, OpWire.From(op), deadline).ConfigureAwait(false);
+            return await SendOnceAsync(bucket, call, wire, deadline).ConfigureAwait(false);
         }
         catch (FormatException)
         {
-            return await SendOnceAsync(bucket, call, OpWire.From(op with { NotBeforeTicks = null }), deadline).ConfigureAwait(false);
+            return await SendOnceAsync(bucket, call, older, deadline).ConfigureAwait(false);
         }
     }
 

@@ -15,6 +15,7 @@ public sealed class BookingCallTests : IAsyncLifetime
     private static readonly ThrottleRequest Patient = new([("user", "1")], 1, TimeSpan.FromMinutes(10));
 
     private Func<IOutgoingGrainCallContext, Task> _sendBooking = call => call.Invoke();
+    private Func<IOutgoingGrainCallContext, Task> _sendOverdue = call => call.Invoke();
     private Func<IOutgoingGrainCallContext, Task> _sendToTurns = call => call.Invoke();
     private ThrottleCluster _cluster = null!;
 
@@ -42,6 +43,19 @@ public sealed class BookingCallTests : IAsyncLifetime
 
         Assert.Equal((true, null, TimeSpan.FromMinutes(1)), (decision.IsAllowed, decision.Error, decision.Delay));
         Assert.Equal(8, await ReadQuotaAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task ReturnOverdue_OwnerOfTheLastRelease_GivesThePermitsBack(bool isByHold)
+    {
+        var decision = await Throttle.ReserveAsync(Patient with { Id = isByHold ? new("late") : null });
+        _sendOverdue = _ => throw new FormatException("The pack has 1 numbers and 0 texts that this version of Throttle does not know.");
+
+        await Throttle.ReturnAsync(isByHold ? Decision.OfOverdue([], decision.Hold!, decision.At) : decision.AsOverdue());
+
+        Assert.Equal(9, await ReadQuotaAsync());
     }
 
     [Fact]
@@ -156,8 +170,12 @@ public sealed class BookingCallTests : IAsyncLifetime
             return _sendToTurns(call);
         }
 
-        var isBooking = call.MethodName is nameof(IBucketGrain.RunAsync)
-            && ((OpWire)call.Request.GetArgument(0)!).ToOp().Op is AcquireOnceOp { NotBeforeTicks: not null };
-        return isBooking ? _sendBooking(call) : call.Invoke();
+        var op = call.MethodName is nameof(IBucketGrain.RunAsync) ? ((OpWire)call.Request.GetArgument(0)!).ToOp().Op : null;
+        return op switch
+        {
+            AcquireOnceOp { NotBeforeTicks: not null } => _sendBooking(call),
+            ReturnOp { IsOverdue: true } or SettleOp { IsOverdue: true } => _sendOverdue(call),
+            _ => call.Invoke(),
+        };
     }
 }
