@@ -10,7 +10,7 @@ namespace Throttle.Core.Buckets;
 /// </content>
 public ref partial struct BucketRef<TState>
 {
-    private readonly Pause? Pause => _ledger?.Pause;
+    internal readonly Pause? Pause => _ledger?.Pause;
 
     /// <summary>The time until the next caller has its turn; 0 if no pause holds it back.</summary>
     private readonly long TicksToTurn => Math.Max(0, (Pause?.NextAt ?? 0) - Now);

@@ -9,57 +9,6 @@ namespace Throttle.Core.Buckets;
 /// <content>Requests with an id. Each operation finds its request, and <see cref="Apply"/> makes the transition.</content>
 public ref partial struct BucketRef<TState>
 {
-    /// <summary>Runs an <see cref="AcquireOnceOp"/>.</summary>
-    internal OnceAnswer AcquireOnce(AcquireOnceOp op)
-    {
-        var request = op.Request;
-        if (FindRepeated(request) is { } known)
-        {
-            return Repeat(known, op);
-        }
-
-        if (IsBarred(request.Id, request.Call))
-        {
-            return new(OnceOutcome.Late, Peek(0));
-        }
-
-        if (op.PassOn == PassOn.Always)
-        {
-            return Pass(op, Peek(op.Permits));
-        }
-
-        var decision = op switch
-        {
-            { Given: { } given } => Again(given),
-            { NotBeforeTicks: { } notBefore } => Book(op.Permits, notBefore, op.MaxWaitTicks),
-            _ => Acquire(op.Permits, op.MaxWaitTicks),
-        };
-        var isPaused = Pause?.Until > Now;
-        if (op.PassOn == PassOn.IfLacking && decision.Lacks(op.Permits) && !isPaused)
-        {
-            return Pass(op, decision);
-        }
-
-        if (decision.IsAllowed && (request.Units > 0 || request.IsHold))
-        {
-            RememberNew(Open(request, decision, decision.DelayTicks));
-        }
-
-        return new(OnceOutcome.New, decision) { Secret = request.Secret };
-    }
-
-    /// <summary>Whether <see cref="AcquireOnce"/> would add a request.</summary>
-    internal readonly bool WouldRemember(AcquireOnceOp op)
-    {
-        var isLook = op.Request is { Units: 0, IsHold: false };
-        if (isLook || FindRequest(op.Request.Id) is not null)
-        {
-            return false;
-        }
-
-        return op.PassOn != PassOn.Never || op.Given is not null || Peek(op.Permits, op.MaxWaitTicks).IsAllowed;
-    }
-
     /// <summary>Runs a <see cref="SettleOp"/>.</summary>
     internal SettleAnswer Settle(SettleOp op)
     {
@@ -159,7 +108,7 @@ public ref partial struct BucketRef<TState>
     /// <summary>Runs a <see cref="WithdrawOp"/>.</summary>
     internal long Withdraw(WithdrawOp op)
     {
-        var request = _ledger?.Ids?.FindByCall(op.Id, op.Call);
+        var request = FindRequest(op.Id, op.Call);
         if (request is { HasEnded: false })
         {
             if (request.Calls.Without(op.Call) is not { } others)
@@ -217,26 +166,17 @@ public ref partial struct BucketRef<TState>
         }
     }
 
-    private readonly bool IsBarred(Guid id, long call) => FindRequest(id) is { State: RequestState.Cancelled } cancelled && cancelled.Calls.IsPast(call);
+    internal readonly bool IsBarred(Guid id, long call) =>
+        FindRequest(id) is { State: RequestState.Cancelled } cancelled && cancelled.Calls.IsPast(call);
 
     /// <summary>Finds a request whose repeat takes nothing.</summary>
-    private readonly RequestEntry? FindKnown(Guid id) =>
+    internal readonly RequestEntry? FindKnown(Guid id) =>
         FindRequest(id) is { State: RequestState.Open or RequestState.Settled } request && request.EndsAt > Now ? request : null;
 
-    /// <summary>Finds the request that a message repeats. The copy of a call's own message also repeats an expired request.</summary>
-    private readonly RequestEntry? FindRepeated(RequestNote note)
-    {
-        var own = _ledger?.Ids?.FindByCall(note.Id, note.Call);
-        if (own is null)
-        {
-            return null;
-        }
+    internal readonly RequestEntry? FindRequest(Guid id) => _ledger?.Ids?.Find(id) as RequestEntry;
 
-        var isLateCopy = own is { State: RequestState.Expired, ReturnsAtEnd: false } && own.Calls.Contains(note.Call);
-        return isLateCopy && own.Secret != default ? own : FindKnown(note.Id);
-    }
-
-    private readonly RequestEntry? FindRequest(Guid id) => _ledger?.Ids?.Find(id) as RequestEntry;
+    /// <inheritdoc cref="RememberedIds.FindByCall"/>
+    internal readonly RequestEntry? FindRequest(Guid id, long call) => _ledger?.Ids?.FindByCall(id, call);
 
     private readonly RequestEntry? FindRequest(SettleOp op) =>
         FindRequest(op.Id) is { } request && (!op.NeedsSecret || request.Secret == default) ? request : _ledger?.Ids?.FindBySecret(op.Id);
@@ -247,121 +187,13 @@ public ref partial struct BucketRef<TState>
             ? resting.Bucket.Peek(0, Now)
             : Peek(0);
 
-    /// <summary>The life of a request begins when its caller goes.</summary>
-    private readonly RequestEntry Open(RequestNote request, in LimiterDecision decision, long delayTicks) => new(
-        request.Id, Ticks.Add(Ticks.Add(Now, delayTicks), request.LifeTicks))
-    {
-        Content = request.Content,
-        Units = request.Units,
-        Secret = request.Secret,
-        Calls = new(request.Call),
-        Grant = decision.Grant,
-
-        // A level takes permits back at any time.
-        CountsUntil = HasLevel ? Ticks.Never : Ticks.Add(Now, decision.ResetAfterTicks),
-        GraceTicks = request.IsHold ? Ticks.PerDay : IsBalance || IsLeased ? RequestId.MaxLifetime.Ticks : 0,
-        ReturnsAtEnd = request.ReturnsAtEnd,
-        IsHold = request.IsHold,
-        IsOfBalance = IsBalance,
-    };
-
     private readonly SettleAnswer AnswerOf(RequestEntry ended, long returned)
     {
         var answer = new SettleAnswer(ended.Settlement, returned, LevelFor(ended));
         return ended.Settlement.Uncharged == 0 ? answer : answer with { Request = ended.Id, KnownUntil = ended.ForgottenAt };
     }
 
-    /// <summary>Leaves a new request to the overflow.</summary>
-    private OnceAnswer Pass(AcquireOnceOp op, in LimiterDecision own)
-    {
-        RememberNew(Open(op.Request, Peek(0), op.NotBeforeTicks ?? 0) with { IsPassedOn = true });
-        return new(OnceOutcome.New, own.AsRefusal(Peek(0))) { Secret = op.Request.Secret, IsPassedOn = true };
-    }
-
-    private OnceAnswer Repeat(RequestEntry known, AcquireOnceOp op)
-    {
-        var request = op.Request;
-        if (known.Content != request.Content || known.Units != request.Units)
-        {
-            return new(OnceOutcome.OtherRequest, Peek(0));
-        }
-
-        // An overtaken call may have been withdrawn already. If its caller still waits, it asks again under a new number.
-        var isUnlisted = known is { State: RequestState.Open, Calls.AreUnknown: false } && !known.Calls.Contains(request.Call);
-        if (isUnlisted && op.IsWithdrawable && known.Calls.IsPast(request.Call))
-        {
-            return new(OnceOutcome.Late, Peek(0));
-        }
-
-        if (NeedsPlace(known, op))
-        {
-            if (new RenewOp(known.Grant.LeaseId).Run(ref this) is not { } endsAt)
-            {
-                return ReplaceLease(known, op);
-            }
-
-            known = ShareLease(known, endsAt, op.Given);
-        }
-
-        if (isUnlisted)
-        {
-            Remember(known with { Calls = op.IsWithdrawable ? known.Calls.With(request.Call) : known.Calls with { Holding = [] } });
-        }
-
-        // If an edit has removed the overflow since, the request stays paid.
-        var decision = known.IsPassedOn && op.PassOn != PassOn.Never ? Peek(op.Permits).AsRefusal(Peek(0)) : Again(known.Grant);
-        return new(OnceOutcome.Repeated, decision) { Secret = known.Secret, IsPassedOn = known.IsPassedOn };
-    }
-
-    /// <summary>Whether the repeat needs a lease that is held. The copy of a message does not, because nobody runs on it.</summary>
-    private readonly bool NeedsPlace(RequestEntry known, AcquireOnceOp op)
-    {
-        if (!IsLeased || known.Grant.LeaseId == default || !op.IsWithdrawable)
-        {
-            return false;
-        }
-
-        var isCopy = known.Calls.Contains(op.Request.Call) || known.Calls.IsPast(op.Request.Call);
-        return op.Given is { } given ? given.LeaseId != known.Grant.LeaseId : !isCopy;
-    }
-
-    /// <summary>Lets a repeat use the renewed lease of its request. If it has waited in line for another one, that goes back.</summary>
-    private RequestEntry ShareLease(RequestEntry known, long endsAt, Grant? surplus)
-    {
-        if (surplus is { } lease)
-        {
-            Return(lease, isOfBalance: false);
-        }
-
-        var renewed = known with { Grant = known.Grant with { ExpiresAt = endsAt } };
-        Remember(renewed);
-        return renewed;
-    }
-
-    /// <summary>Gives a repeat a new lease, because that of its request has ended.</summary>
-    private OnceAnswer ReplaceLease(RequestEntry known, AcquireOnceOp op)
-    {
-        var decision = op.Given is { } given ? Again(given) : Acquire(op.Permits, 0);
-        if (!decision.IsAllowed)
-        {
-            return new(OnceOutcome.New, decision);
-        }
-
-        Remember(known with { Grant = decision.Grant, Calls = new(op.Request.Call) });
-        Undo = new UndoOp.OfRequest(known.Id);
-        return new(OnceOutcome.Repeated, decision) { Secret = known.Secret };
-    }
-
-    /// <summary>Returns the answer to a request that already has its permits.</summary>
-    private readonly LimiterDecision Again(in Grant grant)
-    {
-        // After the clock was set back, the bucket has seen a later instant than the present one. Under a pause, that instant is yet to come.
-        var present = Peek(0);
-        var delay = Math.Max(0, grant.ValidAt - (Pause is null ? Math.Max(Now, present.Grant.ValidAt) : Now));
-        return LimiterDecision.Allowed(present.Limit, present.Remaining, delay, present.ResetAfterTicks, grant);
-    }
-
-    private void Remember(LedgerEntry entry)
+    internal void Remember(LedgerEntry entry)
     {
         var ids = _ledger?.Ids ?? new();
         ids.Set(entry);
@@ -369,7 +201,8 @@ public ref partial struct BucketRef<TState>
         Expire(ids);
     }
 
-    private void RememberNew(RequestEntry request)
+    /// <summary>Remembers a request that has just got its permits. They go back if it cannot be stored.</summary>
+    internal void RememberGranted(RequestEntry request)
     {
         var earlier = FindRequest(request.Id);
         Remember(request);

@@ -208,7 +208,7 @@ public ref partial struct BucketRef<TState>
 
     private readonly bool HasLog => !Unsafe.IsNullRef(ref _log);
 
-    private readonly bool HasLevel => Limiter is ILevelLimiter<TState> { HasLevel: true };
+    internal readonly bool HasLevel => Limiter is ILevelLimiter<TState> { HasLevel: true };
 
     private bool ReturnToLimiter(in Grant grant)
     {

@@ -18,7 +18,8 @@ internal readonly record struct Demand(long Permits = 0, long MaxWaitTicks = 0, 
         where TState : struct => Op switch
         {
             null => GrantNeedsRoom(bucket, Permits, MaxWaitTicks),
-            AcquireOnceOp once => bucket.WouldRemember(once) || once is { NotBeforeTicks: not null, Request.Units: 0 },
+            AcquireOnceOp once => RequestAdmission.WouldRemember(bucket, once)
+                || once is { NotBeforeTicks: not null, Request.Units: 0 },
             RefundOp refund => refund.Id != default && bucket.FindReceipt(refund.Id) is null,
             CreditOp credit => bucket.FindReceipt(CreditOp.ReceiptIdOf(credit.Id)) is null,
             DebitOp debit => bucket.FindReceipt(CreditOp.ReceiptIdOf(debit.Id)) is null,

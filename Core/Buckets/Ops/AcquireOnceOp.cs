@@ -25,7 +25,7 @@ public sealed record AcquireOnceOp(RequestNote Request, long Permits, long MaxWa
 
     /// <inheritdoc/>
     public OnceAnswer Run<TState>(ref BucketRef<TState> bucket)
-        where TState : struct => bucket.AcquireOnce(this);
+        where TState : struct => RequestAdmission.Answer(ref bucket, this);
 
     /// <summary>A repeated grant must be stored, too, because the first write may have failed.</summary>
     public OpEffect EffectOf(OnceAnswer result) => result.Decision.IsAllowed || result.IsPassedOn ? OpEffect.SaveFirst : OpEffect.None;
