@@ -270,7 +270,9 @@ public ref partial struct BucketRef<TState>
             return default;
         }
 
-        if (happened == RequestEvent.Miss && state == RequestState.Cancelled && !request.IsOfBalance)
+        var isUnused = cost == 0 && before > 0 && happened is RequestEvent.Cancel or RequestEvent.Expire;
+        var isMissed = (happened == RequestEvent.Miss && state == RequestState.Cancelled) || (isUnused && HasLapsed(request.Grant));
+        if (isMissed && !request.IsOfBalance)
         {
             TakeBackOverdue(request.Grant with { Permits = before });
             return default;
@@ -295,6 +297,10 @@ public ref partial struct BucketRef<TState>
 
         return state == RequestState.Cancelled ? default : new(cost, 0, IsLate: request.State == RequestState.Expired && happened != RequestEvent.Refund);
     }
+
+    /// <summary>Whether permits have refilled while others wait. A return would let two callers go at one instant.</summary>
+    private readonly bool HasLapsed(in Grant grant) =>
+        HasLevel && IsLate(grant) && Limiter.UnrefilledOf(grant, Now) == 0 && _waiting?.Reservations?.HasAny(Now) == true;
 
     /// <summary>A window counts the extra charge of a settlement from that instant. It was taken last, so it comes back first.</summary>
     /// <returns>The permits that came back.</returns>

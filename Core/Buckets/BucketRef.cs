@@ -128,8 +128,7 @@ public ref partial struct BucketRef<TState>
     /// <summary>Takes back the grant of a caller that has missed its instant, under this limit or another one.</summary>
     internal void TakeBackOverdue(in Grant grant)
     {
-        var isLate = Now - grant.ValidAt > LateTolerance.Of(_shared.Spec.Quota);
-        if (isLate && Limiter is ILevelLimiter<TState> level && grant.LeaseId == default)
+        if (IsLate(grant) && Limiter is ILevelLimiter<TState> level && grant.LeaseId == default)
         {
             ReturnBeside(grant, isReturned: true);
             level.ReturnUnrefilled(ref _state, grant, Now, isOverdue: true);
@@ -203,6 +202,8 @@ public ref partial struct BucketRef<TState>
 
         return decision;
     }
+
+    private readonly bool IsLate(in Grant grant) => Now - grant.ValidAt > LateTolerance.Of(_shared.Spec.Quota);
 
     private readonly bool CountsUse => Limiter is not (Credits or ConstantLimiter or LeakyQueue or ILeaseLimiter<TState>);
 
