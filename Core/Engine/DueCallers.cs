@@ -20,7 +20,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
     public ValueTask<bool> MustAskAgainAsync(in ThrottleRequest asked, BucketRequests request, CancellationToken cancellationToken)
     {
         var waited = clock.Now - request.AskedAt;
-        if (waited >= LeastWaitTicks && request.Calls.Length > 0 && blocks.Stop(asked, request.Calls))
+        if (waited >= LeastWaitTicks && IsBlocked(asked, request))
         {
             return ReturnBlockedAsync(request);
         }
@@ -30,7 +30,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         var needsCheck = request.WaitUntilDue ? mayBePaused || mayBeLate : mayBeLate && IsAnswerSlow(request);
         if (needsCheck && !IsReplay(request))
         {
-            return CheckAsync(request, cancellationToken);
+            return CheckAsync(asked, request, cancellationToken);
         }
 
         _usual.NotePunctual(request.Calls);
@@ -40,6 +40,9 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
     /// <summary>Whether a repeat came after its instant. If it asked again, its id could expire, and it would pay twice.</summary>
     private static bool IsReplay(BucketRequests request) =>
         request.Once?.Granted is { IsAnyRepeated: true } && DueAtOf(request) == request.AskedAt;
+
+    private bool IsBlocked(in ThrottleRequest asked, BucketRequests request) =>
+        request.Calls.Length > 0 && blocks.Stop(asked, request.Calls);
 
     private async ValueTask<bool> ReturnBlockedAsync(BucketRequests request)
     {
@@ -56,12 +59,19 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         return timed.Exists(place => goesAt - request.Answers[place].Value.Grant.ValidAt > _lateness.LeastTicks);
     }
 
-    private async ValueTask<bool> CheckAsync(BucketRequests request, CancellationToken cancellationToken)
+    private async ValueTask<bool> CheckAsync(ThrottleRequest asked, BucketRequests request, CancellationToken cancellationToken)
     {
         var granted = request.Where(place => request.Answers[place].IsGranted());
         var pausable = granted.FindAll(place => Pauses.CanPause(request.Calls[place]));
         var readAt = clock.Now;
         var levels = await ReadAsync(request, pausable).ConfigureAwait(false);
+
+        // After a stall, news of a block arrives only with this answer.
+        if (IsBlocked(asked, request))
+        {
+            return await ReturnBlockedAsync(request).ConfigureAwait(false);
+        }
+
         var isPaused = Pauses.TicksLeftOf(levels) > 0;
         if (isPaused && !request.WaitUntilDue)
         {

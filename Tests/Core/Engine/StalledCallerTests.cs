@@ -1,5 +1,6 @@
 using Throttle.Core;
 using Throttle.Core.Buckets;
+using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Engine;
 using Throttle.Core.Limiters;
 using Throttle.Core.Local;
@@ -245,6 +246,22 @@ public sealed class StalledCallerTests
         Assert.Equal(99, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
     }
 
+    [Fact]
+    public async Task Acquire_BlockThatArrivesDuringTheLastCheck_IsRefusedAndPaysNothing()
+    {
+        using var throttle = Throttle(OneASecond["sliding-log"], Payers[^1]);
+        var buckets = new BlockingAtRead(throttle);
+        var engine = new ThrottleEngine(throttle.Rules, buckets, throttle.Buckets.Clock, throttle.Instruments);
+        await throttle.AcquireAsync([]);
+        var waiting = engine.AcquireAsync(Patient).AsTask();
+
+        _time.Pass(Second);
+        _time.FireDue();
+
+        Assert.False((await waiting.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(99, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
+    }
+
     [Theory]
     [InlineData("1s", 1000, 100)]
     [InlineData("10ms", 10, 100)]
@@ -347,4 +364,29 @@ public sealed class StalledCallerTests
     private Task NextWait(bool isInQueue) => _time.NextTimer(state => isInQueue || state is TimedWaiter);
 
     private LocalThrottle Throttle(params Rule[] rules) => new(new LocalRules(rules), new() { TimeProvider = _time });
+
+    /// <summary>Stands for a process whose rules catch up while it reads the pauses.</summary>
+    private sealed class BlockingAtRead(LocalThrottle throttle) : IBuckets
+    {
+        private readonly IBuckets _inner = throttle.Buckets;
+
+        public ValueTask<Answer<LimiterDecision>> AcquireAsync(
+            BucketCall call, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
+            _inner.AcquireAsync(call, maxWaitTicks, waitUntilDue, cancellationToken);
+
+        public ValueTask<Answer<LimiterDecision>[]> AcquireAllAsync(
+            BucketCall[] calls, long maxWaitTicks, bool waitUntilDue, CancellationToken cancellationToken) =>
+            _inner.AcquireAllAsync(calls, maxWaitTicks, waitUntilDue, cancellationToken);
+
+        public async ValueTask<Answer<TResult>> RunAsync<TResult>(
+            BucketCall call, IBucketOp<TResult> op, CancellationToken cancellationToken)
+        {
+            if (op is PauseOp)
+            {
+                await throttle.Rules.SetOverrideAsync(new("rate", "", new BlockSpec(), EditNote.Program), cancellationToken);
+            }
+
+            return await _inner.RunAsync(call, op, cancellationToken);
+        }
+    }
 }
