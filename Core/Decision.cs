@@ -50,7 +50,7 @@ public sealed partial class Decision
     /// <summary>Creates the answer of several rules, or of a shadow rule.</summary>
     internal Decision(RuleDecision[] all, int decisive, bool isAllowed, long delayTicks, long at, RequestNote? request = null, GrantedCall? granted = null)
     {
-        _ofId = request is null ? null : new(request, granted, granted is { IsAnyRepeated: true });
+        _ofId = request is null ? null : new(request, granted, granted is { IsRepeat: true });
         IsAllowed = isAllowed;
         Key = "";
         _all = all;

@@ -15,7 +15,19 @@ internal sealed record GrantedCall(string BucketsId, string Key, long Call, Guid
     /// <inheritdoc cref="RequestEntry.IsPassedOn"/>
     public bool IsPassedOn { get; init; }
 
+    /// <summary>Whether the bucket is an enforced balance or quota.</summary>
+    public bool IsLasting { get; init; }
+
+    /// <summary>Whether the call repeats a request. A lease or a rate can still know an id whose payment has been refunded.</summary>
+    public bool IsRepeat => HasPayer ? IsPayerRepeated : IsAnyRepeated;
+
     public bool IsAnyRepeated => (IsRepeated && !IsPassedOn) || Earlier is { IsAnyRepeated: true };
+
+    private bool IsPayer => IsLasting && !IsPassedOn;
+
+    private bool HasPayer => IsPayer || Earlier is { HasPayer: true };
+
+    private bool IsPayerRepeated => (IsPayer && IsRepeated) || Earlier is { IsPayerRepeated: true };
 
     /// <summary>Finds the grant of a bucket in the list; null if there is none.</summary>
     public GrantedCall? Find(string bucketsId, string key) => BucketsId == bucketsId && Key == key ? this : Earlier?.Find(bucketsId, key);

@@ -2,6 +2,7 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
@@ -148,7 +149,11 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
         GrantedCall grant;
         do
         {
-            grant = new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, Granted) { IsPassedOn = answer.IsPassedOn };
+            grant = new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, Granted)
+            {
+                IsPassedOn = answer.IsPassedOn,
+                IsLasting = call.Rule.Mode == RuleMode.Enforce && RefundPayers.IsLasting(call.Rule.Limit),
+            };
         }
         while (!ReferenceEquals(grant.Earlier, Interlocked.CompareExchange(ref _granted, grant, grant.Earlier)));
     }

@@ -54,6 +54,23 @@ public abstract partial class EngineContract
     }
 
     [Theory]
+    [InlineData("credits")]
+    [InlineData("overflow")]
+    public async Task Acquire_AfterARefundThatLeftTheLease_PaysAndIsNoRepeat(string payer)
+    {
+        await using var engine = await StartAsync([LimitBy.Concurrency("places", 2, "20m", "user"), .. PayersOf(payer)]);
+        await engine.Throttle.AcquireAsync([("user", "1")]);
+        var balance = await BalanceAsync(engine);
+        var earlier = await engine.Throttle.AcquireAsync(ReusedJob);
+        await RefundReusedAsync(engine, earlier);
+
+        var later = await engine.Throttle.AcquireAsync(ReusedJob);
+
+        Assert.Equal((true, false, balance - 1), (later.IsAllowed, later.IsRepeated, await BalanceAsync(engine)));
+        Assert.True((await engine.Throttle.AcquireAsync(ReusedJob)).IsRepeated);
+    }
+
+    [Theory]
     [InlineData("credits", OnExpiry.Keep)]
     [InlineData("credits", OnExpiry.Return)]
     [InlineData("overflow", OnExpiry.Keep)]
@@ -81,4 +98,7 @@ public abstract partial class EngineContract
         async Task<long?> ChargedAsync(Decision held, long cost) =>
             Assert.Single(await engine.Throttle.SettleAsync(held.Hold!, cost)).Settlement?.Charged;
     }
+
+    private static Task<Decision> RefundReusedAsync(EngineHarness engine, Decision paid, string id = "reused") =>
+        engine.Throttle.ReturnAsync(ReusedJob with { Id = new(id) { PaidBy = WaitersCredits.Id } }, paid.At).AsTask();
 }
