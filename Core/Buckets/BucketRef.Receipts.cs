@@ -14,7 +14,13 @@ public ref partial struct BucketRef<TState>
     internal RefundResult Refund(RefundOp op)
     {
         var (known, request) = (FindReceipt(op.Id), FindRequest(op.Request));
-        if (known is not null && !IsChargedAgain(request, known, op))
+        var isRepeat = known is not null && !IsChargedAgain(request, known, op);
+        if (NamesOtherRequest(op, isRepeat ? known : null, request))
+        {
+            return new(OnceOutcome.Late, false);
+        }
+
+        if (known is not null && isRepeat)
         {
             var repeat = known.IsOf(op.Call) ? OnceOutcome.New : OnceOutcome.Repeated;
             return new(known.Amount == op.Grant.Permits ? repeat : OnceOutcome.OtherRequest, false) { WasReturned = !known.IsEmpty };
@@ -150,6 +156,28 @@ public ref partial struct BucketRef<TState>
         {
             Remember(entry);
         }
+    }
+
+    /// <summary>Whether the instant of a refund shows that its id belongs to another request of a balance or a quota by now.</summary>
+    /// <param name="op">The refund.</param>
+    /// <param name="repeated">The receipt that the refund seems to repeat; null for none.</param>
+    /// <param name="request">The latest request with the id.</param>
+    private readonly bool NamesOtherRequest(RefundOp op, ReceiptEntry? repeated, RequestEntry? request)
+    {
+        if (!op.IsDated || !(IsBalance || _shared.IsQuota))
+        {
+            return false;
+        }
+
+        // A caller may have dropped the decimals of the instant.
+        var named = op.Grant.ValidAt;
+        if (repeated is not null)
+        {
+            return repeated.GrantedAt > 0 && named - repeated.GrantedAt > Ticks.PerSecond && named <= repeated.Effect.At;
+        }
+
+        // The excess of a settlement has no secret, and is younger than its request.
+        return request is { Grant.Permits: > 0 } && request.Secret != default && request.Grant.ValidAt - named > Ticks.PerSecond;
     }
 
     /// <summary>Whether a request was charged anew after the refund of a receipt, so that a later call with that id is a new refund.</summary>

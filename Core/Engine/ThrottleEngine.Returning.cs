@@ -92,9 +92,15 @@ public sealed partial class ThrottleEngine
 
         // A bucket that may refuse the refund comes first, so that no other has paid by then.
         var refunds = new Answer<RefundResult>[parts.Count];
-        foreach (var (i, part) in parts.Index().OrderBy(one => one.Item.Op.Payer != RefundPayer.InDoubt))
+        foreach (var (i, part) in parts.Index().OrderBy(one => OrderOf(one.Item)))
         {
             refunds[i] = await RefundAsync(request, part, cancellationToken).ConfigureAwait(false);
+            var isOfOtherRequest = refunds[i].Value.Outcome == OnceOutcome.Late && part.Call.Rule.Mode == RuleMode.Enforce;
+            if (isOfOtherRequest && !Array.Exists(refunds, refund => refund.Value.HasPaid))
+            {
+                throw new ArgumentException(
+                    "The id was also used for a request with another 'at'. Send this refund with a new id.", nameof(request));
+            }
         }
 
         foreach (var (part, refund) in parts.Zip(refunds))
@@ -115,6 +121,15 @@ public sealed partial class ThrottleEngine
             && Array.TrueForAll(refunds, refund => refund.Error is null);
         return _decisions.Combine([.. asked], [.. answers]).WithAnswerOfId(null, isRepeated, HasPaid(results));
     }
+
+    /// <summary>A balance remembers requests longest, and a short limit never refuses a refund.</summary>
+    private static int OrderOf(RefundPart part) => part switch
+    {
+        { Op.Payer: RefundPayer.InDoubt } => 0,
+        { Call.Rule.Limit: CreditsSpec } => 1,
+        _ when RefundPayers.IsLasting(part.Call.Rule.Limit) => 2,
+        _ => 3,
+    };
 
     /// <summary>Whether a refund has paid. A rate or a shadow rule must not hide that a balance or a quota took nothing back.</summary>
     private static bool HasPaid(List<(BucketCall Call, RefundResult Result)> results)
@@ -173,7 +188,7 @@ public sealed partial class ThrottleEngine
             throw new ArgumentException("The id was used for a refund of another amount. Use a new id for each refund.", nameof(request));
         }
 
-        if (op.Payer == RefundPayer.InDoubt && refund is { IsAnswered: true, Value.IsKnown: false })
+        if (op.Payer == RefundPayer.InDoubt && refund is { IsAnswered: true, Value: { IsKnown: false, Outcome: not OnceOutcome.Late } })
         {
             var advice = op.IsDated ? "at about that time. Use" : "before. Send the 'at' of the request's answer, or use";
             throw new ArgumentException(

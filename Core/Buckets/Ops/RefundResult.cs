@@ -1,7 +1,7 @@
 namespace Throttle.Core.Buckets.Ops;
 
 /// <summary>The result of a <see cref="RefundOp"/>.</summary>
-/// <param name="Outcome">Whether the bucket knew the refund.</param>
+/// <param name="Outcome">Whether the bucket knew the refund; <see cref="OnceOutcome.Late"/> if another request has its id.</param>
 /// <param name="IsReturned">Whether permits came back now.</param>
 /// <param name="Permits">The permits that came back, if the refund has ended a request; otherwise null.</param>
 internal readonly record struct RefundResult(OnceOutcome Outcome, bool IsReturned, long? Permits = null)

@@ -71,6 +71,51 @@ public abstract partial class EngineContract
     }
 
     [Theory]
+    [InlineData("credits", "has expired")]
+    [InlineData("credits", "was returned")]
+    [InlineData("overflow", "has expired")]
+    [InlineData("overflow", "was returned")]
+    public async Task Refund_OfAnEarlierRequestWithTheId_IsRejectedAndLeavesTheLaterOne(string payer, string first)
+    {
+        await using var engine = await StartAsync(PayersOf(payer));
+        await engine.Throttle.AcquireAsync([("user", "1")]);
+        var earlier = await engine.Throttle.AcquireAsync(ReusedJob);
+        await (first == "has expired" ? Task.CompletedTask : engine.Throttle.ReturnAsync(earlier).AsTask());
+        await AdvanceMinutesAsync(engine, 6);
+        var later = await engine.Throttle.AcquireAsync(ReusedJob);
+        var balance = await BalanceAsync(engine);
+
+        await Assert.ThrowsAsync<ArgumentException>(() => RefundReusedAsync(engine, earlier));
+
+        Assert.Equal(balance, await BalanceAsync(engine));
+        Assert.True((await engine.Throttle.AcquireAsync(ReusedJob)).IsRepeated);
+        Assert.True((await RefundReusedAsync(engine, later)).IsReturned);
+        Assert.Equal(balance + 1, await BalanceAsync(engine));
+    }
+
+    [Theory]
+    [InlineData("credits")]
+    [InlineData("overflow")]
+    public async Task Refunds_OfTwoForgottenRequestsWithOneId_RejectTheSecondUntilItHasAnIdOfItsOwn(string payer)
+    {
+        await using var engine = await StartAsync(PayersOf(payer));
+        await engine.Throttle.AcquireAsync([("user", "1")]);
+        var balance = await BalanceAsync(engine);
+        var earlier = await engine.Throttle.AcquireAsync(ReusedJob);
+        await engine.AdvanceAsync(TimeSpan.FromHours(2));
+        var later = await engine.Throttle.AcquireAsync(ReusedJob);
+        await engine.AdvanceAsync(TimeSpan.FromHours(2));
+        await RefundReusedAsync(engine, earlier);
+
+        await Assert.ThrowsAsync<ArgumentException>(() => RefundReusedAsync(engine, later));
+
+        Assert.True((await RefundReusedAsync(engine, earlier)).IsRepeated);
+        Assert.Equal(balance - 1, await BalanceAsync(engine));
+        await RefundReusedAsync(engine, later, id: "second refund");
+        Assert.Equal(balance, await BalanceAsync(engine));
+    }
+
+    [Theory]
     [InlineData("credits", OnExpiry.Keep)]
     [InlineData("credits", OnExpiry.Return)]
     [InlineData("overflow", OnExpiry.Keep)]
