@@ -1,6 +1,7 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
@@ -86,7 +87,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         }
 
         List<int> late = [.. pausable.Where((place, i) => IsLate(request, place, levels[i], readAt))];
-        if (late.Count == 0)
+        if (late.Count == 0 || !await TryWithdrawExpiredAsync(request).ConfigureAwait(false))
         {
             return false;
         }
@@ -127,7 +128,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         var granted = request.Answers[place].Value;
         var failsOpen = !level.IsAnswered && !level.Stops(call.Rule);
         var wouldGetSameInstant = request.Once?.IsRepeated(call) == true && granted.Grant.ValidAt <= request.AskedAt;
-        if (!call.IsTimed || granted.Grant.Permits == 0 || failsOpen || wouldGetSameInstant || MayPayTwice(request))
+        if (!call.IsTimed || granted.Grant.Permits == 0 || failsOpen || wouldGetSameInstant)
         {
             return false;
         }
@@ -145,13 +146,18 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
             && _retries.TryBegin(granted, level.Value.Remaining, mayBeLateAgain: _usual.WasLateAt(call, request.AskedAt));
     }
 
-    /// <summary>A quota or a balance that has forgotten the id cannot take its permits back.</summary>
-    private bool MayPayTwice(BucketRequests request)
+    /// <summary>A payer may have forgotten an id that has expired. So the payer that forgets first must confirm the return.</summary>
+    /// <returns>False if the request stays charged, so that it would pay twice.</returns>
+    private async ValueTask<bool> TryWithdrawExpiredAsync(BucketRequests request)
     {
-        var hasExpired = request.Once is { } once && clock.Now - DueAtOf(request) >= once.Request.LifeTicks;
-        return hasExpired && request.Where(IsLasting).Count > 0;
+        if (request.Once is not { } once || clock.Now - DueAtOf(request) < once.Request.LifeTicks)
+        {
+            return true;
+        }
 
-        bool IsLasting(int place) => request.PermitsOf(place) > 0 && RefundPayers.IsLasting(request.Calls[place].Rule.Limit);
+        var paid = request.Where(place => request.PermitsOf(place) > 0).Select(place => request.Calls[place]);
+        var payers = paid.Where(call => call.Rule.Mode == RuleMode.Enforce && RefundPayers.IsLasting(call.Rule.Limit)).ToList();
+        return payers.Count == 0 || await once.TryEndAsync(payers.MinBy(call => call.Rule.Limit is CreditsSpec)).ConfigureAwait(false);
     }
 
     private static long DueAtOf(BucketRequests request) =>

@@ -68,9 +68,26 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
 
     /// <summary>Withdraws the call from a bucket, if that has granted it.</summary>
     /// <returns>The permits that came back.</returns>
-    public async Task<long> WithdrawAsync(BucketCall call, WithdrawCause cause) => Granted?.Find(call.Rule.BucketsId, call.Key) is { } grant
-        ? (await buckets.RunAsync(call, new WithdrawOp(request.Id, grant.Call, cause), CancellationToken.None).ConfigureAwait(false)).Value
-        : 0;
+    public async Task<Answer<long>> WithdrawAsync(BucketCall call, WithdrawCause cause) =>
+        Granted?.Find(call.Rule.BucketsId, call.Key) is { } grant
+            ? await buckets.RunAsync(call, new WithdrawOp(request.Id, grant.Call, cause), CancellationToken.None).ConfigureAwait(false)
+            : new(0);
+
+    /// <summary>Withdraws the call of an expired request.</summary>
+    /// <returns>False if the request stays charged, because the bucket has forgotten it or another call holds it.</returns>
+    public async Task<bool> TryEndAsync(BucketCall call)
+    {
+        // A withdrawal without an answer is repeated later.
+        var returned = await WithdrawAsync(call, WithdrawCause.Refused).ConfigureAwait(false);
+        if (!returned.IsAnswered || returned.Value > 0)
+        {
+            return true;
+        }
+
+        // The permits may have come back before, by themselves or by a copy of that message.
+        var trace = await buckets.RunAsync(call, new FindRequestOp(request.Id), CancellationToken.None).ConfigureAwait(false);
+        return !trace.IsAnswered || trace.Value.State is not (null or RequestState.Expired);
+    }
 
     /// <summary>Whether an answer was lost, or another copy of the message could still be granted after a refusal.</summary>
     private static bool MayBeGrantedUnseen(in Answer<OnceAnswer> answer) => answer.Error is { IsOutcomeUnknown: true }

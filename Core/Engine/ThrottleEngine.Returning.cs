@@ -228,7 +228,7 @@ public sealed partial class ThrottleEngine
         {
             var cause = decision.IsOverdue ? WithdrawCause.Overdue : WithdrawCause.Refused;
             var returned = await new OnceRequest(_buckets, unused, decision.Granted).WithdrawAsync(call, cause).ConfigureAwait(false);
-            answer = new(new(returned > 0, default));
+            answer = new(new(returned.Value > 0, default));
         }
         else
         {

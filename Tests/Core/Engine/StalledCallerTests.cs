@@ -194,6 +194,7 @@ public sealed class StalledCallerTests
 
         Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
         Assert.Equal(98, (await throttle.InspectAsync("day", ""))!.Value.Limiter.Remaining);
+        Assert.Equal(98, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
     }
 
     [Fact]
@@ -229,6 +230,73 @@ public sealed class StalledCallerTests
         await _time.FireUntilAsync(stalled, "the caller goes");
 
         Assert.Equal(newcomer.At + Second, (await stalled).At);
+    }
+
+    [Theory]
+    [InlineData("credits", "plain")]
+    [InlineData("credits", "hold")]
+    [InlineData("credits", "hold that returns itself")]
+    [InlineData("overflow", "plain")]
+    [InlineData("overflow", "hold")]
+    [InlineData("quotas and credits", "hold")]
+    [InlineData("quotas and credits", "hold that returns itself")]
+    public async Task Acquire_StalledBeyondAnIdThatItsPayersStillKnow_WaitsForAnotherInstantAndPaysOnce(string payer, string kind)
+    {
+        Rule[] payers = payer == "quotas and credits" ? Payers : [Payers[^1]];
+        Rule[] free = payer == "overflow" ? [LimitBy.Credits("free", 1, 0) with { Overflow = "paid" }] : [];
+        using var throttle = Throttle([OneASecond["sliding-log"], .. free, .. payers]);
+        await throttle.AcquireAsync([]);
+        var onExpiry = kind == "hold that returns itself" ? OnExpiry.Return : OnExpiry.Keep;
+        var id = new RequestId("stalled") { IsHold = kind != "plain", OnExpiry = onExpiry };
+        var stalled = throttle.AcquireAsync(Patient with { Id = id }).AsTask();
+        _time.Pass(RequestId.DefaultLifetime + (2 * Second));
+        var newcomer = await throttle.AcquireAsync([]);
+
+        var waitsAgain = NextWait(isInQueue: false);
+        _time.FireDue();
+        Assert.Same(waitsAgain, await Task.WhenAny(stalled, waitsAgain).WaitAsync(Patience.OfTest));
+        _time.Pass(Second);
+        await _time.FireUntilAsync(stalled, "the caller goes");
+
+        Assert.Equal(newcomer.At + Second, (await stalled).At);
+        foreach (var rule in payers)
+        {
+            Assert.Equal((rule.Id, 97), (rule.Id, (await throttle.InspectAsync(rule.Id, ""))!.Value.Limiter.Remaining));
+        }
+    }
+
+    [Fact]
+    public async Task Acquire_StalledBeyondAnIdThatAnotherCallHasUsed_PaysOnce()
+    {
+        using var throttle = Throttle(OneASecond["sliding-log"], Payers[^1]);
+        await throttle.AcquireAsync([]);
+        var request = Patient with { Id = new("stalled") };
+        var stalled = throttle.AcquireAsync(request).AsTask();
+        await throttle.ReserveAsync(request);
+
+        _time.Pass(RequestId.DefaultLifetime + (2 * Second));
+        _time.FireDue();
+
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(98, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
+    }
+
+    [Fact]
+    public async Task Acquire_StalledBeyondAHoldThatAnotherCallHasSettled_PaysOnce()
+    {
+        using var throttle = Throttle(OneASecond["sliding-log"], Payers[^1]);
+        await throttle.AcquireAsync([]);
+        var request = Patient with { Id = new("stalled") { OnExpiry = OnExpiry.Return } };
+        var stalled = throttle.AcquireAsync(request).AsTask();
+        var other = await throttle.ReserveAsync(request);
+        _time.Pass(Second);
+        await throttle.SettleAsync(other.Hold!);
+
+        _time.Pass(RequestId.DefaultLifetime + Second);
+        _time.FireDue();
+
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(98, (await throttle.InspectAsync("paid", ""))!.Value.Limiter.Remaining);
     }
 
     [Fact]
