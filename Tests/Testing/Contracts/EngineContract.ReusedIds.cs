@@ -58,7 +58,7 @@ public abstract partial class EngineContract
     [InlineData("overflow")]
     public async Task Acquire_AfterARefundThatLeftTheLease_PaysAndIsNoRepeat(string payer)
     {
-        await using var engine = await StartAsync([LimitBy.Concurrency("places", 2, "20m", "user"), .. PayersOf(payer)]);
+        await using var engine = await StartEarlierAsync([LimitBy.Concurrency("places", 2, "20m", "user"), .. PayersOf(payer)]);
         await engine.Throttle.AcquireAsync([("user", "1")]);
         var balance = await BalanceAsync(engine);
         var earlier = await engine.Throttle.AcquireAsync(ReusedJob);
@@ -77,7 +77,7 @@ public abstract partial class EngineContract
     [InlineData("overflow", "was returned")]
     public async Task Refund_OfAnEarlierRequestWithTheId_IsRejectedAndLeavesTheLaterOne(string payer, string first)
     {
-        await using var engine = await StartAsync(PayersOf(payer));
+        await using var engine = await StartEarlierAsync(PayersOf(payer));
         await engine.Throttle.AcquireAsync([("user", "1")]);
         var earlier = await engine.Throttle.AcquireAsync(ReusedJob);
         await (first == "has expired" ? Task.CompletedTask : engine.Throttle.ReturnAsync(earlier).AsTask());
@@ -98,7 +98,7 @@ public abstract partial class EngineContract
     [InlineData("overflow")]
     public async Task Refunds_OfTwoForgottenRequestsWithOneId_RejectTheSecondUntilItHasAnIdOfItsOwn(string payer)
     {
-        await using var engine = await StartAsync(PayersOf(payer));
+        await using var engine = await StartEarlierAsync(PayersOf(payer));
         await engine.Throttle.AcquireAsync([("user", "1")]);
         var balance = await BalanceAsync(engine);
         var earlier = await engine.Throttle.AcquireAsync(ReusedJob);
