@@ -50,7 +50,7 @@ internal readonly ref struct BookingCalendar<TState>
 
         var lead = Booking<TState>.LeadOf(permits, Limiter);
         var from = Ticks.Add(_now, Math.Max(notBeforeTicks, lead));
-        var at = Ticks.Add(Find(permits, from - lead, out var freshAt), lead);
+        var at = Ticks.Add(FindWithSpare(permits, from - lead, out var freshAt), lead);
         var wait = at == Ticks.Never ? Ticks.Never : at - _now;
         var retry = at > from && at <= Ticks.MaxInstant ? RetryInsteadOf(at, maxWaitTicks) : 0;
         if (retry > 0 || wait > maxWaitTicks || at > Ticks.MaxInstant)
@@ -98,6 +98,19 @@ internal readonly ref struct BookingCalendar<TState>
     {
         var ahead = Bookings.CountUpTo(at) + (_waiting?.Reservations?.CountAfter(_now) ?? 0);
         return Limiter.RetryInsteadOf(at - _now, maxWaitTicks, ahead);
+    }
+
+    /// <summary>Leaves refunded permits in the bucket, if a call must wait behind others in any case.</summary>
+    /// <remarks>
+    /// A refund is mostly smaller than a call. If each moved the end of the line up, the bucket would have to keep it until then. It
+    /// would soon be full, and lose all further refunds. This way, they add up to a call that goes at once.
+    /// </remarks>
+    private long FindWithSpare(long permits, long from, out long freshAt)
+    {
+        var at = Find(permits, from, out freshAt);
+        var spare = Math.Min(Bookings.Refunded, Math.Min(permits - 1, Limiter.Limit - permits));
+        var isBehind = spare > 0 && at >= Bookings[0].At && Limiter is not FairShare;
+        return isBehind ? Find(permits + spare, at, out freshAt) : at;
     }
 
     private long Find(long permits, long from, out long freshAt)

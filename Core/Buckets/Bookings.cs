@@ -25,6 +25,9 @@ internal sealed class Bookings<TState>
     /// <summary>The instant at which the last booked permits stop counting, in ticks.</summary>
     public long FreshAt { get; private set; }
 
+    /// <summary>The permits that a level has got back while these callers waited. It only guides searches, and is not stored.</summary>
+    public long Refunded { get; private set; }
+
     public long Bytes => _items.Bytes;
 
     public ref readonly Booking<TState> this[int index] => ref _items[index];
@@ -70,6 +73,8 @@ internal sealed class Bookings<TState>
         Permits += booking.Permits;
         FreshAt = Math.Max(FreshAt, freshAt);
     }
+
+    public void NoteRefund(long permits) => Refunded = Math.Min(Limits.MaxPermits, Refunded + Math.Min(Limits.MaxPermits, permits));
 
     /// <summary>Returns the marks of earlier searches, or new ones if the state has changed since.</summary>
     public SearchMarks<TState> MarksOf(in TState state, ILimiter<TState> limiter, long now)

@@ -264,6 +264,12 @@ public ref partial struct BucketRef<TState>
 
     private RefundResult RefundQuotas(RefundOp op, RequestEntry? request, out UndoOp undo)
     {
+        if (request is { Cost: > 0 })
+        {
+            // The undo must not take this for a part of the refund.
+            PrepareReturn(request.Grant with { Permits = Math.Min(request.Cost, op.AtMost ?? op.Grant.Permits) });
+        }
+
         var (missing, resting) = (Limiter.MissingOf(_state, Now), _ledger?.Resting?.MostUsed(Now) ?? 0);
         var before = (CountsUse && missing >= Limiter.Limit) || (HasLevel && missing <= op.Grant.Permits) ? Limiter.Save(_state) : null;
         var booked = BookedPermits;

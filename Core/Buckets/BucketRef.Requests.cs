@@ -57,6 +57,7 @@ public ref partial struct BucketRef<TState>
             return new(known.Settlement, 0, LevelFor(known)) { IsRepeated = true };
         }
 
+        BookReservations();
         var charged = IsBalance ? ChargeBalance(op.Permits) : ChargeQuotas(op.Permits, Now);
         var settlement = new Settlement(charged, op.Permits - charged, IsLate: false);
         var present = Peek(0);
@@ -300,7 +301,7 @@ public ref partial struct BucketRef<TState>
 
     /// <summary>Whether permits have refilled while others wait. A return would let two callers go at one instant.</summary>
     private readonly bool HasLapsed(in Grant grant) =>
-        HasLevel && IsLate(grant) && Limiter.UnrefilledOf(grant, Now) == 0 && _waiting?.Reservations?.HasAny(Now) == true;
+        HasLevel && IsLate(grant) && Limiter.UnrefilledOf(grant, Now) == 0 && IsWaitedFor;
 
     /// <summary>A window counts the extra charge of a settlement from that instant. It was taken last, so it comes back first.</summary>
     /// <returns>The permits that came back.</returns>
@@ -319,6 +320,7 @@ public ref partial struct BucketRef<TState>
             return ReturnToBalance(unused, isProven: true);
         }
 
+        PrepareReturn(unused);
         var bound = HasLog ? RefundBound.Of(request, _log, Now) : default;
 
         // The permits came from a window that has closed, and the key has had another limit since.
@@ -349,6 +351,7 @@ public ref partial struct BucketRef<TState>
     /// <summary>Charges the present limit. If the request came from a longer quota that rests by now, that quota pays as much as it has.</summary>
     private long ChargePayer(RequestEntry request, long permits)
     {
+        BookReservations();
         var payer = _ledger?.Resting?.FindQuota(leftSince: request.Grant.ValidAt, longerThan: CountsUse ? Peek(0).ResetAfterTicks : 0);
         payer?.Charge(0, Now);
         var room = Math.Min(permits, payer?.Bucket.Peek(0, Now).Remaining ?? 0);

@@ -18,6 +18,8 @@ public ref partial struct BucketRef<TState>
 
     private readonly bool HasBookings => _waiting?.Bookings is not null;
 
+    private readonly bool IsWaitedFor => HasBookings || _waiting?.Reservations?.HasAny(Now) == true;
+
     private readonly long BookedPermits => _waiting?.Bookings?.PermitsBefore(Ticks.Never) ?? 0;
 
     private readonly BookingCalendar<TState> Calendar => new(ref _state, _shared, _waiting, Now);
@@ -63,7 +65,7 @@ public ref partial struct BucketRef<TState>
             _ = CountsUse && ReturnBeside(waiter.Decision.Grant, isReturned: true);
             if (_waiting?.Detached?.Remove(waiter) == true)
             {
-                _waiting.Bookings?.Return(Booking<TState>.Of(waiter.Decision.Grant, Limiter));
+                _waiting.Bookings?.Return(Booking<TState>.Of(waiter.Decision.Grant with { ValidAt = waiter.DueAt }, Limiter));
             }
             else if (!waiter.IsInLine)
             {
@@ -145,6 +147,25 @@ public ref partial struct BucketRef<TState>
 
         _waiting?.Reservations?.ForgetBefore();
         return CountInResting(decision);
+    }
+
+    /// <summary>Prepares a level for a settlement or a refund.</summary>
+    /// <remarks>Reservations are paid ahead, so the level cannot tell when the bucket is full, or how much it owes.</remarks>
+    private readonly void BookReservations()
+    {
+        if (HasLevel && CountsUse)
+        {
+            _waiting?.BookReservations(ref _state, Limiter, Now);
+        }
+    }
+
+    /// <summary>A whole reservation comes back exactly, and the callers behind it move up.</summary>
+    private readonly void PrepareReturn(in Grant unused)
+    {
+        if (_waiting?.Reservations?.Contains(unused) == false)
+        {
+            BookReservations();
+        }
     }
 
     private readonly bool IsBooked(in Grant grant) =>

@@ -258,6 +258,12 @@ public ref partial struct BucketRef<TState>
     /// <returns>Whether the algorithm supports this.</returns>
     public bool TryCharge(long permits)
     {
+        if (permits < 0)
+        {
+            BookReservations();
+            _waiting?.Bookings?.NoteRefund(-permits);
+        }
+
         var isCharged = Limiter.TryCharge(ref _state, permits, Now);
 
         // Restoring the state from before a reservation would also undo this charge.

@@ -280,6 +280,40 @@ internal sealed class ReservationList<TState>
         TakeBack(ref state, limiter, now);
     }
 
+    /// <summary>Takes the charges of the future reservations off a level, and removes them from the list.</summary>
+    /// <returns>Those that callers still hold.</returns>
+    public List<Reservation<TState>> Uncharge(ref TState state, ILimiter<TState> limiter, long now)
+    {
+        CompleteDue(now);
+
+        // After a pause, the state has seen later instants. It cannot go back before them.
+        var from = Math.Max(now + 1, limiter.Peek(state, 0, now).Grant.ValidAt);
+        List<Reservation<TState>> future = [];
+        while (Count > 0 && Booking<TState>.Of(_items[Count - 1].Grant, limiter).At >= from)
+        {
+            future.Add(_items[Count - 1]);
+            _items.RemoveAt(Count - 1);
+        }
+
+        // Only a saved state restores what a fast bandwidth has lost while it waited for a slow one.
+        var isExact = future.TrueForAll(item => item.IsBeforeValid);
+        foreach (var item in future.Where(item => item.IsWhole || !item.IsReturned))
+        {
+            if (isExact)
+            {
+                limiter.UndoNewest(ref state, item.Before, item.Grant, now);
+            }
+            else
+            {
+                limiter.TryCharge(ref state, -item.Grant.Permits, now);
+            }
+        }
+
+        future.RemoveAll(item => item.IsReturned);
+        future.Reverse();
+        return future;
+    }
+
     /// <summary>Keeps all reservations at their instants. Serving them anew could put one on the instant of a booking.</summary>
     public void Fix()
     {

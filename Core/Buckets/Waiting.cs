@@ -94,14 +94,25 @@ internal sealed class Waiting<TState>
     public void Book(in LimiterDecision allowed, ILimiter<TState> limiter, GrantWaiter? waiter, long now)
     {
         Reservations?.Fix();
-        _bookings = Bookings ?? new();
-        _bookings.Add(Booking<TState>.Of(allowed.Grant, limiter), freshAt: Ticks.Add(now, allowed.ResetAfterTicks));
-        if (waiter is not null)
+        AddBooking(allowed.Grant, limiter, waiter, freshAt: Ticks.Add(now, allowed.ResetAfterTicks));
+    }
+
+    /// <summary>Turns the reservations of a level into bookings, so that it shows the permits that are there now.</summary>
+    public void BookReservations(ref TState state, ILimiter<TState> limiter, long now)
+    {
+        if (Reservations is not { } reservations)
         {
-            waiter.MoveUp(allowed.Grant.ValidAt);
-            _detached ??= new();
-            _detached.Add(waiter);
+            return;
         }
+
+        var freshAt = Ticks.Add(now, limiter.Peek(state, 0, now).ResetAfterTicks);
+        foreach (var held in reservations.Uncharge(ref state, limiter, now))
+        {
+            AddBooking(held.Grant, limiter, held.Waiter, Math.Max(freshAt, held.Grant.ValidAt));
+        }
+
+        reservations.Fix();
+        reservations.ForgetBefore();
     }
 
     /// <summary>Returns the reserved or booked instant that a refund means; null if there is none.</summary>
@@ -151,5 +162,17 @@ internal sealed class Waiting<TState>
         ForgetReservations(now);
         Line?.End();
         Prefetched = null;
+    }
+
+    private void AddBooking(in Grant grant, ILimiter<TState> limiter, GrantWaiter? waiter, long freshAt)
+    {
+        _bookings = Bookings ?? new();
+        _bookings.Add(Booking<TState>.Of(grant, limiter), freshAt);
+        if (waiter is not null)
+        {
+            waiter.MoveUp(grant.ValidAt);
+            _detached ??= new();
+            _detached.Add(waiter);
+        }
     }
 }

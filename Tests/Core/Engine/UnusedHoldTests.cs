@@ -57,6 +57,21 @@ public sealed class UnusedHoldTests
         }
     }
 
+    [Fact]
+    public void Hold_CancelledLongAfterItsInstantWhileABookingWaits_LetsNobodyGo()
+    {
+        _bucket = Bucket.Create(TwoASecond["token bucket"], Start);
+        var hold = Hold(2, Start, 60 * Second, returnsItself: false);
+        var now = Start + (4 * Second);
+        _bucket.Acquire(2, now);
+        var note = new RequestNote(Guid.NewGuid(), Content: 1, 2, Second, false);
+        _bucket.Run(new AcquireOnceOp(note, 2, 60 * Second) { NotBeforeTicks = 5 * Second }, now);
+
+        End(hold.Id, now, returnsItself: false);
+
+        Assert.False(_bucket.Acquire(1, now).IsAllowed);
+    }
+
     [Theory]
     [InlineData("10000/30d", 3600, false)]
     [InlineData("10000/30d", 3600, true)]
@@ -65,9 +80,6 @@ public sealed class UnusedHoldTests
     public void Hold_EndedBeforeItsPermitsHaveRefilled_GivesAllOfThemBack(string refill, int seconds, bool returnsItself)
     {
         var limit = LimitBy.TokenBucket("any", 10_000, refill).Limit;
-        var without = Bucket.Create(limit, Start);
-        without.Acquire(6000, Start);
-        without.Acquire(10_000, Start, Ticks.Never);
         _bucket = Bucket.Create(limit, Start);
         var hold = Hold(4000, Start, (returnsItself ? seconds : 2 * seconds) * Second, returnsItself);
         _bucket.Acquire(6000, Start);
@@ -76,7 +88,8 @@ public sealed class UnusedHoldTests
 
         End(hold.Id, endsAt, returnsItself);
 
-        Assert.Equal(without.Peek(0, endsAt).ResetAfterTicks, _bucket.Peek(0, endsAt).ResetAfterTicks);
+        Assert.True(_bucket.Acquire(4000, endsAt).IsAllowed);
+        Assert.False(_bucket.Acquire(1, endsAt).IsAllowed);
     }
 
     private (Guid Id, long At) Hold(long permits, long now, long lifeTicks, bool returnsItself)
