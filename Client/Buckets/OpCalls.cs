@@ -94,9 +94,7 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         ValueTask<OpReply> AttemptAsync(OpWire wire, CancellationToken deadline)
         {
             messages++;
-            return OlderFormOf(op) is { } older
-                ? SendInEitherFormAsync(bucket, call, wire, older, deadline)
-                : SendOnceAsync(bucket, call, wire, deadline);
+            return SendOnceAsync(bucket, call, op, wire, deadline);
         }
     }
 
@@ -110,22 +108,18 @@ internal sealed class OpCalls(ClusterRules rules, GrainCalls calls, PendingRetur
         _ => null,
     };
 
-    private async ValueTask<OpReply> SendInEitherFormAsync(
-        KnownBucket bucket, BucketCall call, OpWire wire, OpWire older, CancellationToken deadline)
+    private async ValueTask<OpReply> SendOnceAsync(KnownBucket bucket, BucketCall call, object op, OpWire wire, CancellationToken deadline)
     {
+        OpReply sent;
         try
         {
-            return await SendOnceAsync(bucket, call, wire, deadline).ConfigureAwait(false);
+            sent = await bucket.Grain.RunAsync(wire, call.Set.Version, call.Caller, deadline).ConfigureAwait(false);
         }
-        catch (FormatException)
+        catch (FormatException) when (OlderFormOf(op) is { } older)
         {
-            return await SendOnceAsync(bucket, call, older, deadline).ConfigureAwait(false);
+            sent = await bucket.Grain.RunAsync(older, call.Set.Version, call.Caller, deadline).ConfigureAwait(false);
         }
-    }
 
-    private async ValueTask<OpReply> SendOnceAsync(KnownBucket bucket, BucketCall call, OpWire wire, CancellationToken deadline)
-    {
-        var sent = await bucket.Grain.RunAsync(wire, call.Set.Version, call.Caller, deadline).ConfigureAwait(false);
         if (sent.Status != BucketStatus.Stale || call.IsToResting)
         {
             return sent;

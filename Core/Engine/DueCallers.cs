@@ -1,7 +1,6 @@
 using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Limiters;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
@@ -156,7 +155,7 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
         }
 
         var paid = request.Where(place => request.PermitsOf(place) > 0).Select(place => request.Calls[place]);
-        var payers = paid.Where(call => call.Rule.Mode == RuleMode.Enforce && RefundPayers.IsLasting(call.Rule.Limit)).ToList();
+        var payers = paid.Where(call => call.IsLasting).ToList();
         return payers.Count == 0 || await once.TryEndAsync(payers.MinBy(call => call.Rule.Limit is CreditsSpec)).ConfigureAwait(false);
     }
 

@@ -2,7 +2,6 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
-using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
@@ -169,7 +168,7 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
             grant = new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, Granted)
             {
                 IsPassedOn = answer.IsPassedOn,
-                IsLasting = call.Rule.Mode == RuleMode.Enforce && RefundPayers.IsLasting(call.Rule.Limit),
+                IsLasting = call.IsLasting,
             };
         }
         while (!ReferenceEquals(grant.Earlier, Interlocked.CompareExchange(ref _granted, grant, grant.Earlier)));
