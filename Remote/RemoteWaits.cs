@@ -35,9 +35,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
 
             // The id of a repeat that has not waited may be near its end.
             var isReplay = decision.IsRepeated && decision.At.UtcTicks <= begunAt;
-            var hasExpired = request.Id is { } id && lateTicks >= id.Lifetime.Ticks;
-            var mayPayTwice = isReplay || (hasExpired && decision.Rules.Any(LateDecisions.IsLasting));
-            var isLate = request.MaxWait > TimeSpan.Zero && !mayPayTwice && _late.IsLate(decision, lateTicks);
+            var isLate = request.MaxWait > TimeSpan.Zero && !isReplay && _late.IsLate(decision, lateTicks);
             if (!isLate || !await TryReturnAsync(decision, kept).ConfigureAwait(false))
             {
                 return decision;
@@ -55,7 +53,7 @@ internal sealed class RemoteWaits(IThrottle throttle, AskConnection connection, 
             return true;
         }
 
-        // The server is lost, or of version 0.4.0. A repeat of an id would get the same permits.
+        // The server is lost or of version 0.4.0, or a payer has forgotten the id. A repeat of a known id would get the same permits.
         if (decision.Hold is not null || decision.Rules.Any(LateDecisions.IsLasting))
         {
             return false;

@@ -47,9 +47,6 @@ public readonly record struct BucketCall(RuleSet Set, int Index, string Key, lon
 
     internal bool IsLeased => Rule.Limit is ConcurrencySpec;
 
-    /// <summary>Whether the bucket is an enforced balance or quota.</summary>
-    internal bool IsLasting => Rule.Mode == RuleMode.Enforce && RefundPayers.IsLasting(Rule.Limit);
-
     /// <summary>Whether it matters at which instant the bucket counts the permits.</summary>
     internal bool IsTimed => Permits > 0 && Rule.Limit is { HasBuckets: true } and not (CreditsSpec or ConcurrencySpec);
 

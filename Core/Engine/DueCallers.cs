@@ -145,18 +145,12 @@ internal sealed class DueCallers(MonotonicClock clock, AllOrNone allOrNone, Paus
             && _retries.TryBegin(granted, level.Value.Remaining, mayBeLateAgain: _usual.WasLateAt(call, request.AskedAt));
     }
 
-    /// <summary>A payer may have forgotten an id that has expired. So the payer that forgets first must confirm the return.</summary>
     /// <returns>False if the request stays charged, so that it would pay twice.</returns>
     private async ValueTask<bool> TryWithdrawExpiredAsync(BucketRequests request)
     {
-        if (request.Once is not { } once || clock.Now - DueAtOf(request) < once.Request.LifeTicks)
-        {
-            return true;
-        }
-
         var paid = request.Where(place => request.PermitsOf(place) > 0).Select(place => request.Calls[place]);
-        var payers = paid.Where(call => call.IsLasting).ToList();
-        return payers.Count == 0 || await once.TryEndAsync(payers.MinBy(call => call.Rule.Limit is CreditsSpec)).ConfigureAwait(false);
+        var payer = request.Once?.FindForgetfulPayer(paid, lateTicks: clock.Now - DueAtOf(request));
+        return payer is null || await request.Once!.TryEndAsync(payer.Value).ConfigureAwait(false);
     }
 
     private static long DueAtOf(BucketRequests request) =>

@@ -2,6 +2,7 @@ using Throttle.Core.Buckets;
 using Throttle.Core.Buckets.Ops;
 using Throttle.Core.Failures;
 using Throttle.Core.Limiters;
+using Throttle.Core.Rules;
 using Throttle.Core.Time;
 
 namespace Throttle.Core.Engine;
@@ -71,6 +72,16 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
         Granted?.Find(call.Rule.BucketsId, call.Key) is { } grant
             ? await buckets.RunAsync(call, new WithdrawOp(request.Id, grant.Call, cause), CancellationToken.None).ConfigureAwait(false)
             : new(0);
+
+    /// <summary>A payer may have forgotten an id that has expired. So the payer that forgets first must confirm the return.</summary>
+    /// <param name="paid">The buckets that have granted permits.</param>
+    /// <param name="lateTicks">The time since the caller's instant.</param>
+    /// <returns>The bucket for <see cref="TryEndAsync"/>; null if none needs to confirm.</returns>
+    public BucketCall? FindForgetfulPayer(IEnumerable<BucketCall> paid, long lateTicks)
+    {
+        var payers = paid.Where(call => Granted?.Find(call.Rule.BucketsId, call.Key) is { IsLasting: true }).ToList();
+        return lateTicks < request.LifeTicks || payers.Count == 0 ? null : payers.MinBy(call => call.Rule.Limit is CreditsSpec);
+    }
 
     /// <summary>Withdraws the call of an expired request.</summary>
     /// <returns>False if the request stays charged, because the bucket has forgotten it or another call holds it.</returns>
@@ -168,7 +179,7 @@ internal sealed class OnceRequest(IBuckets buckets, RequestNote request, Granted
             grant = new(call.Rule.BucketsId, call.Key, number, hold, isRepeated, Granted)
             {
                 IsPassedOn = answer.IsPassedOn,
-                IsLasting = call.IsLasting,
+                IsLasting = call.Rule.Mode == RuleMode.Enforce && RefundPayers.IsLasting(call.Rule.Limit),
             };
         }
         while (!ReferenceEquals(grant.Earlier, Interlocked.CompareExchange(ref _granted, grant, grant.Earlier)));

@@ -23,6 +23,11 @@ public sealed partial class ThrottleEngine
             return await ReturnOverdueAsync(hold, cancellationToken).ConfigureAwait(false);
         }
 
+        if (decision.IsOverdue && !await TryWithdrawExpiredAsync(decision).ConfigureAwait(false))
+        {
+            return false;
+        }
+
         var isReturned = true;
         var rules = decision.Rules;
         for (var i = rules.Count - 1; i >= 0; i--)
@@ -40,7 +45,22 @@ public sealed partial class ThrottleEngine
             }
         }
 
-        return isReturned;
+        // A late caller may lose its turns under a rate.
+        return isReturned || decision.IsOverdue;
+    }
+
+    /// <returns>False if the request stays charged, so that it would pay twice.</returns>
+    private async ValueTask<bool> TryWithdrawExpiredAsync(Decision decision)
+    {
+        if (decision.Request is not { } request)
+        {
+            return true;
+        }
+
+        var once = new OnceRequest(_buckets, request, decision.Granted);
+        var paid = decision.Rules.Where(answer => answer.Limiter.Grant.Permits > 0).Select(answer => CallToReturn(answer));
+        var payer = once.FindForgetfulPayer(paid.OfType<BucketCall>(), lateTicks: _clock.Now - decision.At.UtcTicks);
+        return payer is null || await once.TryEndAsync(payer.Value).ConfigureAwait(false);
     }
 
     /// <returns>False if a bucket has forgotten the request.</returns>

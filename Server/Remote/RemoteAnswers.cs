@@ -125,10 +125,16 @@ internal sealed class RemoteAnswers(IThrottle throttle, RemoteRequests requests,
     public async Task<bool> TakeBackOverdueAsync(IReadOnlyList<Decision> decisions)
     {
         var returning = Task.WhenAll(decisions.Reverse().Select(ReturnAsync));
-        await returning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return returning.IsCompletedSuccessfully;
+        await ((Task)returning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!returning.IsCompletedSuccessfully)
+        {
+            return false;
+        }
 
-        async Task ReturnAsync(Decision decision) =>
+        var returned = await returning.ConfigureAwait(false);
+        return !returned.Contains(false);
+
+        async Task<bool> ReturnAsync(Decision decision) =>
             await throttle.ReturnAsync(decision.AsOverdue(), CancellationToken.None).ConfigureAwait(false);
     }
 

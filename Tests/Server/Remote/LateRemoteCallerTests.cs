@@ -192,14 +192,29 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Acquire_StalledBeyondTheLifeOfItsId_GoesLateAndPaysOnce()
+    public async Task Acquire_StalledBeyondTheLifeOfItsId_WaitsForANewInstantAndPaysOnce()
     {
         await StartAsync(OneASecond("bucket"), Credits);
 
-        var stalled = await StallInAcquireAsync(new("late") { Lifetime = Second });
+        var stalled = await StallInAcquireAsync(new("late"), stall: 2 * RequestId.DefaultLifetime);
+
+        await Eventually.IsTrueAsync(() => stalled.IsCompleted || _watched.Asked == 2, "the client asks again");
+        Assert.False(stalled.IsCompleted);
+        _serverTime.Advance(Second);
+        Assert.True((await stalled.WaitAsync(Patience.OfTest)).IsAllowed);
+        Assert.Equal(8, await RemainingAsync(Credits));
+    }
+
+    [Fact]
+    public async Task Acquire_StalledUntilAQuotaHasForgottenItsId_GoesLateAndPaysEachOnce()
+    {
+        var daily = LimitBy.FixedWindow("daily", 9, "1d");
+        await StartAsync(OneASecond("bucket"), Credits, daily, Places);
+
+        var stalled = await StallInAcquireAsync(new("late"), stall: 2 * RequestId.DefaultLifetime);
 
         Assert.Equal((true, 1), ((await stalled.WaitAsync(Patience.OfTest)).IsAllowed, _watched.Asked));
-        Assert.Equal(8, await RemainingAsync(Credits));
+        Assert.Equal((8, 8, 0), (await RemainingAsync(Credits), await RemainingAsync(daily), await RemainingAsync(Places)));
     }
 
     [Theory]
@@ -275,19 +290,20 @@ public sealed class LateRemoteCallerTests : IAsyncLifetime, IDisposable
     }
 
     /// <summary>The client of this test does not really stand still, so the server holds its return back instead.</summary>
-    private async Task<Task<Decision>> StallInAcquireAsync(RequestId? id, Func<Task>? beforeStall = null)
+    private async Task<Task<Decision>> StallInAcquireAsync(RequestId? id, Func<Task>? beforeStall = null, TimeSpan? stall = null)
     {
         var stallEnds = new TaskCompletionSource();
         _watched.ReturnsGoOn = stallEnds.Task;
-        var request = new ThrottleRequest([], MaxWait: TimeSpan.FromSeconds(30)) { Id = id };
+        var length = stall ?? Stall;
+        var request = new ThrottleRequest([], MaxWait: length + TimeSpan.FromSeconds(27)) { Id = id };
         var stalled = _remote.AcquireAsync(request).AsTask();
         await _watched.UntilAskedAsync(times: 1);
         await (beforeStall?.Invoke() ?? Task.CompletedTask);
 
-        _clientTime.Pass(Stall);
+        _clientTime.Pass(length);
         _serverTime.Advance(Second);
         await _watched.Latest.WaitAsync(Patience.OfTest);
-        _serverTime.Advance(Stall - Second);
+        _serverTime.Advance(length - Second);
         await TakeRateAsync();
         stallEnds.SetResult();
         return stalled;
