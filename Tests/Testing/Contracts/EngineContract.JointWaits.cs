@@ -68,6 +68,40 @@ public abstract partial class EngineContract
         Assert.Equal([120], await ReserveInTurnAsync(engine, "1"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task JointWait_OfHoldsThatCostLessThanTheirEstimate_UsesTheRate(bool hasSecondRule)
+    {
+        Rule[] calls = hasSecondRule ? [LimitBy.SlidingLog("calls", 1000, "1s")] : [];
+        await using var engine = await StartAsync([LimitBy.TokenBucket("tokens", 20, "1/s"), .. calls]);
+        var waiting = new PriorityQueue<string, TimeSpan>();
+        var elapsed = TimeSpan.Zero;
+        var asked = 0;
+        while (asked < 12)
+        {
+            await HoldAsync();
+        }
+
+        var used = 0;
+        while (waiting.TryDequeue(out var hold, out var at) && at <= TimeSpan.FromSeconds(100))
+        {
+            await engine.AdvanceAsync(at - elapsed);
+            elapsed = at;
+            await engine.Throttle.SettleAsync(hold, 1);
+            used++;
+            await HoldAsync();
+        }
+
+        Assert.InRange(used, 100, 120);
+
+        async Task HoldAsync()
+        {
+            var decision = await engine.Throttle.ReserveAsync(Patient("1") with { Cost = 5, Id = new($"call-{asked++}") });
+            waiting.Enqueue(decision.Hold!, elapsed + decision.Delay);
+        }
+    }
+
     [Fact]
     public async Task JointWait_SettledBeforeItsInstant_CostsAQuotaOnlyTheRealPrice()
     {
